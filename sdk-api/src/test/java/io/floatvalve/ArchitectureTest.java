@@ -62,8 +62,8 @@ final class ArchitectureTest {
   }
 
   @Test
-  void modelPackage_usesOnlyTheJdk() {
-    check(subpackageUsesOnly("model"));
+  void adminPackage_usesOnlyTheJdk() {
+    check(subpackageUsesOnly("admin", "javax.net.ssl"));
   }
 
   @Test
@@ -82,18 +82,13 @@ final class ArchitectureTest {
   }
 
   @Test
-  void ratePackage_usesOnlyTheJdkResilience4jAndTheModelPackage() {
-    check(
-        subpackageUsesOnly(
-            "rate",
-            "io.github.resilience4j..",
-            "io.floatvalve.internal.model",
-            "io.floatvalve.internal.util"));
+  void ratePackage_usesOnlyTheJdkAndResilience4j() {
+    check(subpackageUsesOnly("rate", "io.github.resilience4j..", "io.floatvalve.internal.util"));
   }
 
   @Test
-  void spiPackage_usesOnlyTheJdkAndTheModelPackage() {
-    check(subpackageUsesOnly("spi", "io.floatvalve.internal.model"));
+  void spiPackage_usesOnlyTheJdk() {
+    check(subpackageUsesOnly("spi"));
   }
 
   @Test
@@ -266,7 +261,7 @@ final class ArchitectureTest {
   }
 
   private static void check(ArchRule rule) {
-    rule.allowEmptyShould(true).check(FLOATVALVE_CLASSES);
+    rule.check(FLOATVALVE_CLASSES);
   }
 
   private static ArchRule subpackageUsesOnly(String subpackage, String... others) {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.consume.ConsumerSettings;
 import io.floatvalve.internal.health.TextFormat;
-import io.floatvalve.internal.model.Address;
 import io.floatvalve.internal.publish.PublisherSettings;
+import io.floatvalve.internal.spi.Address;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,13 +1,13 @@
 package io.floatvalve.pulsar;
 
+import io.floatvalve.internal.admin.AdminHttp;
+import io.floatvalve.internal.admin.Json;
+import io.floatvalve.internal.admin.RefreshingCache;
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.BrokerStatistics.Member;
 import io.floatvalve.internal.health.BrokerStatistics.Spread;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
-import io.floatvalve.internal.model.Address;
-import io.floatvalve.internal.util.AdminHttp;
-import io.floatvalve.internal.util.Json;
-import io.floatvalve.internal.util.RefreshingCache;
+import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -4,7 +4,7 @@ import io.floatvalve.Codec;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.internal.BrokerMessaging;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,10 +1,10 @@
 package io.floatvalve.pulsar;
 
-import io.floatvalve.internal.model.Address;
-import io.floatvalve.internal.model.Ordering;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

@@ -2,9 +2,9 @@ package io.floatvalve.pulsar;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Interceptor;
-import io.floatvalve.internal.model.Address;
 import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.publish.Publishers;
+import io.floatvalve.internal.spi.Address;
 import java.util.function.Consumer;
 import org.apache.pulsar.client.api.ProducerBuilder;
 import org.jspecify.annotations.Nullable;

@@ -73,7 +73,7 @@ final class ArchitectureTest {
             "io.floatvalve.internal.publish",
             "io.floatvalve.internal.spi",
             "io.floatvalve.internal.health", // only for BrokerStatistics
-            "io.floatvalve.internal.model",
+            "io.floatvalve.internal.spi",
             "io.floatvalve.internal.util")
         .check(CLASSES);
   }

@@ -22,7 +22,7 @@ import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.DeliveryFinding;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;
-import io.floatvalve.internal.model.Ordering;
+import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;

@@ -2,8 +2,8 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.internal.util.Bounds.within;
 
+import io.floatvalve.internal.admin.AdminHttp;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
-import io.floatvalve.internal.util.AdminHttp;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;

@@ -3,7 +3,7 @@ package io.floatvalve.rabbitmq;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import io.floatvalve.Message;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.util.MessageProperties;
 import java.io.IOException;

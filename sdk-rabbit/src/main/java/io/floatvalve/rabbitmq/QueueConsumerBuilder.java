@@ -4,7 +4,7 @@ import io.floatvalve.Codec;
 import io.floatvalve.Interceptor;
 import io.floatvalve.internal.consume.AbstractConsumerBuilder;
 import io.floatvalve.internal.consume.Consumers;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import java.time.Instant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.internal.model.Address;
-import io.floatvalve.internal.model.Ordering;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package io.floatvalve.rabbitmq;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
-import io.floatvalve.internal.model.Address;
-import io.floatvalve.internal.model.Ordering;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.io.IOException;
 import java.time.Duration;

@@ -14,7 +14,7 @@ import io.floatvalve.internal.consume.ForTests.Delivery.SettleResult;
 import io.floatvalve.internal.consume.ForTests.PullConsumer;
 import io.floatvalve.internal.consume.ForTests.Settlement;
 import io.floatvalve.internal.flow.PrefetchPolicy;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;

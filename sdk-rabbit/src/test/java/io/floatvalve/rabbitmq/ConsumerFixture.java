@@ -8,7 +8,7 @@ import io.floatvalve.Event;
 import io.floatvalve.internal.Engine;
 import io.floatvalve.internal.consume.ConsumerSettings;
 import io.floatvalve.internal.consume.ForTests.Delivery;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.testkit.RabbitNode;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

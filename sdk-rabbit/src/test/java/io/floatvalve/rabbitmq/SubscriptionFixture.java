@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.internal.model.Address;
-import io.floatvalve.internal.model.Ordering;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
+import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.floatvalve.test;
 
 import io.floatvalve.Message;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -6,7 +6,7 @@ import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
 import io.floatvalve.internal.health.TextFormat;
-import io.floatvalve.internal.model.Ordering;
+import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.CopyDetails;
 import io.floatvalve.internal.util.Backoff;

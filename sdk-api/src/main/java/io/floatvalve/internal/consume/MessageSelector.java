@@ -2,7 +2,7 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
-import io.floatvalve.internal.model.Ordering;
+import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import java.util.function.Function;

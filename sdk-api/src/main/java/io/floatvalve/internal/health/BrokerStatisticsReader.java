@@ -1,6 +1,6 @@
 package io.floatvalve.internal.health;
 
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

@@ -7,7 +7,7 @@ import io.floatvalve.internal.health.ConsumerSnapshot.Limits;
 import io.floatvalve.internal.health.ConsumerSnapshot.Recent;
 import io.floatvalve.internal.health.ConsumerSnapshot.State;
 import io.floatvalve.internal.health.DeliveryFinding.ManyRedeliveries.Cause;
-import io.floatvalve.internal.model.Ordering;
+import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

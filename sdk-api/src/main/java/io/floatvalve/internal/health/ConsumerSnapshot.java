@@ -1,7 +1,7 @@
 package io.floatvalve.internal.health;
 
-import io.floatvalve.internal.model.Ordering;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

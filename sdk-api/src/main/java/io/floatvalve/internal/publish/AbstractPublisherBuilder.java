@@ -5,7 +5,7 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.RateLimit;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package io.floatvalve.internal.publish;
 import static io.floatvalve.internal.util.Bounds.within;
 
 import io.floatvalve.RateLimit;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

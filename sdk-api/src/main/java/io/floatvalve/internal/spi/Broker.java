@@ -1,7 +1,5 @@
 package io.floatvalve.internal.spi;
 
-import io.floatvalve.internal.model.Address;
-import io.floatvalve.internal.model.Ordering;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

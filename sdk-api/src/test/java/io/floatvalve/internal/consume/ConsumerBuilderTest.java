@@ -12,7 +12,7 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.StartupWait;
 import java.time.Duration;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.floatvalve.internal.consume.ForTests.Delivery;
 import io.floatvalve.internal.consume.ForTests.PullConsumer;
 import io.floatvalve.internal.consume.ForTests.Settlement;
 import io.floatvalve.internal.latency.LatencySnapshot;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.StartupWait;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;

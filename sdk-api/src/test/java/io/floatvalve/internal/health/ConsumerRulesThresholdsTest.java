@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.floatvalve.internal.health.BrokerStatistics.Member;
 import io.floatvalve.internal.health.BrokerStatistics.Spread;
 import io.floatvalve.internal.health.DeliveryFinding.ManyRedeliveries.Cause;
-import io.floatvalve.internal.model.Ordering;
+import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;

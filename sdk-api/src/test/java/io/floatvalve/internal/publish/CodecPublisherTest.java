@@ -14,7 +14,7 @@ import io.floatvalve.PublishOutcome.Confirmed;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

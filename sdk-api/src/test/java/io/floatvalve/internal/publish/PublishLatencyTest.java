@@ -9,7 +9,7 @@ import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.latency.LatencySnapshot.Stage;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;

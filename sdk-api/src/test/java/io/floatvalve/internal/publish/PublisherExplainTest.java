@@ -9,7 +9,7 @@ import io.floatvalve.RateLimit;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.health.PublisherFinding;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;

@@ -8,7 +8,7 @@ import io.floatvalve.PublishOutcome.Confirmed;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.RateLimit;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

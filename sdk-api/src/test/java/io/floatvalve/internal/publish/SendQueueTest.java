@@ -3,7 +3,7 @@ package io.floatvalve.internal.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Message;
-import io.floatvalve.internal.model.Address;
+import io.floatvalve.internal.spi.Address;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

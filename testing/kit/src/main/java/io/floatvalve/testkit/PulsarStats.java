@@ -1,6 +1,6 @@
 package io.floatvalve.testkit;
 
-import io.floatvalve.internal.util.Json;
+import io.floatvalve.internal.admin.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

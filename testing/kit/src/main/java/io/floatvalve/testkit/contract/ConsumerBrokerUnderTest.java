@@ -2,8 +2,8 @@ package io.floatvalve.testkit.contract;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.consume.ConsumerSettings;
-import io.floatvalve.internal.model.Address;
 import io.floatvalve.internal.publish.PublisherEngine;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.testkit.FaultProxy;
 import java.io.IOException;

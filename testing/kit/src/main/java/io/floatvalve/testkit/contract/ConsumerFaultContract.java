@@ -12,7 +12,7 @@ import io.floatvalve.internal.consume.ForTests.Delivery;
 import io.floatvalve.internal.consume.ForTests.Delivery.SettleResult;
 import io.floatvalve.internal.consume.ForTests.PullConsumer;
 import io.floatvalve.internal.consume.ForTests.Settlement;
-import io.floatvalve.internal.model.Ordering;
+import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.testkit.FaultProxy.Cut;
 import io.floatvalve.testkit.FaultProxy.Direction;
 import java.time.Duration;

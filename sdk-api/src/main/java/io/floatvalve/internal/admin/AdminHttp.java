@@ -1,4 +1,4 @@
-package io.floatvalve.internal.util;
+package io.floatvalve.internal.admin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,4 +1,4 @@
-package io.floatvalve.internal.util;
+package io.floatvalve.internal.admin;
 
 import java.time.Duration;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.floatvalve.internal.model;
+package io.floatvalve.internal.spi;
 
 import java.util.Objects;
 

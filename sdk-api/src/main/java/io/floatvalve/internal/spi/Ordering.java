@@ -1,4 +1,4 @@
-package io.floatvalve.internal.model;
+package io.floatvalve.internal.spi;
 
 /**
  * The order in which a consumer handles messages. On Pulsar, it determines the subscription type.
