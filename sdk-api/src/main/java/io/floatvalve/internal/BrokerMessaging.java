@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,22 +37,12 @@ public abstract class BrokerMessaging implements Messaging {
   /** Problems that the subclass has reported. The key contains the code and the source. */
   private final Map<String, Health.Finding> problems = new ConcurrentSkipListMap<>();
 
-  /**
-   * Creates an object without publishers and consumers.
-   *
-   * @param interceptors in the order in which they are called; each interceptor calls the next
-   * @param listener receives each event; all calls come from one thread
-   * @param closeTimeout the timeout of {@link #close()}
-   */
-  protected BrokerMessaging(
-      Broker broker,
-      List<Interceptor> interceptors,
-      Consumer<Event> listener,
-      Duration closeTimeout) {
-    this.engine = Engine.create(broker, listener);
+  /** Creates an object without publishers and consumers. */
+  protected BrokerMessaging(Broker broker, MessagingSettings settings) {
+    this.engine = new Engine(broker, settings);
     this.metrics = new EngineMetrics(engine.publishers(), engine.consumers());
-    this.interceptor = Interceptors.compose(interceptors);
-    this.closeTimeout = closeTimeout;
+    this.interceptor = Interceptors.compose(settings.interceptors());
+    this.closeTimeout = settings.closeTimeout();
   }
 
   protected final Publishers publishers() {

@@ -45,16 +45,16 @@ public final class Engine implements AutoCloseable {
   private final Publishers publishing;
   private final Consumers consuming;
 
-  private Engine(Broker broker, Consumer<Event> listener) {
+  Engine(Broker broker, MessagingSettings settings) {
     this.broker = Objects.requireNonNull(broker, "broker");
-    this.log = new EventLog(Objects.requireNonNull(listener, "listener"));
-    this.publishing = new Publishers(broker, log, startup);
-    this.consuming = new Consumers(broker, log, startup);
+    this.log = new EventLog(settings.listeners());
+    this.publishing = new Publishers(broker, log, startup, settings.timeouts());
+    this.consuming = new Consumers(broker, log, startup, settings.timeouts());
   }
 
   /** Creates an engine. The listener receives each event; all calls come from one thread. */
   public static Engine create(Broker broker, Consumer<Event> listener) {
-    return new Engine(broker, listener);
+    return new Engine(broker, MessagingSettings.DEFAULTS.plusListener(listener));
   }
 
   void report(Event event) {
@@ -63,7 +63,7 @@ public final class Engine implements AutoCloseable {
 
   /** Creates an engine without an event listener, for tests. */
   public static Engine forTests(Broker broker) {
-    return new Engine(broker, event -> {});
+    return new Engine(broker, MessagingSettings.DEFAULTS);
   }
 
   /**

@@ -2,6 +2,7 @@ package io.floatvalve.internal;
 
 import io.floatvalve.Event;
 import io.floatvalve.internal.event.Printable;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -22,8 +23,11 @@ final class EventLog implements Consumer<Event> {
   private final EventLoop<Event> listener;
   private final AtomicLong reportedDrops = new AtomicLong();
 
-  EventLog(Consumer<Event> listener) {
-    this.listener = new EventLoop<>("floatvalve-events", listener);
+  EventLog(List<Consumer<Event>> listeners) {
+    this.listener =
+        new EventLoop<>(
+            "floatvalve-events",
+            event -> listeners.forEach(each -> EventLoop.callListener(() -> each.accept(event))));
   }
 
   /**

@@ -99,7 +99,7 @@ final class EventLoop<E> implements Consumer<E> {
     }
   }
 
-  private static void callListener(Runnable event) {
+  static void callListener(Runnable event) {
     try {
       event.run();
     } catch (Throwable e) {

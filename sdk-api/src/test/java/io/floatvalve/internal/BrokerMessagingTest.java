@@ -116,14 +116,15 @@ final class BrokerMessagingTest {
     TestMessaging(Queue<Event> events) {
       super(
           new NoBroker(),
-          List.of(),
-          event -> {
-            if (event.source().equals("fail")) {
-              throw new AssertionError("caused by the test");
-            }
-            events.add(event);
-          },
-          Duration.ofSeconds(5));
+          MessagingSettings.DEFAULTS
+              .plusListener(
+                  event -> {
+                    if (event.source().equals("fail")) {
+                      throw new AssertionError("caused by the test");
+                    }
+                    events.add(event);
+                  })
+              .withCloseTimeout(Duration.ofSeconds(5)));
     }
 
     @Override

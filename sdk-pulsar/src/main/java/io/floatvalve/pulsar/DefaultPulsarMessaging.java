@@ -19,7 +19,7 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
   private final String name;
 
   DefaultPulsarMessaging(MessagingBuilder settings, PulsarBroker broker) {
-    super(broker, settings.interceptors, settings.listener, settings.closeTimeout);
+    super(broker, settings.common);
     this.broker = broker;
     this.name = settings.name == null ? broker.describe() : settings.name;
     String adminUrl = settings.adminUrl;

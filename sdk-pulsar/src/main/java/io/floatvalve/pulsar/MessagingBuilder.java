@@ -2,9 +2,9 @@ package io.floatvalve.pulsar;
 
 import io.floatvalve.Event;
 import io.floatvalve.Interceptor;
+import io.floatvalve.internal.MessagingSettings;
+import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -18,9 +18,7 @@ final class MessagingBuilder implements PulsarMessaging.Builder {
   private Consumer<ClientBuilder> client = settings -> {};
   @Nullable String adminUrl;
   @Nullable String name;
-  Duration closeTimeout = Duration.ofSeconds(30);
-  final List<Interceptor> interceptors = new ArrayList<>();
-  Consumer<Event> listener = event -> {};
+  MessagingSettings common = MessagingSettings.DEFAULTS;
 
   @Override
   public PulsarMessaging.Builder serviceUrl(String url) {
@@ -54,22 +52,19 @@ final class MessagingBuilder implements PulsarMessaging.Builder {
 
   @Override
   public PulsarMessaging.Builder closeTimeout(Duration timeout) {
-    if (timeout.isNegative()) {
-      throw new IllegalArgumentException("closeTimeout must not be negative, was " + timeout);
-    }
-    closeTimeout = timeout;
+    common = common.withCloseTimeout(timeout);
     return this;
   }
 
   @Override
   public PulsarMessaging.Builder interceptor(Interceptor interceptor) {
-    interceptors.add(Objects.requireNonNull(interceptor, "interceptor"));
+    common = common.plusInterceptor(interceptor);
     return this;
   }
 
   @Override
   public PulsarMessaging.Builder onEvent(Consumer<Event> listener) {
-    this.listener = Objects.requireNonNull(listener, "listener");
+    common = common.plusListener(listener);
     return this;
   }
 
@@ -80,5 +75,11 @@ final class MessagingBuilder implements PulsarMessaging.Builder {
     }
     return new DefaultPulsarMessaging(
         this, new PulsarBroker(new ClientSettings(serviceUrl, token, client)));
+  }
+
+  /** Lets tests shorten the times that applications cannot set. */
+  MessagingBuilder timeouts(Timeouts timeouts) {
+    common = common.withTimeouts(timeouts);
+    return this;
   }
 }

@@ -71,7 +71,7 @@ final class ArchitectureTest {
             "io.floatvalve.internal", // BrokerMessaging
             "io.floatvalve.internal.consume",
             "io.floatvalve.internal.publish",
-            "io.floatvalve.internal.spi",
+            "io.floatvalve.internal.admin",
             "io.floatvalve.internal.health", // only for BrokerStatistics
             "io.floatvalve.internal.spi",
             "io.floatvalve.internal.util")

@@ -27,7 +27,7 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
 
   private DefaultRabbitMessaging(
       MessagingBuilder builder, ConnectionSettings settings, RabbitBroker broker) {
-    super(broker, builder.interceptors, builder.listener, builder.closeTimeout);
+    super(broker, builder.common);
     this.broker = broker;
     this.name = "RabbitMQ at " + settings.hosts();
     this.maxMessageBytes = builder.maxMessageBytes;

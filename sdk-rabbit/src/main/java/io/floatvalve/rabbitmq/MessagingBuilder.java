@@ -5,9 +5,9 @@ import static io.floatvalve.internal.util.Bounds.within;
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.Event;
 import io.floatvalve.Interceptor;
+import io.floatvalve.internal.MessagingSettings;
+import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -23,9 +23,7 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
   private String name = "floatvalve";
   @Nullable String managementUri;
   int maxMessageBytes = 16 << 20;
-  Duration closeTimeout = Duration.ofSeconds(30);
-  final List<Interceptor> interceptors = new ArrayList<>();
-  Consumer<Event> listener = event -> {};
+  MessagingSettings common = MessagingSettings.DEFAULTS;
 
   @Override
   public MessagingBuilder uri(String... uris) {
@@ -83,19 +81,19 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
 
   @Override
   public MessagingBuilder closeTimeout(Duration timeout) {
-    this.closeTimeout = within("closeTimeout", timeout, Duration.ZERO, Duration.ofDays(365));
+    common = common.withCloseTimeout(timeout);
     return this;
   }
 
   @Override
   public MessagingBuilder interceptor(Interceptor interceptor) {
-    interceptors.add(Objects.requireNonNull(interceptor, "interceptor"));
+    common = common.plusInterceptor(interceptor);
     return this;
   }
 
   @Override
   public MessagingBuilder onEvent(Consumer<Event> listener) {
-    this.listener = this.listener.andThen(Objects.requireNonNull(listener, "listener"));
+    common = common.plusListener(listener);
     return this;
   }
 
@@ -116,5 +114,11 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
       settings = settings.withCredentialsFrom(credentials);
     }
     return sslContext == null ? settings : settings.withSslContext(sslContext);
+  }
+
+  /** Lets tests shorten the times that applications cannot set. */
+  MessagingBuilder timeouts(Timeouts timeouts) {
+    common = common.withTimeouts(timeouts);
+    return this;
   }
 }

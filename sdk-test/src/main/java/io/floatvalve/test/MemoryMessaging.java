@@ -6,6 +6,7 @@ import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.BrokerMessaging;
+import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.internal.consume.AbstractConsumerBuilder;
 import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.spi.Address;
@@ -28,7 +29,7 @@ final class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging
    * @param timeout how long {@code awaitIdle} and {@code close} wait at most
    */
   MemoryMessaging(MemoryBroker broker, Duration timeout) {
-    super(broker, List.of(), event -> {}, timeout);
+    super(broker, MessagingSettings.DEFAULTS.withCloseTimeout(timeout));
     this.broker = broker;
     this.timeout = timeout;
   }

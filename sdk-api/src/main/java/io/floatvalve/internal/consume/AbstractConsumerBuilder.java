@@ -15,6 +15,7 @@ import io.floatvalve.RateLimit;
 import io.floatvalve.internal.flow.PrefetchPolicy;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -54,7 +55,13 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
     this.address = address;
     this.codec = Objects.requireNonNull(codec, "codec");
     this.interceptor = interceptor;
-    this.settings = ConsumerSettings.from(address);
+    Timeouts timeouts = consumers.timeouts();
+    this.settings =
+        ConsumerSettings.from(address)
+            .withOpenTimeout(timeouts.open())
+            .withCloseTimeout(timeouts.consumerClose())
+            .withHandlerWarning(timeouts.handlerWarning())
+            .withStallWarning(timeouts.stallWarning());
   }
 
   /** Returns the broker-specific settings, or null. */

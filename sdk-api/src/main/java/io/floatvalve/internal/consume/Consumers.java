@@ -12,6 +12,7 @@ import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +31,7 @@ public final class Consumers {
   private final Broker broker;
   private final Consumer<Event> events;
   private final StartupWait startup;
+  private final Timeouts timeouts;
   private final ConsumerTimer timer = new ConsumerTimer();
   private final SharedThreads handlerThreads = new SharedThreads("floatvalve-handler");
   private final SharedThreads recoveryThreads = new SharedThreads("floatvalve-reconnect");
@@ -43,7 +45,8 @@ public final class Consumers {
    * @param events receives events; must not block
    * @param startup limits how long the start of a consumer waits for the broker
    */
-  public Consumers(Broker broker, Consumer<Event> events, StartupWait startup) {
+  public Consumers(Broker broker, Consumer<Event> events, StartupWait startup, Timeouts timeouts) {
+    this.timeouts = timeouts;
     this.broker = broker;
     this.startup = startup;
     this.events = events;
@@ -137,6 +140,10 @@ public final class Consumers {
 
   private static BrokerException closed() {
     return new BrokerException(BrokerException.Kind.CLOSED, "messaging is closed", null);
+  }
+
+  Timeouts timeouts() {
+    return timeouts;
   }
 
   ConsumerTimer timer() {

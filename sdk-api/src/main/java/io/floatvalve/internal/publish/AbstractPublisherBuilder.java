@@ -33,7 +33,10 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
     this.publishers = Objects.requireNonNull(publishers, "publishers");
     this.codec = Objects.requireNonNull(codec, "codec");
     this.interceptor = interceptor;
-    this.settings = PublisherSettings.to(address);
+    this.settings =
+        PublisherSettings.to(address)
+            .withOpenTimeout(publishers.timeouts().open())
+            .withStallWarning(publishers.timeouts().stallWarning());
   }
 
   /** Returns the broker-specific settings, or null. */

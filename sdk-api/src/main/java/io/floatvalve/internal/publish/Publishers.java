@@ -7,6 +7,7 @@ import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,6 +49,7 @@ public final class Publishers {
   private final Broker broker;
   private final Consumer<Event> events;
   private final StartupWait startup;
+  private final Timeouts timeouts;
   private final Set<PublisherEngine> publishers = ConcurrentHashMap.newKeySet();
   private final SenderThread sender;
   private final OutcomeDispatcher outcomes;
@@ -62,7 +64,7 @@ public final class Publishers {
       (addresses, group, name) -> Optional.empty();
 
   Publishers(Broker broker, Consumer<Event> events) {
-    this(broker, events, new StartupWait(), Thread::start);
+    this(broker, events, new StartupWait(), Timeouts.DEFAULTS, Thread::start);
   }
 
   /**
@@ -71,15 +73,21 @@ public final class Publishers {
    * @param events receives events; must not block
    * @param startup limits how long {@link #open} waits for the broker
    */
-  public Publishers(Broker broker, Consumer<Event> events, StartupWait startup) {
-    this(broker, events, startup, Thread::start);
+  public Publishers(Broker broker, Consumer<Event> events, StartupWait startup, Timeouts timeouts) {
+    this(broker, events, startup, timeouts, Thread::start);
   }
 
   /**
    * Like the public constructor, but starts threads with {@code starter}, so that a test can
    * simulate a process that cannot have more threads.
    */
-  Publishers(Broker broker, Consumer<Event> events, StartupWait startup, Consumer<Thread> starter) {
+  Publishers(
+      Broker broker,
+      Consumer<Event> events,
+      StartupWait startup,
+      Timeouts timeouts,
+      Consumer<Thread> starter) {
+    this.timeouts = timeouts;
     this.sender = new SenderThread(starter);
     this.broker = broker;
     this.events = events;
@@ -368,5 +376,9 @@ public final class Publishers {
     } catch (RuntimeException e) { // a bug; the timer must continue for other publishers
       LOG.error("{}: a timer task failed", publisher, e);
     }
+  }
+
+  Timeouts timeouts() {
+    return timeouts;
   }
 }

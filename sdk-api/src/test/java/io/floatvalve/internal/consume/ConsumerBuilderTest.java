@@ -14,6 +14,7 @@ import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -38,7 +39,8 @@ final class ConsumerBuilderTest {
 
   private final FakeConsumeBroker broker = new FakeConsumeBroker();
   private final Queue<Event> events = new ConcurrentLinkedQueue<>();
-  private final Consumers consumers = new Consumers(broker, events::add, new StartupWait());
+  private final Consumers consumers =
+      new Consumers(broker, events::add, new StartupWait(), Timeouts.DEFAULTS);
 
   private static final class Builder<T> extends AbstractConsumerBuilder<T, ConsumerBuilder<T>> {
     Builder(Consumers consumers, Codec<T> codec, @Nullable Interceptor interceptor) {

@@ -14,6 +14,7 @@ import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.spi.Timeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -40,7 +41,8 @@ final class ConsumerExplainTest {
 
   private final FakeConsumeBroker broker = new FakeConsumeBroker();
   private final Queue<Event> events = new ConcurrentLinkedQueue<>();
-  private final Consumers consumers = new Consumers(broker, events::add, new StartupWait());
+  private final Consumers consumers =
+      new Consumers(broker, events::add, new StartupWait(), Timeouts.DEFAULTS);
   private final ConsumerSettings settings =
       ConsumerSettings.from(Address.topic("t"))
           .withCloseTimeout(Duration.ZERO)
@@ -103,7 +105,8 @@ final class ConsumerExplainTest {
   void idleAndPausedConsumers_areNotReportedAsStalled() throws Exception {
     FakeConsumeBroker idleBroker = new FakeConsumeBroker();
     Queue<Event> reported = new ConcurrentLinkedQueue<>();
-    Consumers idleConsumers = new Consumers(idleBroker, reported::add, new StartupWait());
+    Consumers idleConsumers =
+        new Consumers(idleBroker, reported::add, new StartupWait(), Timeouts.DEFAULTS);
     Consumer idle = idleConsumers.open(settings);
     idle.handle(delivery -> Settlement.ack());
     idleBroker.publish(3);
@@ -112,14 +115,16 @@ final class ConsumerExplainTest {
     broker.publish(1);
     assertThat(withoutWarning.receive(LIMIT)).isPresent();
     FakeConsumeBroker pausedBroker = new FakeConsumeBroker();
-    Consumers pausedConsumers = new Consumers(pausedBroker, reported::add, new StartupWait());
+    Consumers pausedConsumers =
+        new Consumers(pausedBroker, reported::add, new StartupWait(), Timeouts.DEFAULTS);
     Consumer paused = pausedConsumers.open(settings);
     paused.handle(delivery -> Settlement.ack());
     paused.pause();
     pausedBroker.publish(3);
 
     FakeConsumeBroker stalledBroker = new FakeConsumeBroker();
-    Consumers stalledConsumers = new Consumers(stalledBroker, reported::add, new StartupWait());
+    Consumers stalledConsumers =
+        new Consumers(stalledBroker, reported::add, new StartupWait(), Timeouts.DEFAULTS);
     Consumer stalled = stalledConsumers.open(settings.withStallWarning(Duration.ofSeconds(2)));
     stalled.handleAsync(delivery -> new CompletableFuture<>());
     stalledBroker.publish(1);

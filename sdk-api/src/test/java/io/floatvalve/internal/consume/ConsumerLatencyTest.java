@@ -10,6 +10,7 @@ import io.floatvalve.internal.consume.ForTests.Settlement;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
@@ -21,7 +22,8 @@ class ConsumerLatencyTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
   private final FakeConsumeBroker broker = new FakeConsumeBroker();
-  private final Consumers consumers = new Consumers(broker, event -> {}, new StartupWait());
+  private final Consumers consumers =
+      new Consumers(broker, event -> {}, new StartupWait(), Timeouts.DEFAULTS);
   private final ConsumerSettings settings = ConsumerSettings.from(Address.queue("q"));
 
   @AfterEach

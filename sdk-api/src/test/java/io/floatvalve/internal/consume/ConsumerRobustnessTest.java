@@ -11,6 +11,7 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.internal.util.Backoff;
 import java.time.Duration;
 import java.util.List;
@@ -33,7 +34,8 @@ final class ConsumerRobustnessTest {
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
   private final FakeConsumeBroker broker = new FakeConsumeBroker();
-  private final Consumers consumers = new Consumers(broker, event -> {}, new StartupWait());
+  private final Consumers consumers =
+      new Consumers(broker, event -> {}, new StartupWait(), Timeouts.DEFAULTS);
   private final ConsumerSettings settings =
       ConsumerSettings.from(Address.topic("t"))
           .withRetryDelays(List.of(Duration.ZERO))

@@ -16,6 +16,7 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -52,7 +53,8 @@ final class ConsumerTest {
 
   private final FakeConsumeBroker broker = new FakeConsumeBroker();
   private final Queue<Event> events = new ConcurrentLinkedQueue<>();
-  private final Consumers consumers = new Consumers(broker, events::add, new StartupWait());
+  private final Consumers consumers =
+      new Consumers(broker, events::add, new StartupWait(), Timeouts.DEFAULTS);
   private final ConsumerSettings settings =
       ConsumerSettings.from(Address.topic("t"))
           .withDeadLetter(Address.topic("dead"))

@@ -10,6 +10,7 @@ import io.floatvalve.internal.flow.PrefetchPolicy;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,7 +39,8 @@ final class DispatcherTest {
   private static final int WORKERS = 4;
 
   private final FakeConsumeBroker broker = new FakeConsumeBroker();
-  private final Consumers consumers = new Consumers(broker, event -> {}, new StartupWait());
+  private final Consumers consumers =
+      new Consumers(broker, event -> {}, new StartupWait(), Timeouts.DEFAULTS);
   private final ConsumerSettings settings =
       ConsumerSettings.from(Address.topic("t"))
           .withOrdering(Ordering.BY_KEY)

@@ -19,6 +19,7 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.spi.Timeouts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -643,6 +644,7 @@ class PublisherEngineTest {
             broker,
             events::add,
             new StartupWait(),
+            Timeouts.DEFAULTS,
             thread -> {
               if (failures.merge(thread.getName().replaceAll("-\\d+", ""), 1, Integer::sum) <= 2) {
                 throw new OutOfMemoryError("unable to create native thread");
