@@ -1,9 +1,11 @@
 package io.floatvalve.pulsar;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
@@ -38,6 +40,7 @@ final class ArchitectureTest {
         .haveNameMatching(
             "java\\.io\\.Object(Input|Output)Stream|java\\.beans\\.XML.*|java\\.rmi\\..*"
                 + "|javax\\.management\\..*|javax\\.naming\\..*")
+        .allowEmptyShould(false)
         .check(CLASSES);
   }
 
@@ -55,27 +58,40 @@ final class ArchitectureTest {
 
   @Test
   void onlyTheListedPackages_areUsed() {
+    String[] allowed = {
+      "java..",
+      "javax.net.ssl",
+      "org.jspecify..",
+      "org.slf4j..",
+      "org.apache.pulsar.client.api..",
+      "org.apache.pulsar.common.api", // EncryptionContext
+      "org.apache.pulsar.common.schema",
+      "io.floatvalve",
+      "io.floatvalve.pulsar",
+      "io.floatvalve.internal", // BrokerMessaging
+      "io.floatvalve.internal.consume",
+      "io.floatvalve.internal.publish",
+      "io.floatvalve.internal.admin",
+      "io.floatvalve.internal.health", // only for BrokerStatistics
+      "io.floatvalve.internal.spi",
+      "io.floatvalve.internal.util"
+    };
+
     classes()
         .should()
         .onlyDependOnClassesThat()
-        .resideInAnyPackage(
-            "java..",
-            "javax.net.ssl",
-            "org.jspecify..",
-            "org.slf4j..",
-            "org.apache.pulsar.client.api..",
-            "org.apache.pulsar.common.api", // EncryptionContext
-            "org.apache.pulsar.common.schema",
-            "io.floatvalve",
-            "io.floatvalve.pulsar",
-            "io.floatvalve.internal", // BrokerMessaging
-            "io.floatvalve.internal.consume",
-            "io.floatvalve.internal.publish",
-            "io.floatvalve.internal.admin",
-            "io.floatvalve.internal.health", // only for BrokerStatistics
-            "io.floatvalve.internal.spi",
-            "io.floatvalve.internal.util")
+        .resideInAnyPackage(allowed)
+        .allowEmptyShould(false)
         .check(CLASSES);
+    List<JavaClass> used =
+        CLASSES.stream()
+            .flatMap(each -> each.getDirectDependenciesFromSelf().stream())
+            .map(Dependency::getTargetClass)
+            .toList();
+    assertThat(allowed)
+        .filteredOn(each -> used.stream().noneMatch(resideInAPackage(each)))
+        .as("listed packages that match no class in use")
+        .isEmpty();
   }
 
   /**

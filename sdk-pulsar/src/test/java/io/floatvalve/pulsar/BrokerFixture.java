@@ -2,17 +2,12 @@ package io.floatvalve.pulsar;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.floatvalve.Event;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.consume.ConsumerSettings;
-import io.floatvalve.internal.consume.ForTests.Delivery;
+import io.floatvalve.Delivery;
 import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
-import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.Ordering;
-import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarTap;
@@ -101,40 +96,29 @@ final class BrokerFixture implements AutoCloseable {
         settings.andThen(client -> client.listenerName(PulsarNode.PROXY_LISTENER)));
   }
 
-  static Engine messaging(PulsarNode node) {
-    return messaging(ClientSettings.at(node.serviceUrl()));
+  /** Returns a builder whose {@code close()} does not wait for the threads of Pulsar's client. */
+  static PulsarMessaging.Builder builder(String serviceUrl) {
+    return new MessagingBuilder()
+        .timeouts(Timeouts.DEFAULTS.withOpen(Duration.ofSeconds(30)))
+        .serviceUrl(serviceUrl)
+        .closeTimeout(CLOSE_TIMEOUT);
   }
 
-  static Engine messaging(ClientSettings settings) {
-    return messaging(settings, event -> {});
+  static PulsarMessaging.Builder builder(FaultProxy proxy) {
+    return builder("pulsar://" + proxy.host() + ":" + proxy.port())
+        .client(client -> client.listenerName(PulsarNode.PROXY_LISTENER));
   }
 
-  static Engine messaging(ClientSettings settings, Consumer<Event> listener) {
-    return Engine.create(new QuickCloseBroker(new PulsarBroker(settings)), listener);
+  static PulsarMessaging messaging(PulsarNode node) {
+    return builder(node.serviceUrl()).build();
   }
 
-  private record QuickCloseBroker(Broker broker) implements Broker {
-    @Override
-    public String describe() {
-      return broker.describe();
-    }
+  static PulsarMessaging messaging(FaultProxy proxy) {
+    return builder(proxy).build();
+  }
 
-    @Override
-    public PublishLink openPublish(PublishRequest request, PublishLink.Listener listener)
-        throws BrokerException {
-      return broker.openPublish(request, listener);
-    }
-
-    @Override
-    public ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener)
-        throws BrokerException {
-      return broker.openReceive(request, listener);
-    }
-
-    @Override
-    public void close(Duration timeout) {
-      broker.close(CLOSE_TIMEOUT);
-    }
+  static PulsarMessaging messagingWithAdmin(PulsarNode node) {
+    return builder(node.serviceUrl()).adminUrl(node.adminUrl()).build();
   }
 
   /** Returns a topic name that no other test uses. */
@@ -233,15 +217,12 @@ final class BrokerFixture implements AutoCloseable {
     return Integer.parseInt(new String(received.message().payload(), UTF_8));
   }
 
-  /** Returns the settings of a consumer with the subscription {@code s}. */
-  static ConsumerSettings from(String topic) {
-    return ConsumerSettings.from(Address.topic(topic))
-        .withGroup("s")
-        .withOpenTimeout(Duration.ofSeconds(30))
-        .withNative(SubscriptionSettings.defaults());
+  /** Returns the builder of a consumer with the subscription {@code s}. */
+  static PulsarConsumerBuilder<byte[]> from(PulsarMessaging messaging, String topic) {
+    return messaging.consumer(topic).subscription("s");
   }
 
-  static int numberOf(Delivery delivery) {
+  static int numberOf(Delivery<?> delivery) {
     return Integer.parseInt(new String(delivery.message().payload(), UTF_8));
   }
 

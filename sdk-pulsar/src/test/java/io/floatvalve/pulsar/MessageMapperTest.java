@@ -1,36 +1,29 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.pulsar.BrokerFixture.from;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Confirmed;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.consume.ConsumerSettings;
-import io.floatvalve.internal.consume.ForTests.Delivery;
-import io.floatvalve.internal.consume.ForTests.PullConsumer;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.spi.BrokerException;
-import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.Publisher;
+import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.CompressionType;
 import org.apache.pulsar.client.api.MessageIdAdv;
-import org.apache.pulsar.client.api.ProducerBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,26 +33,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 @NeedsPulsar(ownProcess = true)
 @Timeout(300)
 final class MessageMapperTest {
-  private static PublisherSettings to(String topic) {
-    return PublisherSettings.to(Address.topic(topic))
-        .withOpenTimeout(Duration.ofSeconds(30))
-        .withTimeout(Duration.ofSeconds(30));
+
+  private static PullConsumer<byte[]> consumer(PulsarMessaging messaging, String topic) {
+    return from(messaging, topic).pull();
   }
 
-  private static ProducerSettings with(java.util.function.Consumer<ProducerBuilder<?>> settings) {
-    return new ProducerSettings(null, settings);
-  }
-
-  private static PullConsumer consumer(Engine messaging, String topic) {
-    return messaging.pullConsumer(
-        ConsumerSettings.from(Address.topic(topic))
-            .withGroup("s")
-            .withOpenTimeout(Duration.ofSeconds(30))
-            .withNative(SubscriptionSettings.defaults()));
-  }
-
-  private static Delivery next(PullConsumer consumer) throws Exception {
-    return consumer.receive(Duration.ofSeconds(60)).orElseThrow();
+  private static Delivery<byte[]> next(PullConsumer<byte[]> consumer) throws Exception {
+    return Objects.requireNonNull(consumer.poll(Duration.ofSeconds(60)));
   }
 
   @Test
@@ -79,10 +59,10 @@ final class MessageMapperTest {
             .timestamp(Instant.ofEpochMilli(1_700_000_000_123L))
             .priority(7)
             .build();
-    try (Engine messaging = BrokerFixture.messaging(node);
-        PullConsumer consumer = consumer(messaging, topic)) {
-      PublisherEngine publisher = messaging.publisher(to(topic));
-      assertThat(publisher.publish(sent).get(60, TimeUnit.SECONDS).kind())
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      PullConsumer<byte[]> consumer = consumer(messaging, topic);
+      Publisher<byte[]> publisher = messaging.publisher(topic).open();
+      assertThat(publisher.publishAsync(sent).get(60, TimeUnit.SECONDS).kind())
           .isEqualTo(PublishOutcome.Kind.CONFIRMED);
 
       Message received = next(consumer).message();
@@ -97,12 +77,12 @@ final class MessageMapperTest {
   @Test
   void confirm_containsTheMessageId(PulsarNode node) throws Exception {
     String topic = topic("receipt");
-    try (Engine messaging = BrokerFixture.messaging(node);
-        PullConsumer consumer = consumer(messaging, topic)) {
-      PublisherEngine publisher = messaging.publisher(to(topic));
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      PullConsumer<byte[]> consumer = consumer(messaging, topic);
+      Publisher<byte[]> publisher = messaging.publisher(topic).open();
 
       Confirmed confirmed =
-          (Confirmed) publisher.publish(Message.of(new byte[1])).get(60, TimeUnit.SECONDS);
+          (Confirmed) publisher.publishAsync(Message.of(new byte[1])).get(60, TimeUnit.SECONDS);
 
       var received =
           (org.apache.pulsar.client.api.Message<?>)
@@ -134,13 +114,14 @@ final class MessageMapperTest {
 
   @Test
   void messageWithAnUnsupportedProperty_isNotSent(PulsarNode node) throws Exception {
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      PublisherEngine publisher = messaging.publisher(to(topic("refused")));
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Publisher<byte[]> publisher = messaging.publisher(topic("refused")).open();
 
       NotSent refused =
           (NotSent)
               publisher
-                  .publish(Message.builder(new byte[1]).expiration(Duration.ofSeconds(1)).build())
+                  .publishAsync(
+                      Message.builder(new byte[1]).expiration(Duration.ofSeconds(1)).build())
                   .get(60, TimeUnit.SECONDS);
 
       assertThat(refused.reason()).isEqualTo(Reason.INVALID);
@@ -154,15 +135,16 @@ final class MessageMapperTest {
     String topic = topic("chunks");
     byte[] large = new byte[number(bytes)];
     new java.util.Random(1).nextBytes(large);
-    try (Engine messaging = BrokerFixture.messaging(node);
-        PullConsumer consumer = consumer(messaging, topic)) {
-      PublisherEngine publisher =
-          messaging.publisher(
-              to(topic)
-                  .withNative(
-                      with(p -> p.enableChunking(true).chunkMaxMessageSize(number(chunkBytes)))));
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      PullConsumer<byte[]> consumer = consumer(messaging, topic);
+      Publisher<byte[]> publisher =
+          messaging
+              .publisher(topic)
+              .configureProducer(
+                  p -> p.enableChunking(true).chunkMaxMessageSize(number(chunkBytes)))
+              .open();
 
-      var outcome = publisher.publish(Message.of(large)).get(60, TimeUnit.SECONDS);
+      var outcome = publisher.publishAsync(Message.of(large)).get(60, TimeUnit.SECONDS);
       assertThat(outcome.kind()).as("%s", outcome).isEqualTo(PublishOutcome.Kind.CONFIRMED);
       assertThat(next(consumer).message().payload()).isEqualTo(large);
     }
@@ -176,20 +158,23 @@ final class MessageMapperTest {
   void compressedMessagesWithOneKey_useOnePartition(PulsarNode node) throws Exception {
     String topic = topic("parts");
     node.rest().createPartitionedTopic(topic, 3);
-    try (Engine messaging = BrokerFixture.messaging(node);
-        PullConsumer consumer = consumer(messaging, topic)) {
-      PublisherEngine publisher =
-          messaging.publisher(
-              to(topic).withNative(with(p -> p.compressionType(CompressionType.LZ4))));
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      PullConsumer<byte[]> consumer = consumer(messaging, topic);
+      Publisher<byte[]> publisher =
+          messaging
+              .publisher(topic)
+              .configureProducer(p -> p.compressionType(CompressionType.LZ4))
+              .open();
       for (int i = 0; i < 60; i++) {
-        var unused = publisher.publish(Message.builder(new byte[5_000]).key("k" + i % 6).build());
+        var unused =
+            publisher.publishAsync(Message.builder(new byte[5_000]).key("k" + i % 6).build());
       }
-      assertThat(publisher.flush(Duration.ofSeconds(60))).isZero();
+      assertThat(publisher.flush(Duration.ofSeconds(60))).isTrue();
 
       Set<String> keysWithPartitions = new HashSet<>();
       Set<String> partitions = new HashSet<>();
       for (int i = 0; i < 60; i++) {
-        Delivery received = next(consumer);
+        Delivery<byte[]> received = next(consumer);
         String from =
             ((org.apache.pulsar.client.api.Message<?>)
                     received.unwrap(org.apache.pulsar.client.api.Message.class))
@@ -197,27 +182,10 @@ final class MessageMapperTest {
         assertThat(received.message().payload()).hasSize(5_000);
         keysWithPartitions.add(received.message().key() + " in " + from);
         partitions.add(from);
-        received.settle(io.floatvalve.internal.consume.ForTests.Settlement.ack());
+        received.ack();
       }
       assertThat(keysWithPartitions).as("partitions of six keys").hasSize(6);
       assertThat(partitions).hasSizeGreaterThan(1);
     }
-  }
-
-  @Test
-  void publisherWithInvalidSettings_isRefused() throws Exception {
-    List<BrokerException> failures = new ArrayList<>();
-    try (Engine messaging = BrokerFixture.messaging(ClientSettings.at("pulsar://127.0.0.1:1"))) {
-      for (PublisherSettings settings :
-          List.of(PublisherSettings.to(Address.queue("q")), to("t").withNative("what"))) {
-        failures.add(
-            catchThrowableOfType(BrokerException.class, () -> messaging.publisher(settings)));
-      }
-    }
-
-    assertThat(failures)
-        .extracting(BrokerException::kind)
-        .containsExactly(Kind.INVALID, Kind.INVALID);
-    assertThat(failures).allSatisfy(e -> assertThat(e).hasMessageContaining("127.0.0.1:1"));
   }
 }

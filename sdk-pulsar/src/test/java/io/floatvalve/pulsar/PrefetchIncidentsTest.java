@@ -6,23 +6,17 @@ import static io.floatvalve.pulsar.BrokerFixture.from;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.consume.ConsumerSettings;
-import io.floatvalve.internal.consume.ForTests.Consumer;
-import io.floatvalve.internal.consume.ForTests.Delivery;
-import io.floatvalve.internal.consume.ForTests.PullConsumer;
-import io.floatvalve.internal.consume.ForTests.Settlement;
-import io.floatvalve.internal.flow.PrefetchPolicy;
-import io.floatvalve.internal.health.BrokerStatisticsReader;
-import io.floatvalve.internal.health.DeliveryFinding;
-import io.floatvalve.internal.health.Explanation;
-import io.floatvalve.internal.health.Finding;
-import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.Delivery;
+import io.floatvalve.Health;
+import io.floatvalve.Message;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
@@ -30,6 +24,7 @@ import io.floatvalve.testkit.PulsarTap;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -37,7 +32,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.pulsar.client.api.Producer;
 import org.junit.jupiter.api.Tag;
@@ -52,17 +49,15 @@ final class PrefetchIncidentsTest {
   void pausedConsumer_handlesNoPrefetchedMessages(PulsarNode node) throws Exception {
     String topic = topic("incident");
     Queue<Integer> handled = new ConcurrentLinkedQueue<>();
-    try (Engine messaging = BrokerFixture.messaging(node);
-        Consumer consumer =
-            messaging.consumer(from(topic).withPrefetchPolicy(PrefetchPolicy.fixed(100)))) {
-      consumer.handle(
-          delivery -> {
-            handled.add(numberOf(delivery));
-            return Settlement.ack();
-          });
-      consumer.pause();
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      MessageConsumer consumer =
+          from(messaging, topic)
+              .concurrency(1)
+              .prefetch(101)
+              .start(delivery -> handled.add(numberOf(delivery)));
+      assertThat(consumer.pause(TIMEOUT)).isTrue();
       send(node, topic, 0, 500);
-      await().atMost(TIMEOUT).until(() -> consumer.status().waiting() == 100);
+      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.waiting") == 100);
 
       assertThat(handled).isEmpty();
       consumer.resume();
@@ -78,25 +73,23 @@ final class PrefetchIncidentsTest {
     Queue<Integer> handled = new ConcurrentLinkedQueue<>();
     PulsarTap tap = new PulsarTap();
     try (FaultProxy proxy = node.openProxy().tap(tap);
-        Engine messaging = BrokerFixture.messaging(BrokerFixture.through(proxy));
-        Consumer consumer =
-            messaging.consumer(from(topic).withPrefetchPolicy(PrefetchPolicy.fixed(10)))) {
-      consumer.handle(
-          delivery -> {
-            handled.add(numberOf(delivery));
-            return Settlement.ack();
-          });
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      MessageConsumer consumer =
+          from(messaging, topic)
+              .concurrency(1)
+              .prefetch(11)
+              .start(delivery -> handled.add(numberOf(delivery)));
       send(node, topic, 0, 15);
       await().atMost(TIMEOUT).until(() -> handled.size() == 15 && backlog(node, topic) == 0);
-      consumer.pause();
+      assertThat(consumer.pause(TIMEOUT)).isTrue();
       send(node, topic, 15, 105);
-      await().atMost(TIMEOUT).until(() -> consumer.status().waiting() == 10);
+      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.waiting") == 10);
       tap.clear();
 
       proxy.cut(FaultProxy.Cut.RESET);
       await()
           .atMost(TIMEOUT)
-          .until(() -> tap.permitsGranted() >= 10 && consumer.status().waiting() == 10);
+          .until(() -> tap.permitsGranted() >= 10 && count(messaging, "consumer.waiting") == 10);
 
       assertThat(handled).hasSize(15);
       assertThat(tap.permitsGranted()).isLessThanOrEqualTo(11); // 10, and one for the retry topic
@@ -119,14 +112,10 @@ final class PrefetchIncidentsTest {
       Map<Integer, Integer> handled = new ConcurrentHashMap<>();
       BatchCorrupter corrupter = new BatchCorrupter();
       try (FaultProxy proxy = node.openProxy().tap(corrupter);
-          Engine messaging = BrokerFixture.messaging(BrokerFixture.through(proxy));
-          Consumer consumer =
-              messaging.consumer(from(topic).withPrefetchPolicy(PrefetchPolicy.fixed(300)))) {
-        consumer.handle(
-            delivery -> {
-              handled.merge(numberOf(delivery), 1, Integer::sum);
-              return Settlement.ack();
-            });
+          PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+        from(messaging, topic)
+            .prefetch(300)
+            .start(delivery -> handled.merge(numberOf(delivery), 1, Integer::sum));
 
         // Pulsar's client acknowledges batches that it cannot read. Their messages are lost, but
         // Floatvalve counts the batches.
@@ -134,10 +123,10 @@ final class PrefetchIncidentsTest {
             .atMost(TIMEOUT)
             .untilAsserted(
                 () ->
-                    assertThat(handled.size() + 100 * consumer.status().broken())
-                        .as("%s; corrupted messages: %s", consumer.status(), corrupter.corrupted)
+                    assertThat(handled.size() + 100 * count(messaging, "consumer.unreadable"))
+                        .as("%s; corrupted messages: %s", messaging.explain(), corrupter.corrupted)
                         .isGreaterThanOrEqualTo(3000));
-        assertThat(consumer.status().broken()).isGreaterThanOrEqualTo(9);
+        assertThat(count(messaging, "consumer.unreadable")).isGreaterThanOrEqualTo(9);
         await().atMost(TIMEOUT).until(() -> backlog(node, topic) == 0);
       }
     }
@@ -151,41 +140,36 @@ final class PrefetchIncidentsTest {
     AtomicInteger byOther = new AtomicInteger();
     CountDownLatch go = new CountDownLatch(1);
     send(node, topic, 0, 100, 100);
-    ConsumerSettings settings =
-        from(topic).withPrefetchPolicy(PrefetchPolicy.fixed(1)).withConcurrency(1);
-    try (Engine messaging = BrokerFixture.messaging(node);
-        Consumer slow = messaging.consumer(settings)) {
-      slow.handle(
-          delivery -> {
-            go.await();
-            handled.merge(numberOf(delivery), 1, Integer::sum);
-            TimeUnit.MILLISECONDS.sleep(50);
-            return Settlement.ack();
-          });
-      await().atMost(TIMEOUT).until(() -> slow.status().waiting() == 99);
-      assertThat(slow.status().unusedPrefetch()).isNegative();
-      assertThat(slow.status().inHandlers()).isEqualTo(1);
+    try (PulsarMessaging messaging = BrokerFixture.messagingWithAdmin(node)) {
+      from(messaging, topic)
+          .prefetch(1)
+          .name("slow")
+          .start(
+              delivery -> {
+                go.await();
+                handled.merge(numberOf(delivery), 1, Integer::sum);
+                TimeUnit.MILLISECONDS.sleep(50);
+              });
+      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.waiting") == 99);
 
-      try (Consumer other = messaging.consumer(settings)) {
-        other.handle(
-            delivery -> {
-              byOther.incrementAndGet();
-              handled.merge(numberOf(delivery), 1, Integer::sum);
-              return Settlement.ack();
-            });
-        messaging.setStatisticsReader(admin(node));
-        DeliveryFinding.OtherConsumerHasMessages starved =
-            awaitFinding(other::explain, DeliveryFinding.OtherConsumerHasMessages.class);
-        assertThat(starved.otherUnusedPrefetch().orElse(0)).isNegative();
-        assertThat(starved.unacked()).isEqualTo(100);
-        assertThat(starved.evidence().toString()).contains("larger than its prefetch");
+      assertThat(count(messaging, "consumer.handlers.busy")).isEqualTo(1);
 
-        send(node, topic, 100, 1100, 100);
-        await().atMost(TIMEOUT).until(() -> byOther.get() == 1000);
-        go.countDown();
-        await().atMost(TIMEOUT).until(() -> handled.size() == 1100);
-        assertThat(handled).containsValue(1).doesNotContainValue(2);
-      }
+      from(messaging, topic)
+          .prefetch(1)
+          .name("other")
+          .start(
+              delivery -> {
+                byOther.incrementAndGet();
+                handled.merge(numberOf(delivery), 1, Integer::sum);
+              });
+      assertThat(awaitFinding(messaging, "other", "other-consumer-has-messages").problem())
+          .contains("has received 100 of", "larger than its prefetch");
+
+      send(node, topic, 100, 1100, 100);
+      await().atMost(TIMEOUT).until(() -> byOther.get() == 1000);
+      go.countDown();
+      await().atMost(TIMEOUT).until(() -> handled.size() == 1100);
+      assertThat(handled).containsValue(1).doesNotContainValue(2);
     }
   }
 
@@ -195,25 +179,14 @@ final class PrefetchIncidentsTest {
     send(node, topic, 0, 800);
     AtomicInteger byOther = new AtomicInteger();
     CountDownLatch stuck = new CountDownLatch(1);
-    try (Engine messaging = BrokerFixture.messaging(node);
-        Consumer busy = messaging.consumer(from(topic).withConcurrency(1))) {
-      busy.handle(
-          delivery -> {
-            stuck.await();
-            return Settlement.ack();
-          });
-      await().atMost(TIMEOUT).until(() -> busy.status().inHandlers() == 1);
-      try (Consumer other = messaging.consumer(from(topic))) {
-        other.handle(
-            delivery -> {
-              byOther.incrementAndGet();
-              return Settlement.ack();
-            });
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      from(messaging, topic).concurrency(1).name("busy").start(delivery -> stuck.await());
+      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.handlers.busy") == 1);
+      from(messaging, topic).name("other").start(delivery -> byOther.incrementAndGet());
 
-        await().atMost(TIMEOUT).until(() -> byOther.get() >= 720);
-        stuck.countDown();
-        await().atMost(TIMEOUT).until(() -> backlog(node, topic) == 0);
-      }
+      await().atMost(TIMEOUT).until(() -> byOther.get() >= 720);
+      stuck.countDown();
+      await().atMost(TIMEOUT).until(() -> backlog(node, topic) == 0);
     }
   }
 
@@ -221,15 +194,10 @@ final class PrefetchIncidentsTest {
   void batches_areReceived_withAPrefetchOfOne(PulsarNode node) throws Exception {
     String topic = topic("incident");
     AtomicInteger handled = new AtomicInteger();
-    assertThatThrownBy(() -> PrefetchPolicy.fixed(0)).isInstanceOf(IllegalArgumentException.class);
-    try (Engine messaging = BrokerFixture.messaging(node);
-        Consumer consumer =
-            messaging.consumer(from(topic).withPrefetchPolicy(PrefetchPolicy.fixed(1)))) {
-      consumer.handle(
-          delivery -> {
-            handled.incrementAndGet();
-            return Settlement.ack();
-          });
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      assertThatThrownBy(() -> from(messaging, topic).prefetch(0))
+          .isInstanceOf(IllegalArgumentException.class);
+      from(messaging, topic).prefetch(1).start(delivery -> handled.incrementAndGet());
 
       send(node, topic, 0, 5);
       send(node, topic, 5, 10, 5);
@@ -239,30 +207,25 @@ final class PrefetchIncidentsTest {
   }
 
   @Test
-  void adaptivePrefetch_staysBelowTheLimitOfUnackedMessages(PulsarNode node) throws Exception {
+  void prefetch_staysBelowTheLimitOfUnackedMessages(PulsarNode node) throws Exception {
     String topic = topic("incident");
     node.rest().createTopic(topic);
     node.rest().topicLimits(topic).setMaxUnackedMessagesPerConsumer(50);
     send(node, topic, 0, 500);
     AtomicInteger handled = new AtomicInteger();
     AtomicBoolean blocked = new AtomicBoolean();
-    try (Engine messaging = BrokerFixture.messaging(node);
-        Consumer consumer =
-            messaging.consumer(
-                from(topic)
-                    .withConcurrency(4)
-                    .withPrefetchPolicy(PrefetchPolicy.adaptive().withBounds(2, 20))
-                    .withNative(
-                        SubscriptionSettings.with(
-                            c -> c.acknowledgmentGroupTime(0, TimeUnit.SECONDS))))) {
-      consumer.handle(
-          delivery -> {
-            // Some calls are slow, so that prefetched messages stay unacknowledged for a while.
-            if (handled.incrementAndGet() % 50 == 0) {
-              TimeUnit.MILLISECONDS.sleep(200);
-            }
-            return Settlement.ack();
-          });
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      from(messaging, topic)
+          .concurrency(4)
+          .prefetch(24)
+          .configureConsumer(c -> c.acknowledgmentGroupTime(0, TimeUnit.SECONDS))
+          .start(
+              delivery -> {
+                // Some calls are slow, so that prefetched messages stay unacknowledged for a while.
+                if (handled.incrementAndGet() % 50 == 0) {
+                  TimeUnit.MILLISECONDS.sleep(200);
+                }
+              });
 
       await()
           .pollInterval(Duration.ofMillis(10))
@@ -279,41 +242,39 @@ final class PrefetchIncidentsTest {
     }
     // The next consumer allows 1,000 unacknowledged messages, but the broker allows only 50.
     send(node, topic, 500, 1000);
-    try (Engine messaging = BrokerFixture.messaging(node);
-        PullConsumer consumer =
-            messaging.pullConsumer(
-                from(topic)
-                    .withMaxUnsettled(1_000)
-                    .withPrefetchPolicy(PrefetchPolicy.fixed(100))
-                    .withCloseTimeout(Duration.ZERO))) {
-      messaging.setStatisticsReader(admin(node));
+    try (PulsarMessaging messaging = BrokerFixture.messagingWithAdmin(node)) {
+      PullConsumer<byte[]> consumer = from(messaging, topic).name("pulling").prefetch(1_000).pull();
       for (int i = 0; i < 50; i++) {
-        Delivery next = consumer.receive(TIMEOUT).orElseThrow();
+        Delivery<byte[]> next = Objects.requireNonNull(consumer.poll(TIMEOUT));
         if (i < 10) {
-          var unused = next.settle(Settlement.ack());
+          assertThat(next.ack()).isTrue();
         }
       }
-      DeliveryFinding.UnacknowledgedLimit full =
-          awaitFinding(consumer::explain, DeliveryFinding.UnacknowledgedLimit.class);
-      assertThat(full.limit()).isEqualTo(50);
-      assertThat(full.more()).isEqualTo(full.unacked() - 25);
-      assertThat(full.what()).contains(Long.toString(full.unacked()));
+      Health.Finding full = awaitFinding(messaging, "pulling", "unacknowledged-limit");
+      Matcher unacked =
+          Pattern.compile("(\\d+) are unacknowledged, of at most 50\\b").matcher(full.problem());
+      assertThat(unacked.find()).as(full.problem()).isTrue();
+      assertThat(full.advice())
+          .contains("at least " + (Long.parseLong(unacked.group(1)) - 25) + " messages");
     }
   }
 
-  private static BrokerStatisticsReader admin(PulsarNode node) {
-    return AdminReader.of(node.adminUrl(), null, Duration.ofMillis(200));
+  /** Waits until the first finding of a consumer has this code. */
+  private static Health.Finding awaitFinding(
+      PulsarMessaging messaging, String consumer, String code) {
+    return await()
+        .atMost(TIMEOUT)
+        .until(
+            () ->
+                messaging.health().findings().stream()
+                    .filter(each -> each.source().contains(consumer))
+                    .toList(),
+            all -> !all.isEmpty() && all.get(0).code().equals(code))
+        .get(0);
   }
 
-  /** Waits until the first problem that {@code explain} reports is of this type. */
-  private static <F extends Finding> F awaitFinding(Supplier<Explanation> explain, Class<F> kind) {
-    return kind.cast(
-        await()
-            .atMost(TIMEOUT)
-            .until(
-                () -> explain.get().findings(),
-                all -> !all.isEmpty() && kind.isInstance(all.get(0)))
-            .get(0));
+  private static PulsarConsumerBuilder<byte[]> byKey(PulsarMessaging messaging, String topic) {
+    return from(messaging, topic).orderedBy(Message::key).concurrency(20);
   }
 
   @Test
@@ -323,47 +284,42 @@ final class PrefetchIncidentsTest {
     AtomicInteger total = new AtomicInteger();
     AtomicInteger byNewConsumer = new AtomicInteger();
     CountDownLatch go = new CountDownLatch(1);
-    ConsumerSettings settings = from(topic).withOrdering(Ordering.BY_KEY).withConcurrency(20);
     sendKeyed(node, topic, "k", 0, 200);
-    try (Engine messaging = BrokerFixture.messaging(node);
-        Consumer oldConsumer =
-            messaging.consumer(settings.withPrefetchPolicy(PrefetchPolicy.fixed(200)))) {
-      oldConsumer.handle(
-          delivery -> {
-            go.await();
-            addNumber(byKey, delivery);
-            total.incrementAndGet();
-            return Settlement.ack();
-          });
-      await().atMost(TIMEOUT).until(() -> oldConsumer.status().inHandlers() == 20);
-      try (Consumer newConsumer = messaging.consumer(settings)) {
-        newConsumer.handle(
-            delivery -> {
-              addNumber(byKey, delivery);
-              byNewConsumer.incrementAndGet();
-              total.incrementAndGet();
-              return Settlement.ack();
-            });
-        sendKeyed(node, topic, "k", 200, 400);
-        sendKeyed(node, topic, "z", 0, 200);
-        await().atMost(TIMEOUT).until(() -> byNewConsumer.get() > 0);
-        messaging.setStatisticsReader(admin(node));
-        DeliveryFinding.KeysDraining draining =
-            awaitFinding(newConsumer::explain, DeliveryFinding.KeysDraining.class);
-        assertThat(draining.keys()).isPositive();
-        assertThat(draining.unacked()).isPositive();
-        assertThat(draining.holder()).isNotEmpty();
+    try (PulsarMessaging messaging = BrokerFixture.messagingWithAdmin(node)) {
+      byKey(messaging, topic)
+          .prefetch(220)
+          .name("oldConsumer")
+          .start(
+              delivery -> {
+                go.await();
+                addNumber(byKey, delivery);
+                total.incrementAndGet();
+              });
+      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.handlers.busy") == 20);
+      byKey(messaging, topic)
+          .name("newConsumer")
+          .start(
+              delivery -> {
+                addNumber(byKey, delivery);
+                byNewConsumer.incrementAndGet();
+                total.incrementAndGet();
+              });
+      sendKeyed(node, topic, "k", 200, 400);
+      sendKeyed(node, topic, "z", 0, 200);
+      await().atMost(TIMEOUT).until(() -> byNewConsumer.get() > 0);
+      assertThat(awaitFinding(messaging, "newConsumer", "keys-draining").problem())
+          .containsPattern("[1-9]\\d* key ranges .* until consumer .+ acknowledges [1-9]");
 
-        go.countDown();
-        await().atMost(TIMEOUT).until(() -> total.get() >= 600);
+      go.countDown();
+      await().atMost(TIMEOUT).until(() -> total.get() >= 600);
 
-        assertThat(total).hasValue(600);
-        assertThat(byKey.values()).allSatisfy(each -> assertThat(List.copyOf(each)).isSorted());
-      }
+      assertThat(total).hasValue(600);
+      assertThat(byKey.values()).allSatisfy(each -> assertThat(List.copyOf(each)).isSorted());
     }
   }
 
-  private static void addNumber(Map<String, Queue<Integer>> numbersByKey, Delivery delivery) {
+  private static void addNumber(
+      Map<String, Queue<Integer>> numbersByKey, Delivery<byte[]> delivery) {
     numbersByKey
         .computeIfAbsent(
             String.valueOf(delivery.message().key()), key -> new ConcurrentLinkedQueue<>())
@@ -393,24 +349,26 @@ final class PrefetchIncidentsTest {
   void prefetch_growsForAFastHandler(PulsarNode node) throws Exception {
     String topic = topic("incident");
     send(node, topic, 0, 20_000, 100);
+    CountDownLatch go = new CountDownLatch(1);
     AtomicInteger handled = new AtomicInteger();
-    AtomicInteger highest = new AtomicInteger();
-    try (Engine messaging = BrokerFixture.messaging(node);
-        Consumer consumer = messaging.consumer(from(topic))) {
-      int first = consumer.status().prefetch();
-      consumer.handle(
-          delivery -> {
-            TimeUnit.MICROSECONDS.sleep(100);
-            handled.incrementAndGet();
-            return Settlement.ack();
-          });
+    AtomicLong highest = new AtomicLong();
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      from(messaging, topic)
+          .start(
+              delivery -> {
+                go.await();
+                TimeUnit.MICROSECONDS.sleep(100);
+                handled.incrementAndGet();
+              });
+      long first = count(messaging, "consumer.prefetch");
+      go.countDown();
 
       await()
           .pollInterval(Duration.ofMillis(20))
           .atMost(TIMEOUT)
           .until(
               () -> {
-                highest.accumulateAndGet(consumer.status().prefetch(), Math::max);
+                highest.accumulateAndGet(count(messaging, "consumer.prefetch"), Math::max);
                 return handled.get() >= 20_000;
               });
       assertThat(highest.get()).isGreaterThan(4 * Math.max(1, first));

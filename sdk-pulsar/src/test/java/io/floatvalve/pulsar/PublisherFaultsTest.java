@@ -2,6 +2,7 @@ package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -12,11 +13,7 @@ import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Unconfirmed;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.publish.PublisherStatus;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.Publisher;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.FaultProxy.Cut;
 import io.floatvalve.testkit.FaultProxy.Direction;
@@ -51,10 +48,18 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class PublisherFaultsTest {
   private static final long INTERVAL_NANOS = 500_000;
 
-  private static PublisherSettings to(String topic) {
-    return PublisherSettings.to(Address.topic(topic))
-        .withOpenTimeout(Duration.ofSeconds(30))
-        .withTimeout(Duration.ofSeconds(3));
+  // Counts the producers that Floatvalve creates. A reconnect of Pulsar's client creates none.
+  private final AtomicInteger producers = new AtomicInteger();
+
+  private PulsarPublisherBuilder<byte[]> to(PulsarMessaging messaging, String topic) {
+    return messaging
+        .publisher(topic)
+        .timeout(Duration.ofSeconds(3))
+        .configureProducer(producer -> producers.incrementAndGet());
+  }
+
+  private static boolean isConnected(PulsarMessaging messaging) {
+    return count(messaging, "publisher.disconnected") == 0;
   }
 
   private static PublishOutcome outcome(CompletableFuture<PublishOutcome> future) throws Exception {
@@ -74,7 +79,7 @@ final class PublisherFaultsTest {
     private final AtomicBoolean stopped = new AtomicBoolean();
     private final Thread thread;
 
-    Load(PublisherEngine publisher) {
+    Load(Publisher<byte[]> publisher) {
       thread =
           new Thread(
               () -> {
@@ -82,7 +87,7 @@ final class PublisherFaultsTest {
                   String name = Integer.toString(published.getAndIncrement());
                   var unused =
                       publisher
-                          .publish(text(name))
+                          .publishAsync(text(name))
                           .thenAccept(outcome -> recordOutcome(name, outcome.kind()));
                   LockSupport.parkNanos(INTERVAL_NANOS);
                 }
@@ -135,9 +140,9 @@ final class PublisherFaultsTest {
   }
 
   /** Waits until the publisher is connected. Returns the number of its producer. */
-  private static long firstGeneration(PublisherEngine publisher) {
-    await().atMost(TIMEOUT).until(() -> publisher.status().state() == PublisherStatus.State.OPEN);
-    return publisher.status().generation();
+  private int firstGeneration(PulsarMessaging messaging) {
+    await().atMost(TIMEOUT).until(() -> isConnected(messaging));
+    return producers.get();
   }
 
   private static void assertAscendingWithoutDuplicates(List<String> stored) {
@@ -153,21 +158,18 @@ final class PublisherFaultsTest {
   void killedBroker_losesNoConfirmedMessage() throws Exception {
     String topic = topic("killed");
     PulsarNode node = PulsarNode.sharedProcess();
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      PublisherEngine publisher =
-          messaging.publisher(
-              to(topic).withNative(new ProducerSettings(null, p -> p.enableBatching(false))));
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Publisher<byte[]> publisher =
+          to(messaging, topic).configureProducer(p -> p.enableBatching(false)).open();
       Load load = new Load(publisher);
       try (load) {
         load.awaitMoreConfirmed(500);
         node.kill();
-        await()
-            .atMost(TIMEOUT)
-            .until(() -> publisher.status().state() == PublisherStatus.State.RECOVERING);
+        await().atMost(TIMEOUT).until(() -> !isConnected(messaging));
         node.restart();
         load.awaitMoreConfirmed(500);
       }
-      assertThat(publisher.status().reopened()).isPositive();
+      assertThat(count(messaging, "publisher.reconnects")).isPositive();
       load.assertOutcomesMatch(PublisherIncidentsTest.stored(node, topic));
     }
   }
@@ -178,16 +180,13 @@ final class PublisherFaultsTest {
       throws Exception {
     String topic = PublisherIncidentsTest.deduplicatingTopic(node, "cut");
     try (FaultProxy proxy = node.openProxy();
-        Engine messaging = BrokerFixture.messaging(BrokerFixture.through(proxy))) {
-      PublisherEngine publisher =
-          messaging.publisher(
-              to(topic)
-                  .withTimeout(TIMEOUT)
-                  .withNative(
-                      new ProducerSettings(
-                          null,
-                          p -> p.producerName("cut-" + how).enableBatching(how != Cut.RESET))));
-      long generation = firstGeneration(publisher);
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      Publisher<byte[]> publisher =
+          to(messaging, topic)
+              .timeout(TIMEOUT)
+              .configureProducer(p -> p.producerName("cut-" + how).enableBatching(how != Cut.RESET))
+              .open();
+      int generation = firstGeneration(messaging);
       Load load = new Load(publisher);
       try (load) {
         for (int i = 1; i <= 3; i++) {
@@ -200,7 +199,7 @@ final class PublisherFaultsTest {
           await().atMost(TIMEOUT).until(() -> load.published.get() > sent + 10);
           proxy.cut(how);
           proxy.unstall();
-          await().atMost(TIMEOUT).until(() -> publisher.status().reopened() >= times);
+          await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.reconnects") >= times);
         }
         load.awaitMoreConfirmed(200);
       }
@@ -208,7 +207,7 @@ final class PublisherFaultsTest {
       assertThat(load.count(Kind.CONFIRMED)).isEqualTo(load.published.get());
       load.assertOutcomesMatch(stored);
       assertAscendingWithoutDuplicates(stored);
-      assertThat(publisher.status().generation())
+      assertThat(producers.get())
           .as("generation, which is higher if the producer was replaced")
           .isEqualTo(generation);
     }
@@ -217,9 +216,9 @@ final class PublisherFaultsTest {
   @Test
   void producer_isNotReplacedWhenItsTopicIsUnloaded(PulsarNode node) throws Exception {
     String topic = topic("unloaded");
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      PublisherEngine publisher = messaging.publisher(to(topic));
-      long generation = firstGeneration(publisher);
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Publisher<byte[]> publisher = to(messaging, topic).open();
+      int generation = firstGeneration(messaging);
       Load load = new Load(publisher);
       try (load) {
         load.awaitMoreConfirmed(200);
@@ -227,7 +226,7 @@ final class PublisherFaultsTest {
         load.awaitMoreConfirmed(200);
       }
       load.assertOutcomesMatch(PublisherIncidentsTest.stored(node, topic));
-      assertThat(publisher.status().generation()).isEqualTo(generation);
+      assertThat(producers.get()).isEqualTo(generation);
       assertThat(load.count(Kind.NACKED)).isZero();
     }
   }
@@ -241,25 +240,23 @@ final class PublisherFaultsTest {
   void producerWithoutAnswers_isReplaced_andPublishingContinues(PulsarNode node) throws Exception {
     String topic = topic("silent");
     try (FaultProxy proxy = node.openProxy();
-        Engine messaging = BrokerFixture.messaging(BrokerFixture.through(proxy))) {
-      PublisherEngine publisher =
-          messaging.publisher(
-              to(topic)
-                  .withTimeout(Duration.ofSeconds(1))
-                  .withNative(new ProducerSettings(null, p -> p.producerName("silent"))));
-      long generation = firstGeneration(publisher);
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      Publisher<byte[]> publisher =
+          to(messaging, topic)
+              .timeout(Duration.ofSeconds(1))
+              .configureProducer(p -> p.producerName("silent"))
+              .open();
+      int generation = firstGeneration(messaging);
       proxy.stall(Direction.FROM_BROKER);
-      assertThat(outcome(publisher.publish(text("0"))).kind()).isEqualTo(Kind.UNKNOWN);
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> publisher.status().state() == PublisherStatus.State.RECOVERING);
+      assertThat(outcome(publisher.publishAsync(text("0"))).kind()).isEqualTo(Kind.UNKNOWN);
+      await().atMost(TIMEOUT).until(() -> !isConnected(messaging));
 
       proxy.unstall();
 
       await()
           .atMost(TIMEOUT)
-          .until(() -> outcome(publisher.publish(text("1"))).kind() == Kind.CONFIRMED);
-      assertThat(publisher.status().generation()).isGreaterThan(generation);
+          .until(() -> outcome(publisher.publishAsync(text("1"))).kind() == Kind.CONFIRMED);
+      assertThat(producers.get()).isGreaterThan(generation);
     }
   }
 
@@ -268,18 +265,16 @@ final class PublisherFaultsTest {
   void unreachableBroker_leavesMessagesUnsent(PulsarNode node) throws Exception {
     String topic = topic("unreachable");
     try (FaultProxy proxy = node.openProxy();
-        Engine messaging = BrokerFixture.messaging(BrokerFixture.through(proxy))) {
-      PublisherEngine publisher = messaging.publisher(to(topic));
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      Publisher<byte[]> publisher = to(messaging, topic).open();
       Load load = new Load(publisher);
       try (load) {
         load.awaitMoreConfirmed(200);
         proxy.refuse();
         proxy.cut(Cut.RESET);
-        await()
-            .atMost(TIMEOUT)
-            .until(() -> publisher.status().state() == PublisherStatus.State.RECOVERING);
+        await().atMost(TIMEOUT).until(() -> !isConnected(messaging));
         await().atMost(TIMEOUT).until(() -> load.count(Kind.NOT_SENT) > 0);
-        NotSent unsent = (NotSent) outcome(publisher.publish(text("-1")));
+        NotSent unsent = (NotSent) outcome(publisher.publishAsync(text("-1")));
         assertThat(unsent.reason()).isEqualTo(Reason.NO_CONNECTION);
         assertThat(unsent.detail()).contains("no connection");
         proxy.accept();
@@ -293,21 +288,18 @@ final class PublisherFaultsTest {
   @Tag("slow")
   void terminatedTopic_isNamedAsTheReasonForUnsentMessages(PulsarNode node) throws Exception {
     String topic = topic("terminated");
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      PublisherEngine publisher =
-          messaging.publisher(to(topic).withTimeout(Duration.ofSeconds(10)));
-      assertThat(outcome(publisher.publish(text("0"))).kind()).isEqualTo(Kind.CONFIRMED);
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Publisher<byte[]> publisher = to(messaging, topic).timeout(Duration.ofSeconds(10)).open();
+      assertThat(outcome(publisher.publishAsync(text("0"))).kind()).isEqualTo(Kind.CONFIRMED);
 
       node.rest().send("POST", "persistent/public/default/" + topic + "/terminate", "");
-      Unconfirmed refused = (Unconfirmed) outcome(publisher.publish(text("1")));
+      Unconfirmed refused = (Unconfirmed) outcome(publisher.publishAsync(text("1")));
 
       // The broker also closes the producer. This can happen before or while the message is sent.
       assertThat(refused.kind()).isIn(Kind.NACKED, Kind.NOT_SENT, Kind.UNKNOWN);
       assertThat(refused.detail()).contains("terminated");
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> publisher.status().state() == PublisherStatus.State.RECOVERING);
-      NotSent unsent = (NotSent) outcome(publisher.publish(text("2")));
+      await().atMost(TIMEOUT).until(() -> !isConnected(messaging));
+      NotSent unsent = (NotSent) outcome(publisher.publishAsync(text("2")));
       assertThat(unsent.detail()).contains("erminated");
       assertThat(PublisherIncidentsTest.stored(node, topic)).containsExactly("0");
     }
@@ -316,13 +308,12 @@ final class PublisherFaultsTest {
   @Test
   void fencedProducer_continuesAfterTheExclusiveProducerIsClosed(PulsarNode node) throws Exception {
     String topic = topic("fenced");
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      PublisherEngine publisher =
-          messaging.publisher(
-              to(topic)
-                  .withNative(
-                      new ProducerSettings(null, p -> p.accessMode(ProducerAccessMode.Exclusive))));
-      assertThat(outcome(publisher.publish(text("0"))).kind()).isEqualTo(Kind.CONFIRMED);
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Publisher<byte[]> publisher =
+          to(messaging, topic)
+              .configureProducer(p -> p.accessMode(ProducerAccessMode.Exclusive))
+              .open();
+      assertThat(outcome(publisher.publishAsync(text("0"))).kind()).isEqualTo(Kind.CONFIRMED);
 
       try (Producer<byte[]> other =
           BrokerFixture.pulsarClient(node)
@@ -334,8 +325,8 @@ final class PublisherFaultsTest {
         other.send("other".getBytes(UTF_8));
       }
 
-      await().atMost(TIMEOUT).until(() -> publisher.status().state() == PublisherStatus.State.OPEN);
-      assertThat(outcome(publisher.publish(text("1"))).kind()).isEqualTo(Kind.CONFIRMED);
+      await().atMost(TIMEOUT).until(() -> isConnected(messaging));
+      assertThat(outcome(publisher.publishAsync(text("1"))).kind()).isEqualTo(Kind.CONFIRMED);
       assertThat(PublisherIncidentsTest.stored(node, topic)).containsExactly("0", "other", "1");
     }
   }
@@ -344,11 +335,11 @@ final class PublisherFaultsTest {
   @Tag("slow")
   void exceededBacklogQuota_pausesPublishing(PulsarNode node) throws Exception {
     String topic = topic("quota");
-    try (Engine messaging = BrokerFixture.messaging(node)) {
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       String path = "persistent/public/default/" + topic;
       node.rest().createTopic(topic);
       node.rest().createSubscriptionFromFirst(topic, "nobody");
-      PublisherEngine publisher = messaging.publisher(to(topic));
+      Publisher<byte[]> publisher = to(messaging, topic).open();
       Load load = new Load(publisher);
       try (load) {
         load.awaitMoreConfirmed(200);
@@ -368,13 +359,13 @@ final class PublisherFaultsTest {
   }
 
   /** Publishes empty messages until one is refused with this text in its reason. */
-  private static void awaitUnsent(PublisherEngine publisher, String reason) {
+  private static void awaitUnsent(Publisher<byte[]> publisher, String reason) {
     await()
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(200))
         .untilAsserted(
             () ->
-                assertThat(outcome(publisher.publish(Message.of(new byte[0]))))
+                assertThat(outcome(publisher.publishAsync(Message.of(new byte[0]))))
                     .isInstanceOfSatisfying(
                         NotSent.class, outcome -> assertThat(outcome.detail()).contains(reason)));
   }
@@ -382,17 +373,16 @@ final class PublisherFaultsTest {
   @Test
   void deletedTopic_isCreatedAgainByANewProducer(PulsarNode node) throws Exception {
     String topic = topic("deleted");
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      PublisherEngine publisher = messaging.publisher(to(topic).withTimeout(TIMEOUT));
-      assertThat(outcome(publisher.publish(text("0"))).kind()).isEqualTo(Kind.CONFIRMED);
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Publisher<byte[]> publisher = to(messaging, topic).timeout(TIMEOUT).open();
+      assertThat(outcome(publisher.publishAsync(text("0"))).kind()).isEqualTo(Kind.CONFIRMED);
 
       node.rest().deleteTopic(topic);
       await()
           .atMost(TIMEOUT)
-          .until(
-              () -> publisher.status().reopened() > 0 || !publisher.status().lastLoss().isEmpty());
+          .until(() -> count(messaging, "publisher.reconnects") > 0 || !isConnected(messaging));
 
-      assertThat(outcome(publisher.publish(text("1"))).kind()).isEqualTo(Kind.CONFIRMED);
+      assertThat(outcome(publisher.publishAsync(text("1"))).kind()).isEqualTo(Kind.CONFIRMED);
       assertThat(PublisherIncidentsTest.stored(node, topic)).containsExactly("1");
     }
   }

@@ -1,7 +1,9 @@
 package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.pulsar.BrokerFixture.from;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -13,18 +15,8 @@ import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Unknown;
+import io.floatvalve.Publisher;
 import io.floatvalve.RateLimit;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.consume.ConsumerSettings;
-import io.floatvalve.internal.consume.ForTests.Consumer;
-import io.floatvalve.internal.consume.ForTests.Settlement;
-import io.floatvalve.internal.health.BrokerStatisticsReader;
-import io.floatvalve.internal.health.Certainty;
-import io.floatvalve.internal.health.PublisherFinding;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.publish.WindowPolicy;
-import io.floatvalve.internal.spi.Address;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.FaultProxy.Direction;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -47,7 +39,6 @@ import java.util.regex.Pattern;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.MessageIdAdv;
 import org.apache.pulsar.client.api.Producer;
-import org.apache.pulsar.client.api.ProducerBuilder;
 import org.apache.pulsar.client.api.Reader;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,16 +51,6 @@ final class PublisherIncidentsTest {
   private static final int RATE = 200;
   // A namespace whose topics drop duplicates.
   private static final String DEDUPLICATING = "public/once";
-
-  private static PublisherSettings to(String topic) {
-    return PublisherSettings.to(Address.topic(topic))
-        .withOpenTimeout(Duration.ofSeconds(30))
-        .withTimeout(Duration.ofSeconds(30));
-  }
-
-  private static ProducerSettings with(java.util.function.Consumer<ProducerBuilder<?>> settings) {
-    return new ProducerSettings(null, settings);
-  }
 
   private static Message text(String text) {
     return Message.of(text.getBytes(UTF_8));
@@ -89,10 +70,10 @@ final class PublisherIncidentsTest {
   }
 
   private static List<CompletableFuture<PublishOutcome>> publish(
-      PublisherEngine publisher, String name, int count) {
+      Publisher<byte[]> publisher, String name, int count) {
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      futures.add(publisher.publish(text(name + "-" + i)));
+      futures.add(publisher.publishAsync(text(name + "-" + i)));
     }
     return futures;
   }
@@ -128,21 +109,24 @@ final class PublisherIncidentsTest {
   void messagePublishedAgainAfterATimeout_isStoredTwice(PulsarNode node) throws Exception {
     String topic = topic("late-confirm");
     try (FaultProxy proxy = node.openProxy();
-        Engine messaging = BrokerFixture.messaging(BrokerFixture.through(proxy))) {
-      PublisherEngine publisher = messaging.publisher(to(topic).withTimeout(Duration.ofSeconds(4)));
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      Publisher<byte[]> publisher =
+          messaging.publisher(topic).timeout(Duration.ofSeconds(4)).open();
       Message payment = Message.builder("pay".getBytes(UTF_8)).key("payment-7").build();
-      assertThat(outcome(publisher.publish(text("first"))).kind()).isEqualTo(Kind.CONFIRMED);
+      assertThat(outcome(publisher.publishAsync(text("first"))).kind()).isEqualTo(Kind.CONFIRMED);
 
       proxy.stall(Direction.FROM_BROKER);
-      Unknown late = (Unknown) outcome(publisher.publish(payment));
+      Unknown late = (Unknown) outcome(publisher.publishAsync(payment));
       proxy.unstall();
-      PublishOutcome again = outcome(publisher.publish(payment));
+      PublishOutcome again = outcome(publisher.publishAsync(payment));
 
       assertThat(late.reason()).isEqualTo(Reason.TIMEOUT);
       assertThat(late.isRetryable()).isTrue();
       assertThat(again.kind()).isEqualTo(Kind.CONFIRMED);
       assertThat(stored(node, topic)).containsExactly("first", "pay", "pay");
-      assertThat(publisher.status().lateConfirms()).isEqualTo(1);
+      // The late confirm is not a second outcome.
+      assertThat(count(messaging, "publisher.messages", "confirmed")).isEqualTo(2);
+      assertThat(count(messaging, "publisher.messages", "unknown")).isEqualTo(1);
     }
   }
 
@@ -153,9 +137,9 @@ final class PublisherIncidentsTest {
     int threads = 32;
     int each = 2_000;
     Queue<CompletableFuture<PublishOutcome>> futures = new ConcurrentLinkedQueue<>();
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      PublisherEngine publisher =
-          messaging.publisher(to(topic).withNative(with(p -> p.producerName("many"))));
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Publisher<byte[]> publisher =
+          messaging.publisher(topic).configureProducer(p -> p.producerName("many")).open();
       List<Thread> running = new ArrayList<>();
       for (int t = 0; t < threads; t++) {
         String name = "t" + t;
@@ -178,25 +162,26 @@ final class PublisherIncidentsTest {
   void chunkedMessages_areRefused_whileTheSendQueueIsFull(PulsarNode node) throws Exception {
     String topic = topic("send-queue");
     try (FaultProxy proxy = node.openProxy();
-        Engine messaging = BrokerFixture.messaging(BrokerFixture.through(proxy))) {
-      PublisherEngine publisher =
-          messaging.publisher(
-              to(topic)
-                  .withWindow(WindowPolicy.fixed(5))
-                  .withMaxQueued(5)
-                  .withBlockIfQueueFull(false)
-                  .withNative(with(p -> p.enableChunking(true).chunkMaxMessageSize(100))));
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      Publisher<byte[]> publisher =
+          messaging
+              .publisher(topic)
+              .maxInFlight(5)
+              .memoryLimit(10 * 2_000)
+              .blockIfQueueFull(false)
+              .configureProducer(p -> p.enableChunking(true).chunkMaxMessageSize(100))
+              .open();
       proxy.stall(Direction.FROM_BROKER);
       List<CompletableFuture<PublishOutcome>> accepted = new ArrayList<>();
       for (int i = 0; i < 5; i++) {
-        accepted.add(publisher.publish(Message.of(new byte[2_000])));
+        accepted.add(publisher.publishAsync(Message.of(new byte[2_000])));
       }
-      await().atMost(TIMEOUT).until(() -> publisher.status().inFlight() == 5);
+      await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.in.flight") == 5);
       for (int i = 0; i < 5; i++) {
-        accepted.add(publisher.publish(Message.of(new byte[2_000])));
+        accepted.add(publisher.publishAsync(Message.of(new byte[2_000])));
       }
       for (int i = 0; i < 5; i++) {
-        NotSent refused = (NotSent) outcome(publisher.publish(Message.of(new byte[2_000])));
+        NotSent refused = (NotSent) outcome(publisher.publishAsync(Message.of(new byte[2_000])));
         assertThat(refused.reason()).isEqualTo(Reason.QUEUE_FULL);
         assertThat(refused.isRetryable()).isTrue();
       }
@@ -204,9 +189,9 @@ final class PublisherIncidentsTest {
 
       assertThat(outcomes(accepted)).allMatch(outcome -> outcome.kind() == Kind.CONFIRMED);
       for (int i = 0; i < 100; i++) {
-        assertThat(outcome(publisher.publish(text("small"))).kind()).isEqualTo(Kind.CONFIRMED);
+        assertThat(outcome(publisher.publishAsync(text("small"))).kind()).isEqualTo(Kind.CONFIRMED);
       }
-      assertThat(publisher.status().inFlight()).isZero();
+      assertThat(count(messaging, "publisher.in.flight")).isZero();
     }
     assertThat(stored(node, topic)).hasSize(110);
   }
@@ -215,18 +200,18 @@ final class PublisherIncidentsTest {
   void tooLargeMessage_isNotSent_andOthersAreConfirmed(PulsarNode node) throws Exception {
     for (boolean batching : new boolean[] {true, false}) {
       String topic = topic("large");
-      try (Engine messaging = BrokerFixture.messaging(node)) {
-        PublisherEngine publisher =
-            messaging.publisher(to(topic).withNative(with(p -> p.enableBatching(batching))));
-        var before = publisher.publish(text("before"));
-        var large = publisher.publish(Message.of(new byte[6 << 20]));
-        var after = publisher.publish(text("after"));
+      try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+        Publisher<byte[]> publisher =
+            messaging.publisher(topic).configureProducer(p -> p.enableBatching(batching)).open();
+        var before = publisher.publishAsync(text("before"));
+        var large = publisher.publishAsync(Message.of(new byte[6 << 20]));
+        var after = publisher.publishAsync(text("after"));
 
         NotSent refused = (NotSent) outcome(large);
         assertThat(refused.reason()).isEqualTo(Reason.TOO_LARGE);
         assertThat(outcome(before).kind()).isEqualTo(Kind.CONFIRMED);
         assertThat(outcome(after).kind()).isEqualTo(Kind.CONFIRMED);
-        assertThat(publisher.status().inFlight()).isZero();
+        assertThat(count(messaging, "publisher.in.flight")).isZero();
       }
       assertThat(stored(node, topic)).containsExactly("before", "after");
     }
@@ -238,39 +223,37 @@ final class PublisherIncidentsTest {
     String topic = topic("rate");
     node.rest().createTopic(topic);
     node.rest().topicLimits(topic).setPublishRate(Rate.ofMessages(RATE));
-    BrokerStatisticsReader reader = AdminReader.of(node.adminUrl(), null, Duration.ofMillis(500));
-    PublisherSettings settings =
-        to(topic)
-            .withWindow(WindowPolicy.fixed(10_000))
-            .withTimeout(Duration.ofSeconds(5))
-            .withNative(with(p -> p.enableBatching(false)));
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      messaging.setStatisticsReader(reader);
-      PublisherEngine limited =
-          messaging.publisher(
-              settings.withRateLimits(RateLimit.messagesPerSecond(RATE)).withTimeout(TIMEOUT));
+    try (PulsarMessaging messaging = BrokerFixture.messagingWithAdmin(node)) {
+      Publisher<byte[]> limited =
+          unbatched(messaging, topic).rateLimit(RateLimit.messagesPerSecond(RATE)).open();
       assertThat(outcomes(publish(limited, "paced", RATE)))
           .allSatisfy(each -> assertThat(each.kind()).isEqualTo(Kind.CONFIRMED));
       assertThat(pausesOfTheBroker(node, topic)).isZero();
 
-      PublisherEngine unlimited = messaging.publisher(settings);
-      List<CompletableFuture<PublishOutcome>> futures = publish(unlimited, "hasty", 6 * RATE);
+      Publisher<byte[]> unlimited = unbatched(messaging, topic).open();
+      List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
 
       await()
           .atMost(TIMEOUT)
-          .until(
-              () ->
-                  unlimited.explain().findings().stream()
-                      .anyMatch(
-                          each ->
-                              each instanceof PublisherFinding.PublishingThrottled throttled
-                                  && throttled.certainty() == Certainty.CERTAIN));
-      assertThat(outcomes(futures))
-          .extracting(PublishOutcome::kind)
-          .isSubsetOf(Kind.CONFIRMED, Kind.UNKNOWN);
-      await().atMost(TIMEOUT).until(() -> stored(node, topic).size() >= 7 * RATE);
-      assertThat(stored(node, topic)).hasSize(7 * RATE).doesNotHaveDuplicates();
+          .untilAsserted(
+              () -> {
+                if (count(messaging, "publisher.queued") < RATE) {
+                  futures.addAll(publish(unlimited, "hasty" + futures.size(), RATE));
+                }
+                assertThat(messaging.health().findings())
+                    .filteredOn(each -> each.code().equals("publishing-throttled"))
+                    .anyMatch(each -> each.problem().contains("has delayed publishing"));
+              });
+      assertThat(outcomes(futures)).extracting(PublishOutcome::kind).containsOnly(Kind.CONFIRMED);
+      assertThat(stored(node, topic)).hasSize(RATE + futures.size()).doesNotHaveDuplicates();
     }
+  }
+
+  private static PulsarPublisherBuilder<byte[]> unbatched(PulsarMessaging messaging, String topic) {
+    return messaging
+        .publisher(topic)
+        .timeout(TIMEOUT)
+        .configureProducer(p -> p.enableBatching(false));
   }
 
   @Test
@@ -279,13 +262,13 @@ final class PublisherIncidentsTest {
     node.rest().createPartitionedTopic(topic, 3);
     RateLimit limit = RateLimit.messagesPerSecond(2_000).perPartition();
     Map<Integer, Long> byPartition = new HashMap<>();
-    try (Engine messaging = BrokerFixture.messaging(node);
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node);
         Producer<byte[]> plain =
             BrokerFixture.pulsarClient(node).newProducer().topic(topic).create()) {
-      PublisherEngine publisher = messaging.publisher(to(topic).withRateLimits(limit));
+      Publisher<byte[]> publisher = messaging.publisher(topic).rateLimit(limit).open();
       List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
       for (int i = 0; i < 60; i++) {
-        futures.add(publisher.publish(Message.builder(new byte[1]).key("key-" + i).build()));
+        futures.add(publisher.publishAsync(Message.builder(new byte[1]).key("key-" + i).build()));
       }
       for (int i = 0; i < 60; i++) {
         Confirmed floatvalveReceipt = (Confirmed) outcome(futures.get(i));
@@ -307,12 +290,10 @@ final class PublisherIncidentsTest {
   @Test
   void publishersAndConsumers_useSeparateConnections(PulsarNode node) throws Exception {
     String topic = topic("apart");
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      Consumer consumer =
-          messaging.consumer(ConsumerSettings.from(Address.topic(topic)).withGroup("g"));
-      consumer.handle(delivery -> Settlement.ack());
-      PublisherEngine publisher = messaging.publisher(to(topic));
-      assertThat(outcome(publisher.publish(text("m"))).kind()).isEqualTo(Kind.CONFIRMED);
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      from(messaging, topic).start(delivery -> {});
+      Publisher<byte[]> publisher = messaging.publisher(topic).open();
+      assertThat(outcome(publisher.publishAsync(text("m"))).kind()).isEqualTo(Kind.CONFIRMED);
 
       String stats = node.rest().send("GET", "persistent/public/default/" + topic + "/stats", "");
 
@@ -332,24 +313,14 @@ final class PublisherIncidentsTest {
   void callback_canPublishAndWaitForTheOutcome(PulsarNode node) throws Exception {
     String topic = topic("callback");
     AtomicInteger handled = new AtomicInteger();
-    try (Engine messaging = BrokerFixture.messaging(ClientSettings.at(node.serviceUrl()));
-        Consumer consumer =
-            messaging.consumer(
-                ConsumerSettings.from(Address.topic(topic))
-                    .withGroup("s")
-                    .withOpenTimeout(Duration.ofSeconds(30))
-                    .withNative(SubscriptionSettings.defaults()))) {
-      consumer.handle(
-          delivery -> {
-            handled.incrementAndGet();
-            return Settlement.ack();
-          });
-      PublisherEngine publisher = messaging.publisher(to(topic));
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      from(messaging, topic).start(delivery -> handled.incrementAndGet());
+      Publisher<byte[]> publisher = messaging.publisher(topic).open();
 
       var second =
           publisher
-              .publish(text("first"))
-              .thenApply(outcome -> publisher.publish(text("second")).join().kind());
+              .publishAsync(text("first"))
+              .thenApply(outcome -> publisher.publishAsync(text("second")).join().kind());
 
       assertThat(second.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Kind.CONFIRMED);
       await().atMost(TIMEOUT).until(() -> handled.get() == 2);
@@ -360,12 +331,14 @@ final class PublisherIncidentsTest {
   void close_sendsQueuedAndBatchedMessages(PulsarNode node) throws Exception {
     String topic = topic("close");
     List<CompletableFuture<PublishOutcome>> futures;
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      PublisherEngine publisher =
-          messaging.publisher(
-              to(topic)
-                  .withNative(with(p -> p.batchingMaxPublishDelay(100, TimeUnit.MILLISECONDS))));
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Publisher<byte[]> publisher =
+          messaging
+              .publisher(topic)
+              .configureProducer(p -> p.batchingMaxPublishDelay(100, TimeUnit.MILLISECONDS))
+              .open();
       futures = publish(publisher, "m", 100);
+      assertThat(messaging.close(TIMEOUT)).isTrue();
     }
 
     assertThat(outcomes(futures)).allMatch(outcome -> outcome.kind() == Kind.CONFIRMED);
@@ -376,22 +349,26 @@ final class PublisherIncidentsTest {
   void close_returnsInTime_whileTheNetworkStalls(PulsarNode node) throws Exception {
     String topic = topic("close");
     try (FaultProxy proxy = node.openProxy();
-        Engine messaging = BrokerFixture.messaging(BrokerFixture.through(proxy))) {
-      PublisherEngine publisher =
-          messaging.publisher(
-              to(topic).withWindow(WindowPolicy.fixed(1_000)).withTimeout(Duration.ofSeconds(5)));
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      Publisher<byte[]> publisher =
+          messaging.publisher(topic).maxInFlight(4).timeout(Duration.ofHours(1)).open();
+      publisher.publish(text("connected"));
       proxy.stall();
       List<CompletableFuture<PublishOutcome>> futures = publish(publisher, "m", 100);
-      await().atMost(TIMEOUT).until(() -> publisher.status().inFlight() == 100);
+      await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.in.flight") == 4);
 
       long start = System.nanoTime();
-      boolean complete = publisher.closeWithin(Duration.ofSeconds(2));
+      boolean complete = messaging.close(Duration.ofSeconds(2));
       Duration took = Duration.ofNanos(System.nanoTime() - start);
 
       assertThat(complete).isFalse();
       assertThat(took).isBetween(Duration.ofMillis(900), Duration.ofSeconds(20));
-      assertThat(outcomes(futures))
-          .allSatisfy(outcome -> assertThat(((Unknown) outcome).reason()).isEqualTo(Reason.CLOSED));
+      assertThat(outcomes(futures.subList(0, 4)))
+          .extracting(outcome -> ((Unknown) outcome).reason())
+          .containsOnly(Reason.CLOSED);
+      assertThat(outcomes(futures.subList(4, 100)))
+          .extracting(outcome -> ((NotSent) outcome).reason())
+          .containsOnly(Reason.CLOSED);
       proxy.unstall();
     }
   }
@@ -399,26 +376,27 @@ final class PublisherIncidentsTest {
   @Test
   void delayOfZero_doesNotPreventBatching(PulsarNode node) throws Exception {
     String topic = topic("delay");
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      PublisherEngine publisher =
-          messaging.publisher(
-              to(topic)
-                  .withWindow(WindowPolicy.fixed(1_000))
-                  .withNative(with(p -> p.batchingMaxPublishDelay(100, TimeUnit.MILLISECONDS))));
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Publisher<byte[]> publisher =
+          messaging
+              .publisher(topic)
+              .configureProducer(p -> p.batchingMaxPublishDelay(100, TimeUnit.MILLISECONDS))
+              .open();
       List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
-      for (int i = 0; i < 100; i++) {
+      for (int i = 0; i < 16; i++) { // a new publisher sends that many without a confirm
         Duration none = i % 2 == 0 ? Duration.ZERO : Duration.ofSeconds(-1);
-        futures.add(publisher.publish(Message.builder(new byte[10]).deliverAfter(none).build()));
+        futures.add(
+            publisher.publishAsync(Message.builder(new byte[10]).deliverAfter(none).build()));
       }
       CompletableFuture<Void> all =
           CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new));
       all.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-      assertThat(entries(node, topic)).isLessThanOrEqualTo(25); // usually two
+      assertThat(entries(node, topic)).isLessThanOrEqualTo(4); // usually two
 
       long before = entries(node, topic);
       for (int i = 0; i < 3; i++) {
         var delayed = Message.builder(new byte[10]).deliverAfter(Duration.ofSeconds(1)).build();
-        assertThat(outcome(publisher.publish(delayed)).kind()).isEqualTo(Kind.CONFIRMED);
+        assertThat(outcome(publisher.publishAsync(delayed)).kind()).isEqualTo(Kind.CONFIRMED);
       }
       assertThat(entries(node, topic)).isEqualTo(before + 3);
     }
@@ -434,16 +412,15 @@ final class PublisherIncidentsTest {
   void blockingPublish_doesNotWaitForTheBatchingDelay(PulsarNode node) throws Exception {
     String topic = topic("batching-delay");
     Duration batchingDelay = Duration.ofMillis(100);
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      PublisherEngine publisher =
-          messaging.publisher(
-              to(topic)
-                  .withNative(
-                      with(
-                          p ->
-                              p.batchingMaxPublishDelay(
-                                      batchingDelay.toMillis(), TimeUnit.MILLISECONDS)
-                                  .batchingMaxBytes(1_024))));
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Publisher<byte[]> publisher =
+          messaging
+              .publisher(topic)
+              .configureProducer(
+                  p ->
+                      p.batchingMaxPublishDelay(batchingDelay.toMillis(), TimeUnit.MILLISECONDS)
+                          .batchingMaxBytes(1_024))
+              .open();
       Duration waited = batchingDelay;
       Duration large = batchingDelay;
       long deadline = System.nanoTime() + TIMEOUT.toNanos();
@@ -453,10 +430,10 @@ final class PublisherIncidentsTest {
           && System.nanoTime() < deadline) {
         var unused = publish(publisher, "m", 2);
         long start = System.nanoTime();
-        assertThat(outcome(publisher.publish(text("third"))).kind()).isEqualTo(Kind.CONFIRMED);
+        assertThat(outcome(publisher.publishAsync(text("third"))).kind()).isEqualTo(Kind.CONFIRMED);
         waited = shorter(waited, Duration.ofNanos(System.nanoTime() - start));
         start = System.nanoTime();
-        var future = publisher.publish(Message.of(new byte[2_048]));
+        var future = publisher.publishAsync(Message.of(new byte[2_048]));
         await() // not future.get(), which sends the batch immediately
             .atMost(TIMEOUT)
             .pollInterval(Duration.ofMillis(1))

@@ -6,14 +6,11 @@ import static io.floatvalve.pulsar.BrokerFixture.from;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.consume.ForTests.Consumer;
-import io.floatvalve.internal.consume.ForTests.Settlement;
-import io.floatvalve.internal.health.DeliveryFinding;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.MessageConsumer;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
@@ -42,26 +39,20 @@ final class RedeliveryIncidentsTest {
       String topic = topic("incident");
       send(node, topic, 0, 3);
       AtomicInteger calls = new AtomicInteger();
-      try (Engine messaging = BrokerFixture.messaging(node);
-          Consumer consumer =
-              messaging.consumer(
-                  from(topic)
-                      .withConcurrency(1)
-                      .withNative(
-                          SubscriptionSettings.with(
-                              c -> c.ackTimeout(ackTimeout.toMillis(), TimeUnit.MILLISECONDS))))) {
-        consumer.handle(
-            delivery -> {
-              calls.incrementAndGet();
-              TimeUnit.MILLISECONDS.sleep(1500);
-              return Settlement.ack();
-            });
+      try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+        MessageConsumer consumer =
+            from(messaging, topic)
+                .concurrency(1)
+                .configureConsumer(c -> c.ackTimeout(ackTimeout.toMillis(), TimeUnit.MILLISECONDS))
+                .start(
+                    delivery -> {
+                      calls.incrementAndGet();
+                      TimeUnit.MILLISECONDS.sleep(1500);
+                    });
 
         await().atMost(TIMEOUT).until(() -> backlog(node, topic) == 0);
-        assertThat(consumer.explain().findings())
-            .filteredOn(DeliveryFinding.AckTimeoutTooShort.class::isInstance)
-            .isEmpty(); // the ack timeout is ignored
-        assertThat(consumer.drain(TIMEOUT)).isZero();
+        assertThat(consumer.pause(TIMEOUT)).isTrue();
+        assertThat(count(messaging, "consumer.waiting")).isZero();
         assertThat(calls).as("with an ack timeout of %s", ackTimeout).hasValue(3);
       }
     }
@@ -71,29 +62,25 @@ final class RedeliveryIncidentsTest {
   void subscriptionWithASlashInItsName_hasDeadLetters(PulsarNode node) throws Exception {
     String topic = topic("incident");
     send(node, topic, 42, 43);
-    try (Engine messaging = BrokerFixture.messaging(node);
-        Consumer consumer =
-            messaging.consumer(
-                from(topic)
-                    .withGroup("team/a")
-                    .withMaxAttempts(1)
-                    .withDeadLetter(Address.topic(topic + "-dead")))) {
-      consumer.handle(
-          delivery -> {
-            throw new IllegalStateException("handler failed");
-          });
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      from(messaging, topic)
+          .subscription("team/a")
+          .maxAttempts(1)
+          .deadLetter(topic + "-dead")
+          .start(
+              delivery -> {
+                throw new IllegalStateException("handler failed");
+              });
 
-      await().atMost(TIMEOUT).until(() -> consumer.status().rejected() == 1);
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> count(messaging, "consumer.messages", "dead_lettered") == 1);
       Queue<Integer> letters = new ConcurrentLinkedQueue<>();
-      try (Consumer dead = messaging.consumer(from(topic + "-dead").withGroup("team/a"))) {
-        dead.handle(
-            delivery -> {
-              letters.add(numberOf(delivery));
-              return Settlement.ack();
-            });
-        await().atMost(TIMEOUT).until(() -> letters.size() == 1);
-        assertThat(letters).containsExactly(42);
-      }
+      from(messaging, topic + "-dead")
+          .subscription("team/a")
+          .start(delivery -> letters.add(numberOf(delivery)));
+      await().atMost(TIMEOUT).until(() -> letters.size() == 1);
+      assertThat(letters).containsExactly(42);
     }
   }
 
@@ -103,18 +90,11 @@ final class RedeliveryIncidentsTest {
     String topic = topic("incident");
     send(node, topic, 0, 50);
     AtomicInteger handled = new AtomicInteger();
-    try (Engine messaging = BrokerFixture.messaging(node)) {
-      Consumer consumer =
-          messaging.consumer(
-              from(topic)
-                  .withNative(
-                      SubscriptionSettings.with(
-                          c -> c.acknowledgmentGroupTime(1, TimeUnit.MINUTES))));
-      consumer.handle(
-          delivery -> {
-            handled.incrementAndGet();
-            return Settlement.ack();
-          });
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      MessageConsumer consumer =
+          from(messaging, topic)
+              .configureConsumer(c -> c.acknowledgmentGroupTime(1, TimeUnit.MINUTES))
+              .start(delivery -> handled.incrementAndGet());
       await().atMost(TIMEOUT).until(() -> handled.get() == 50);
       assertThat(backlog(node, topic)).isEqualTo(50);
 
@@ -153,13 +133,8 @@ final class RedeliveryIncidentsTest {
       proxy.refuse();
       proxy.cut(FaultProxy.Cut.RESET);
 
-      try (Engine messaging = BrokerFixture.messaging(node);
-          Consumer next = messaging.consumer(from(topic))) {
-        next.handle(
-            delivery -> {
-              again.add(numberOf(delivery));
-              return Settlement.ack();
-            });
+      try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+        from(messaging, topic).start(delivery -> again.add(numberOf(delivery)));
         await().atMost(TIMEOUT).until(() -> backlog(node, topic) == 0);
         assertThat(again)
             .containsExactlyInAnyOrderElementsOf(
@@ -187,18 +162,20 @@ final class RedeliveryIncidentsTest {
     String topic = topic("incident");
     send(node, topic, 0, 5, 5);
     Queue<Integer> handled = new ConcurrentLinkedQueue<>();
-    try (Engine messaging = BrokerFixture.messaging(node);
-        Consumer consumer = messaging.consumer(from(topic))) {
-      consumer.handle(
-          delivery -> {
-            handled.add(numberOf(delivery));
-            return numberOf(delivery) == 2 && delivery.attempt() == 1
-                ? Settlement.retryAfter(Duration.ofMillis(100))
-                : Settlement.ack();
-          });
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      MessageConsumer consumer =
+          from(messaging, topic)
+              .start(
+                  delivery -> {
+                    handled.add(numberOf(delivery));
+                    if (numberOf(delivery) == 2 && delivery.attempt() == 1) {
+                      delivery.retryAfter(Duration.ofMillis(100));
+                    }
+                  });
 
       await().atMost(TIMEOUT).until(() -> handled.size() >= 6 && backlog(node, topic) == 0);
-      assertThat(consumer.drain(TIMEOUT)).isZero();
+      assertThat(consumer.pause(TIMEOUT)).isTrue();
+      assertThat(count(messaging, "consumer.waiting")).isZero();
       assertThat(handled).containsExactlyInAnyOrder(0, 1, 2, 3, 4, 2);
     }
   }

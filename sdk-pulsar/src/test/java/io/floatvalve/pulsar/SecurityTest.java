@@ -2,6 +2,7 @@ package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
@@ -9,10 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.Publisher;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.Ordering;
@@ -38,7 +36,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.pulsar.client.api.ClientBuilder;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -87,12 +87,20 @@ final class SecurityTest {
     return TlsProxy.open(TRUSTED_AUTHORITY.context(certificate), false);
   }
 
-  private static ClientSettings settingsWithRootToken(
-      String url, Consumer<ClientBuilder> settings) {
-    return new ClientSettings(url, () -> rootToken, settings);
+  /** What an application passes to the builder. */
+  private record Access(
+      String url, @Nullable Supplier<String> token, Consumer<ClientBuilder> client) {
+    PulsarMessaging connect() {
+      PulsarMessaging.Builder builder = BrokerFixture.builder(url).client(client);
+      return (token == null ? builder : builder.token(token)).build();
+    }
   }
 
-  private static ClientSettings tls(TlsProxy tlsProxy, Consumer<ClientBuilder> settings) {
+  private static Access settingsWithRootToken(String url, Consumer<ClientBuilder> settings) {
+    return new Access(url, () -> rootToken, settings);
+  }
+
+  private static Access tls(TlsProxy tlsProxy, Consumer<ClientBuilder> settings) {
     return settingsWithRootToken(
         "pulsar+ssl://localhost:" + tlsProxy.port(),
         client -> {
@@ -101,11 +109,11 @@ final class SecurityTest {
         });
   }
 
-  private static ClientSettings tls(TlsProxy tlsProxy) {
+  private static Access tls(TlsProxy tlsProxy) {
     return tls(tlsProxy, client -> {});
   }
 
-  private static ClientSettings tlsOfTheNode(String certificate) {
+  private static Access tlsOfTheNode(String certificate) {
     return settingsWithRootToken(
         node.tlsServiceUrl(),
         client -> {
@@ -118,12 +126,13 @@ final class SecurityTest {
         });
   }
 
-  private static void assertAccepted(ClientSettings settings) throws Exception {
-    try (Engine messaging = BrokerFixture.messaging(settings)) {
-      PublisherEngine publisher =
-          messaging.publisher(PublisherSettings.to(Address.topic(topic("secured"))));
+  private static void assertAccepted(Access settings) throws Exception {
+    try (PulsarMessaging messaging = settings.connect()) {
+      Publisher<byte[]> publisher = messaging.publisher(topic("secured")).open();
       PublishOutcome outcome =
-          publisher.publish(Message.of(new byte[10])).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+          publisher
+              .publishAsync(Message.of(new byte[10]))
+              .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       assertThat(outcome.kind()).isEqualTo(PublishOutcome.Kind.CONFIRMED);
     }
   }
@@ -132,7 +141,8 @@ final class SecurityTest {
    * Opens a consumer, which must fail. Returns the exception, after checking that it contains the
    * address but not the token.
    */
-  private static BrokerException refusal(ClientSettings settings) throws Exception {
+  private static BrokerException refusal(Access access) throws Exception {
+    ClientSettings settings = new ClientSettings(access.url(), access.token(), access.client());
     PulsarBroker broker = new PulsarBroker(settings);
     try {
       long start = System.nanoTime();
@@ -156,7 +166,7 @@ final class SecurityTest {
     }
   }
 
-  private static BrokerException invalid(ClientSettings settings) throws Exception {
+  private static BrokerException invalid(Access settings) throws Exception {
     BrokerException e = refusal(settings);
     assertThat(e.kind()).as(e.getMessage()).isEqualTo(Kind.INVALID);
     return e;
@@ -213,7 +223,7 @@ final class SecurityTest {
 
   @Test
   void tlsOnAPlainPort_isReported() throws Exception {
-    ClientSettings settings =
+    Access settings =
         settingsWithRootToken(
             "pulsar+ssl://localhost:" + node.port(),
             client -> client.tlsTrustCertsFilePath(trusted.toString()));
@@ -223,7 +233,7 @@ final class SecurityTest {
 
   @Test
   void plainConnectionToATlsPort_isReported() throws Exception {
-    ClientSettings settings =
+    Access settings =
         settingsWithRootToken(node.tlsServiceUrl().replace("pulsar+ssl", "pulsar"), client -> {});
 
     assertThat(invalid(settings)).hasMessageContaining("uses TLS");
@@ -231,7 +241,7 @@ final class SecurityTest {
 
   @Test
   void missingTlsFile_isReportedByName() throws Exception {
-    ClientSettings settings =
+    Access settings =
         tls(
             good,
             client -> client.tlsTrustCertsFilePath(folder.resolve("none-such.pem").toString()));
@@ -247,9 +257,7 @@ final class SecurityTest {
 
     for (String each : Arrays.asList(null, guest, expired, garbled)) {
       BrokerException e =
-          refusal(
-              new ClientSettings(
-                  node.serviceUrl(), each == null ? null : () -> each, client -> {}));
+          refusal(new Access(node.serviceUrl(), each == null ? null : () -> each, client -> {}));
       assertThat(e.kind()).as(e.getMessage()).isEqualTo(Kind.REFUSED);
       assertThat(e.toString()).doesNotContain(guest, expired, garbled);
     }
@@ -266,20 +274,15 @@ final class SecurityTest {
         Files.writeString(folder.resolve("token"), PulsarTokens.issue("root", ONE_DAY) + "\n");
     String topic = topic("rotated");
     try (FaultProxy proxy = node.openProxy();
-        Engine messaging =
-            BrokerFixture.messaging(
-                new ClientSettings(
-                    "pulsar://" + proxy.host() + ":" + proxy.port(),
-                    () -> read(file),
-                    client -> client.listenerName(PulsarNode.PROXY_LISTENER)))) {
-      PublisherEngine publisher = messaging.publisher(PublisherSettings.to(Address.topic(topic)));
+        PulsarMessaging messaging = BrokerFixture.builder(proxy).token(() -> read(file)).build()) {
+      Publisher<byte[]> publisher = messaging.publisher(topic).open();
       assertThat(confirmed(publisher)).isTrue();
 
       Files.writeString(file, PulsarTokens.issue("root", Duration.ofHours(-1)));
       proxy.cut(FaultProxy.Cut.RESET);
       await()
           .atMost(TIMEOUT)
-          .until(() -> publisher.status().reopened() > 0 || !confirmed(publisher));
+          .until(() -> count(messaging, "publisher.reconnects") > 0 || !confirmed(publisher));
       Files.writeString(file, PulsarTokens.issue("root", ONE_DAY));
 
       await().atMost(TIMEOUT).until(() -> confirmed(publisher));
@@ -322,8 +325,8 @@ final class SecurityTest {
     }
   }
 
-  private static boolean confirmed(PublisherEngine publisher) throws Exception {
-    return publisher.publish(Message.of(new byte[1])).get(60, TimeUnit.SECONDS).kind()
+  private static boolean confirmed(Publisher<byte[]> publisher) throws Exception {
+    return publisher.publishAsync(Message.of(new byte[1])).get(60, TimeUnit.SECONDS).kind()
         == PublishOutcome.Kind.CONFIRMED;
   }
 
@@ -337,6 +340,7 @@ final class SecurityTest {
             SecurityTest.class,
             Files.createTempDirectory(folder, "run"),
             node.serviceUrl(),
+            node.adminUrl(),
             rootToken,
             wrong);
 
@@ -347,16 +351,16 @@ final class SecurityTest {
   }
 
   /**
-   * Runs in a separate process, which logs at the level DEBUG. The arguments are the address of the
-   * broker and the tokens.
+   * Runs in a separate process, which logs at the level DEBUG. The arguments are the addresses of
+   * the broker and the tokens.
    */
   public static void main(String[] arguments) {
     PrintStream out = System.out;
-    for (String token : List.of(arguments).subList(1, arguments.length)) {
+    for (String token : List.of(arguments).subList(2, arguments.length)) {
       PulsarMessaging.Builder builder =
           PulsarMessaging.builder()
               .serviceUrl(arguments[0])
-              .adminUrl("http://127.0.0.1:1")
+              .adminUrl(arguments[1])
               .token(() -> token)
               .onEvent(out::println);
       out.println(builder);
@@ -385,17 +389,15 @@ final class SecurityTest {
     AtomicInteger calls = new AtomicInteger();
     String token = PulsarTokens.issue("root", ONE_DAY);
     try (FaultProxy proxy = node.openProxy();
-        Engine messaging =
-            BrokerFixture.messaging(
-                new ClientSettings(
-                    "pulsar://" + proxy.host() + ":" + proxy.port(),
+        PulsarMessaging messaging =
+            BrokerFixture.builder(proxy)
+                .token(
                     () -> {
                       calls.incrementAndGet();
                       return token;
-                    },
-                    client -> client.listenerName(PulsarNode.PROXY_LISTENER)))) {
-      PublisherEngine publisher =
-          messaging.publisher(PublisherSettings.to(Address.topic(topic("supplied"))));
+                    })
+                .build()) {
+      Publisher<byte[]> publisher = messaging.publisher(topic("supplied")).open();
       assertThat(confirmed(publisher)).isTrue();
       int before = calls.get();
 
