@@ -167,6 +167,14 @@ final class ArchitectureTest {
         .check(FLOATVALVE_CLASSES);
   }
 
+  /** The rules for algorithms would silently skip a class or package that was renamed. */
+  @Test
+  void listedAlgorithms_exist() {
+    assertThat(FLOATVALVE_CLASSES.stream().map(JavaClass::getSimpleName)).containsAll(ALGORITHMS);
+    assertThat(FLOATVALVE_CLASSES.stream().map(JavaClass::getPackageName))
+        .containsAll(ALGORITHM_PACKAGES);
+  }
+
   @Test
   void algorithms_doNotReadTheClock() {
     check(noClasses().that(isAlgorithm()).should().accessTargetWhere(isClock()));
@@ -261,7 +269,7 @@ final class ArchitectureTest {
   }
 
   private static void check(ArchRule rule) {
-    rule.check(FLOATVALVE_CLASSES);
+    rule.allowEmptyShould(false).check(FLOATVALVE_CLASSES);
   }
 
   private static ArchRule subpackageUsesOnly(String subpackage, String... others) {
