@@ -126,7 +126,11 @@ public interface PulsarMessaging extends Messaging {
      */
     Builder interceptor(Interceptor interceptor);
 
-    /** Sets the listener for events. It is always called on the same thread. */
+    /**
+     * Adds a listener for events. Listeners get one event at a time, in order, on a background
+     * thread that may differ from call to call. While 1,024 events wait for slow listeners, further
+     * events are only logged.
+     */
     Builder onEvent(Consumer<Event> listener);
 
     /**

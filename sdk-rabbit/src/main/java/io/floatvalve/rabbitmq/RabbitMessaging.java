@@ -101,7 +101,11 @@ public interface RabbitMessaging extends Messaging {
      */
     Builder interceptor(Interceptor interceptor);
 
-    /** Adds a listener for events. It is always called on the same thread. */
+    /**
+     * Adds a listener for events. Listeners get one event at a time, in order, on a background
+     * thread that may differ from call to call. While 1,024 events wait for slow listeners, further
+     * events are only logged.
+     */
     Builder onEvent(Consumer<Event> listener);
 
     /** Connects in the background and returns at once. */
