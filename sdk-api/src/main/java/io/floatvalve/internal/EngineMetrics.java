@@ -100,7 +100,7 @@ final class EngineMetrics {
     String name = consumer.name();
     ConsumerStatus s = consumer.status();
     addResult(list, name, "acknowledged", s.acknowledged());
-    addResult(list, name, "retried", s.retried() + s.retriedLocally());
+    addResult(list, name, "retried", s.allRetries());
     addResult(list, name, "dead_lettered", s.rejected());
     addResult(list, name, "requeued", s.requeued());
     addResult(list, name, "connection_lost", s.channelLost());

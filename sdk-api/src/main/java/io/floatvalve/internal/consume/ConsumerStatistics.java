@@ -4,6 +4,7 @@ import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Outcome;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
+import io.floatvalve.internal.health.LastSeconds;
 import io.floatvalve.internal.health.RateWatch;
 import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.BrokerException;
@@ -32,7 +33,6 @@ final class ConsumerStatistics {
   private final RateWatch rates;
   private long redelivered;
   private long repeated; // messages that were delivered more than once
-  private long withoutKey;
   private long maxUnsettledReachedNanos; // 0 if never reached
   private long lastAgeNanos;
   private long channels;
@@ -69,10 +69,6 @@ final class ConsumerStatistics {
         repeated++;
       }
     }
-  }
-
-  void countMessageWithoutKey() {
-    withoutKey++;
   }
 
   void recordMaxUnsettledReached(long now) {
@@ -144,40 +140,6 @@ final class ConsumerStatistics {
     }
   }
 
-  ConsumerWatch.Counts counts(long now) {
-    engine.lock.lock();
-    try {
-      UnsettledDeliveries unsettled = engine.unsettled();
-      ConsumerEngine.Receiver receiver = engine.receiver();
-      long ended = 0;
-      for (Outcome each : Outcome.values()) {
-        ended += unsettled.count(each);
-      }
-      long requeuedHere = unsettled.count(Outcome.REQUEUED) + requeued.get();
-      // Exclude messages that are redelivered because this consumer has requeued them.
-      long repeatedByOthers = Math.max(0, repeated - requeuedHere);
-      return new ConsumerWatch.Counts(
-          now,
-          unsettled.received(),
-          ended,
-          repeatedByOthers,
-          unsettled.count(Outcome.RETRIED) + unsettled.retriedLocally(),
-          unsettled.count(Outcome.DEAD_LETTERED) + unsettled.count(Outcome.DISCARDED),
-          copiesFailed.get(),
-          withoutKey,
-          receiver == null ? 0 : receiver.busyNanos(now),
-          engine.waiting(),
-          unsettled.count(Stage.HANDLING),
-          unsettled.count(Stage.FAILED),
-          unsettled.count(Stage.DELAYED),
-          unsettled.bytes() + unsettled.failedBytes(),
-          engine.prefetch().foundNoMessageSinceLastCall(),
-          maxUnsettledReachedNanos);
-    } finally {
-      engine.lock.unlock();
-    }
-  }
-
   ConsumerStatus status(@Nullable ConsumerChannel channel, @Nullable Observation observation) {
     engine.lock.lock();
     try {
@@ -186,7 +148,15 @@ final class ConsumerStatistics {
       while (oldest != null && oldest.stage == Stage.SETTLED_IN_HANDLER) {
         oldest = oldest.next;
       }
+      long settled = 0;
+      for (Outcome each : Outcome.values()) {
+        settled += unsettled.count(each);
+      }
+      long requeuedHere = unsettled.count(Outcome.REQUEUED) + requeued.get();
+      ConsumerEngine.Receiver receiver = engine.receiver();
+      long now = System.nanoTime();
       return new ConsumerStatus(
+          now,
           engine.state(channel),
           channel == null ? 0 : channel.generation,
           observation == null ? 0 : observation.prefetch(),
@@ -199,20 +169,26 @@ final class ConsumerStatistics {
           unsettled.bytes() + unsettled.failedBytes(),
           oldest == null
               ? Duration.ZERO
-              : Duration.ofNanos(Math.max(0, System.nanoTime() - oldest.receivedNanos)),
+              : Duration.ofNanos(Math.max(0, now - oldest.receivedNanos)),
           unsettled.received(),
           redelivered,
           unsettled.count(Outcome.ACKNOWLEDGED),
           unsettled.count(Outcome.RETRIED),
           unsettled.retriedLocally(),
           unsettled.count(Outcome.DEAD_LETTERED) + unsettled.count(Outcome.DISCARDED),
-          unsettled.count(Outcome.REQUEUED) + requeued.get(),
+          requeuedHere,
           unsettled.count(Outcome.LOST),
           copiesFailed.get(),
           observation == null ? -1 : observation.partlyAcked(),
           observation == null ? 0 : observation.broken(),
-          reopened(),
-          lastLoss);
+          Math.max(0, channels - 1),
+          lastLoss,
+          refusal,
+          unsettled.count(Stage.DELAYED),
+          settled,
+          Math.max(0, repeated - requeuedHere),
+          receiver == null ? 0 : receiver.busyNanos(now),
+          maxUnsettledReachedNanos != 0 && LastSeconds.isRecent(now, maxUnsettledReachedNanos));
     } finally {
       engine.lock.unlock();
     }
@@ -227,22 +203,5 @@ final class ConsumerStatistics {
   /** Returns the failed attempts to handle messages since the last successful attempt. */
   Failing failing(long now) {
     return failures.current(now, engine.unsettled().count(Outcome.ACKNOWLEDGED));
-  }
-
-  /** Returns how often the consumer has replaced a lost channel. */
-  long reopened() {
-    return Math.max(0, channels - 1);
-  }
-
-  // Any thread may call the following methods.
-
-  /** Returns why the last channel was lost, or an empty string if none was lost. */
-  String lastLoss() {
-    return lastLoss;
-  }
-
-  /** Returns the reason if the broker refused to open the last channel, otherwise null. */
-  BrokerException.@Nullable Kind refusal() {
-    return refusal;
   }
 }

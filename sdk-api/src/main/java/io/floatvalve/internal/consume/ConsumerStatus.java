@@ -1,10 +1,14 @@
 package io.floatvalve.internal.consume;
 
+import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The state and the counters of a consumer.
+ * The state and the counters of a consumer, read in one hold of its lock. Metrics, stall detection
+ * and health all use this record.
  *
+ * @param nanos the {@link System#nanoTime} of the reading
  * @param generation a number that identifies the channel in this process, but not the AMQP channel
  *     number; 0 if there is no channel
  * @param prefetch the current prefetch: how many messages may wait in this process for a free
@@ -34,8 +38,16 @@ import java.time.Duration;
  * @param broken how many messages the client library could not read
  * @param reopened how often a lost channel was replaced
  * @param lastLoss why the last channel was lost; empty if none was lost
+ * @param refusal the kind of error at the last attempt to open a channel, or null
+ * @param delayed how many of the messages in failure handling wait here for their next attempt
+ * @param settled how many of the polled messages have an outcome
+ * @param repeated how many messages were redelivered, except those that this consumer has requeued
+ * @param busyNanos the total running time of all handlers
+ * @param refusesPolls whether {@code poll} has recently returned null because too many messages
+ *     were unacknowledged
  */
 public record ConsumerStatus(
+    long nanos,
     State state,
     long generation,
     int prefetch,
@@ -59,7 +71,18 @@ public record ConsumerStatus(
     int partlyAcked,
     long broken,
     long reopened,
-    String lastLoss) {
+    String lastLoss,
+    BrokerException.@Nullable Kind refusal,
+    int delayed,
+    long settled,
+    long repeated,
+    long busyNanos,
+    boolean refusesPolls) {
+
+  /** Returns how often another attempt was scheduled for a failed message. */
+  public long allRetries() {
+    return retried + retriedLocally;
+  }
 
   public enum State {
     /** The consumer has no handler yet. */

@@ -27,49 +27,8 @@ import org.jspecify.annotations.Nullable;
  * processed.
  */
 final class ConsumerWatch {
-  /**
-   * The counters of a consumer at one moment.
-   *
-   * @param nanos the {@link System#nanoTime} of the moment
-   * @param received how many messages were polled from the channel
-   * @param settled how many messages were acknowledged, requeued, or lost with their channel
-   * @param repeated how many messages were redelivered, except those that this consumer has
-   *     requeued
-   * @param retried how often another attempt was scheduled for a failed message
-   * @param rejected how many messages were dead-lettered or discarded
-   * @param copiesFailed how often a retry or a dead letter could not be published
-   * @param withoutKey how many messages had no key, although the order is by key
-   * @param busyNanos the total running time of all handlers
-   * @param waiting how many messages wait for a handler in the engine
-   * @param inHandlers how many messages are in handlers
-   * @param failed how many failed messages wait until they are published to the retry queue or as
-   *     dead letters
-   * @param delayed how many messages wait in this process for their next attempt
-   * @param bytes the payload bytes of all unacknowledged messages in the engine
-   * @param foundNoMessage whether a free handler has found no message since the counters were last
-   *     read
-   * @param refusedNanos the {@link System#nanoTime} at which {@code poll} last returned null
-   *     because too many messages were unacknowledged; 0 for never
-   */
-  record Counts(
-      long nanos,
-      long received,
-      long settled,
-      long repeated,
-      long retried,
-      long rejected,
-      long copiesFailed,
-      long withoutKey,
-      long busyNanos,
-      int waiting,
-      int inHandlers,
-      int failed,
-      int delayed,
-      long bytes,
-      boolean foundNoMessage,
-      long refusedNanos) {}
-
-  private record Sample(Counts counts, long arrived, long broken, LatencySnapshot latencies) {}
+  private record Sample(
+      long nanos, ConsumerStatus status, long arrived, long broken, LatencySnapshot latencies) {}
 
   private final ConsumerEngine engine;
   private final ConsumerSettings settings;
@@ -80,7 +39,7 @@ final class ConsumerWatch {
   // holds the engine's lock.
   private final LastSeconds<Sample> samples;
   private final StallDetector stall = new StallDetector();
-  private Counts last;
+  private ConsumerStatus last;
   private long generation;
   private long receivedByChannel;
   private long arrived;
@@ -107,8 +66,8 @@ final class ConsumerWatch {
     arrivedNanos = now;
     settledNanos = now;
     emptyNanos = now;
-    last = new Counts(now, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, true, 0);
-    samples = new LastSeconds<>(now, new Sample(last, 0, 0, LatencySnapshot.empty()));
+    last = statistics.status(null, null);
+    samples = new LastSeconds<>(now, new Sample(now, last, 0, 0, LatencySnapshot.empty()));
   }
 
   /**
@@ -116,7 +75,6 @@ final class ConsumerWatch {
    * timer: 20 times a second while messages arrive, otherwise once a second.
    */
   void detectStall(long now, @Nullable ConsumerChannel channel, @Nullable Observation observation) {
-    measureClockDifference();
     Duration stalled = sample(now, channel, observation);
     if (!stalled.isZero()) {
       Explanation explanation = engine.explain(); // check again: a handler may have finished
@@ -131,9 +89,16 @@ final class ConsumerWatch {
     }
   }
 
-  private void measureClockDifference() {
+  private synchronized void reportStallLater() {
+    stall.reportLater();
+  }
+
+  private synchronized Duration sample(
+      long now, @Nullable ConsumerChannel channel, @Nullable Observation observation) {
+    ConsumerStatus status;
     engine.lock.lock();
     try {
+      status = readStatus(now, channel, observation);
       ConsumerLatency latency = engine.latencyRecorderOrNull();
       if (latency != null) {
         latency.measureClockDifference();
@@ -141,36 +106,14 @@ final class ConsumerWatch {
     } finally {
       engine.lock.unlock();
     }
-  }
-
-  private synchronized void reportStallLater() {
-    stall.reportLater();
-  }
-
-  private synchronized Duration sample(
-      long now, @Nullable ConsumerChannel channel, @Nullable Observation observation) {
-    Counts counts = statistics.counts(now);
-    updateCountsAndTimes(now, counts, channel, observation);
     if (samples.isDue(now)) {
       Sample newest = samples.newest();
       boolean same =
-          counts.received == newest.counts.received && counts.settled == newest.counts.settled;
+          status.polled() == newest.status.polled() && status.settled() == newest.status.settled();
       LatencySnapshot latencies = same ? newest.latencies : recentLatencies();
-      samples.add(now, new Sample(counts, arrived, broken, latencies));
-    }
-    if (!isRunning(channel)) {
-      long unused = stall.update(now, 0, false);
+      samples.add(now, new Sample(now, status, arrived, broken, latencies));
     }
     return stall.durationToReport(now, settings.stallWarning().toNanos(), timer.longestPause(now));
-  }
-
-  private boolean isRunning(@Nullable ConsumerChannel channel) {
-    engine.lock.lock();
-    try {
-      return engine.state(channel) == ConsumerStatus.State.RUNNING;
-    } finally {
-      engine.lock.unlock();
-    }
   }
 
   private LatencySnapshot recentLatencies() {
@@ -184,11 +127,11 @@ final class ConsumerWatch {
     return recorded == null ? LatencySnapshot.empty() : recorded.snapshot(0);
   }
 
-  private void updateCountsAndTimes(
-      long now,
-      Counts counts,
-      @Nullable ConsumerChannel channel,
-      @Nullable Observation observation) {
+  /** Reads the counters, and records when they last changed. */
+  private ConsumerStatus readStatus(
+      long now, @Nullable ConsumerChannel channel, @Nullable Observation observation) {
+    assert engine.lock.isHeldByCurrentThread();
+    ConsumerStatus status = statistics.status(channel, observation);
     boolean connectedNow = channel != null && channel.isConnected();
     long number = channel == null ? generation : channel.generation;
     if (connectedNow && (!connected || number != generation)) {
@@ -208,20 +151,22 @@ final class ConsumerWatch {
         arrivedNanos = now;
       }
     }
-    if (counts.received != last.received) {
+    if (status.polled() != last.polled()) {
       receivedNanos = now;
     }
-    if (counts.settled != last.settled) {
+    if (status.settled() != last.settled()) {
       settledNanos = now;
     }
-    boolean clientWaits = observation != null && observation.waiting() > 0;
-    if ((!clientWaits || counts.foundNoMessage) && counts.waiting == 0) {
+    boolean foundNoMessage = engine.prefetch().foundNoMessageSinceLastCall();
+    if (status.waiting() == 0 || (foundNoMessage && status.waitingInEngine() == 0)) {
       emptyNanos = now;
     }
-    boolean hasMessages =
-        clientWaits || counts.waiting + counts.inHandlers + counts.failed + counts.delayed > 0;
-    long unused = stall.update(now, counts.received + counts.settled, hasMessages);
-    last = counts;
+    boolean hasWork =
+        status.state() == ConsumerStatus.State.RUNNING
+            && status.waiting() + status.inHandlers() + status.inFailureHandling() > 0;
+    long unused = stall.update(now, status.polled() + status.settled(), hasWork);
+    last = status;
+    return status;
   }
 
   /** Returns the state and the numbers for health checks. */
@@ -230,8 +175,6 @@ final class ConsumerWatch {
       String broker,
       @Nullable ConsumerChannel channel,
       @Nullable Observation observation) {
-    Counts counts = statistics.counts(now);
-    updateCountsAndTimes(now, counts, channel, observation);
     LatencySnapshot all = recentLatencies();
     Sample base = samples.twoSecondsAgo(now);
     LatencySnapshot recent = all.since(base.latencies);
@@ -247,30 +190,31 @@ final class ConsumerWatch {
             settings.prefetchPolicy().maxBytes(),
             settings.ordering(),
             settings.handlerWarning(),
-            observation == null || channel == null ? Duration.ZERO : channel.link().ackTimeout(),
+            Duration.ZERO,
             observation == null || channel == null ? "" : channel.link().traits().note());
     String consumerName = observation == null || channel == null ? "" : channel.link().name();
-    ConsumerSnapshot.State state;
+    ConsumerStatus status;
     Throttle throttle;
     Peaks peaks;
     Failing failing;
-    long reopened;
+    Overdue overdue;
     engine.lock.lock();
     try {
-      state = state(engine.state(channel));
+      status = readStatus(now, channel, observation);
       throttle = statistics.rates().throttle(now);
       peaks = statistics.rates().peaks(now);
       failing = statistics.failing(now);
-      reopened = statistics.reopened();
+      overdue =
+          overdueHandlers(now, ConsumerSnapshot.overdueLimit(allHandling, limits.handlerWarning()));
     } finally {
       engine.lock.unlock();
     }
     return new ConsumerSnapshot(
         engine.name(),
         broker,
-        state,
+        state(status.state()),
         limits,
-        current(counts, channel, observation, reopened, now),
+        current(status),
         new Since(
             since(now, openedNanos),
             since(now, receivedNanos),
@@ -278,25 +222,25 @@ final class ConsumerWatch {
             since(now, settledNanos),
             since(now, emptyNanos)),
         new Recent(
-            Duration.ofNanos(Math.max(1, now - base.counts.nanos)),
+            Duration.ofNanos(Math.max(1, now - base.nanos)),
             arrived - base.arrived,
-            counts.received - base.counts.received,
-            counts.settled - base.counts.settled,
-            Math.max(0, counts.repeated - base.counts.repeated),
-            counts.retried - base.counts.retried,
-            counts.rejected - base.counts.rejected,
+            status.polled() - base.status.polled(),
+            status.settled() - base.status.settled(),
+            Math.max(0, status.repeated() - base.status.repeated()),
+            status.allRetries() - base.status.allRetries(),
+            status.rejected() - base.status.rejected(),
             0,
-            counts.copiesFailed - base.counts.copiesFailed,
+            status.copiesFailed() - base.status.copiesFailed(),
             Math.max(0, broken - base.broken),
-            counts.withoutKey - base.counts.withoutKey,
-            busyShare(base.counts, counts, limits.maxHandlers()),
+            0,
+            busyShare(base.status, status, limits.maxHandlers()),
             Timing.of(recent, "started-handled"),
             Timing.of(all.since(samples.oneSecondAgo(now).latencies), "started-handled"),
             Timing.of(recent, "arrived-started"),
             age.count() > 0 ? age : Timing.of(recent, "published-arrived")),
         Timing.of(base.latencies, "started-handled"),
         allHandling,
-        overdueHandlers(now, ConsumerSnapshot.overdueLimit(allHandling, limits.handlerWarning())),
+        overdue,
         failing,
         receiver == null ? NotStarted.NONE : receiver.notStarted(now),
         Duration.ofNanos(timer.longestPause(now)),
@@ -323,61 +267,52 @@ final class ConsumerWatch {
    * them.
    */
   private Overdue overdueHandlers(long now, Duration limit) {
+    assert engine.lock.isHeldByCurrentThread();
     int count = 0;
     InboundDelivery oldest = null;
-    engine.lock.lock();
-    try {
-      for (InboundDelivery d = engine.unsettled().oldest(); d != null; d = d.next) {
-        if (d.stage == Stage.HANDLING && now - d.startedNanos >= limit.toNanos()) {
-          count++;
-          if (oldest == null) {
-            oldest = d;
-          }
+    for (InboundDelivery d = engine.unsettled().oldest(); d != null; d = d.next) {
+      if (d.stage == Stage.HANDLING && now - d.startedNanos >= limit.toNanos()) {
+        count++;
+        if (oldest == null) {
+          oldest = d;
         }
       }
-      if (oldest == null) {
-        return Overdue.NONE;
-      }
-      Thread thread = oldest.thread;
-      return new Overdue(
-          count,
-          limit,
-          oldest.received.describe(),
-          oldest.key == null ? "" : oldest.key.name(),
-          Duration.ofNanos(now - oldest.startedNanos),
-          thread == null ? "" : thread.getName());
-    } finally {
-      engine.lock.unlock();
     }
+    if (oldest == null) {
+      return Overdue.NONE;
+    }
+    Thread thread = oldest.thread;
+    return new Overdue(
+        count,
+        limit,
+        oldest.received.describe(),
+        oldest.key == null ? "" : oldest.key.name(),
+        Duration.ofNanos(now - oldest.startedNanos),
+        thread == null ? "" : thread.getName());
   }
 
-  private Current current(
-      Counts counts,
-      @Nullable ConsumerChannel channel,
-      @Nullable Observation observation,
-      long reopened,
-      long now) {
+  private static Current current(ConsumerStatus status) {
     return new Current(
-        observation == null ? 0 : observation.prefetch(),
-        observation == null ? 0 : observation.unusedPrefetch(),
-        observation == null ? 0 : observation.unsent(),
-        counts.waiting + counts.delayed + (observation == null ? 0 : observation.waiting()),
-        observation == null ? 0 : observation.waitingBytes(),
-        counts.waiting + counts.delayed,
-        counts.inHandlers,
-        counts.failed,
-        counts.bytes,
-        observation == null ? -1 : observation.partlyAcked(),
-        channel == null ? 0 : channel.generation,
-        reopened,
-        statistics.lastLoss(),
-        statistics.refusal(),
-        counts.refusedNanos != 0 && LastSeconds.isRecent(now, counts.refusedNanos));
+        status.prefetch(),
+        status.unusedPrefetch(),
+        0,
+        status.waiting() + status.delayed(),
+        status.bufferedBytes(),
+        status.waitingInEngine() + status.delayed(),
+        status.inHandlers(),
+        status.inFailureHandling() - status.delayed(),
+        status.unsettledBytes(),
+        status.partlyAcked(),
+        status.generation(),
+        status.reopened(),
+        status.lastLoss(),
+        status.refusal(),
+        status.refusesPolls());
   }
 
-  private static double busyShare(Counts from, Counts to, int handlers) {
-    double available = (double) Math.max(1, to.nanos - from.nanos) * handlers;
-    return Math.min(1, (to.busyNanos - from.busyNanos) / available);
+  private static double busyShare(ConsumerStatus from, ConsumerStatus to, int handlers) {
+    double available = (double) Math.max(1, to.nanos() - from.nanos()) * handlers;
+    return Math.min(1, (to.busyNanos() - from.busyNanos()) / available);
   }
 
   private static Duration since(long now, long then) {

@@ -192,7 +192,6 @@ final class MessageSelector {
         return true; // the Dispatcher then reports keyFailure and does not call the handler
       }
       if (key == null) {
-        engine.statistics().countMessageWithoutKey();
         d.orderChecked = true;
         return true;
       }

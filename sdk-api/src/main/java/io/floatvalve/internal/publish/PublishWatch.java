@@ -1,5 +1,6 @@
 package io.floatvalve.internal.publish;
 
+import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.LastSeconds;
 import io.floatvalve.internal.health.Peaks;
@@ -14,47 +15,29 @@ import io.floatvalve.internal.latency.LatencySnapshot;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Records how a publisher's counters change over the last seconds, and detects stalls. Thread-safe.
  */
 final class PublishWatch {
-  /**
-   * The counters of a publisher at one moment.
-   *
-   * @param nanos the {@link System#nanoTime} of the moment
-   * @param confirmed how many messages were confirmed
-   * @param refused how many messages were returned or nacked
-   * @param unknown how many messages were sent, but not answered in time
-   * @param notSent how many messages were not sent
-   * @param answers how many messages the broker has confirmed, nacked or returned, including those
-   *     that it answered after the publish timeout
-   * @param windowFull whether messages wait because too many are unconfirmed
-   * @param hasMessages whether messages are queued or unconfirmed
-   * @param connectedNanos when the channel was last opened, reconnected or unblocked
-   */
-  record Counts(
-      long nanos,
-      long confirmed,
-      long refused,
-      long unknown,
-      long notSent,
-      long answers,
-      boolean windowFull,
-      boolean hasMessages,
-      long connectedNanos) {}
-
   private static final long MINUTE_NANOS = 60_000_000_000L;
 
-  private record Sample(Counts counts, LatencySnapshot latencies) {}
+  private record Outcomes(long nanos, Map<Kind, Long> byKind) {
+    long addedUntil(PublisherStatus later, Kind kind) {
+      return later.count(kind) - byKind.getOrDefault(kind, 0L);
+    }
+  }
+
+  private record Sample(Outcomes outcomes, long answers, LatencySnapshot latencies) {}
 
   private final PublishLatency latency;
   private final long stallNanos;
   private final LastSeconds<Sample> samples;
   private final StallDetector stall = new StallDetector();
-  private final Deque<Counts> lastMinute = new ArrayDeque<>(); // one element every 10 seconds
-  private Counts last;
+  private final Deque<Outcomes> lastMinute = new ArrayDeque<>(); // one element every 10 seconds
+  private long answers;
   private long answeredNanos;
   private long windowNotFullNanos;
 
@@ -63,9 +46,9 @@ final class PublishWatch {
     this.stallNanos = stallWarning.toNanos();
     answeredNanos = now;
     windowNotFullNanos = now;
-    last = new Counts(now, 0, 0, 0, 0, 0, false, false, now);
-    samples = new LastSeconds<>(now, new Sample(last, LatencySnapshot.empty()));
-    lastMinute.add(last);
+    Outcomes none = new Outcomes(now, Map.of());
+    samples = new LastSeconds<>(now, new Sample(none, 0, LatencySnapshot.empty()));
+    lastMinute.add(none);
   }
 
   /**
@@ -76,20 +59,23 @@ final class PublishWatch {
    *     garbage collection. A pause does not count as a stall
    * @return the duration of a stall that must be reported now; zero for none
    */
-  synchronized Duration detectStall(Counts counts, long longestPause) {
-    recordChangeTimes(counts);
-    if (samples.isDue(counts.nanos)) {
+  synchronized Duration detectStall(PublisherStatus status, long longestPause) {
+    recordChangeTimes(status);
+    Outcomes outcomes = new Outcomes(status.nanos(), status.outcomes());
+    if (samples.isDue(status.nanos())) {
       Sample newest = samples.newest();
-      boolean same = counts.answers == newest.counts.answers;
-      samples.add(counts.nanos, new Sample(counts, same ? newest.latencies : latency.snapshot(0)));
+      boolean same = answers == newest.answers;
+      samples.add(
+          status.nanos(),
+          new Sample(outcomes, answers, same ? newest.latencies : latency.snapshot(0)));
     }
-    if (counts.nanos - lastMinute.getLast().nanos >= MINUTE_NANOS / 6) {
-      lastMinute.add(counts);
+    if (status.nanos() - lastMinute.getLast().nanos >= MINUTE_NANOS / 6) {
+      lastMinute.add(outcomes);
       if (lastMinute.size() > 7) {
         lastMinute.removeFirst();
       }
     }
-    return stall.durationToReport(counts.nanos, stallNanos, longestPause);
+    return stall.durationToReport(status.nanos(), stallNanos, longestPause);
   }
 
   /** Makes {@link #detectStall} return the same stall a second time, if it continues. */
@@ -97,56 +83,58 @@ final class PublishWatch {
     stall.reportLater();
   }
 
-  private void recordChangeTimes(Counts counts) {
-    if (counts.answers != last.answers) {
-      answeredNanos = counts.nanos;
+  private void recordChangeTimes(PublisherStatus status) {
+    if (status.answers() != answers) {
+      answeredNanos = status.nanos();
     }
-    if (!counts.windowFull) {
-      windowNotFullNanos = counts.nanos;
+    if (!status.windowFull()) {
+      windowNotFullNanos = status.nanos();
     }
-    long unused = stall.update(counts.nanos, counts.answers, counts.hasMessages);
-    last = counts;
+    long unused = stall.update(status.nanos(), status.answers(), status.hasWork());
+    answers = status.answers();
   }
 
   /**
    * Returns the state and the numbers for health checks.
    *
-   * @param blocked for how long the broker has blocked the connection; zero if it does not
    * @param longestPause as in {@link #detectStall}
    */
   synchronized PublisherSnapshot snapshot(
-      Counts counts,
+      PublisherStatus status,
       String displayName,
       String broker,
-      PublisherSnapshot.State state,
       Current current,
-      Duration blocked,
       long longestPause,
       Throttle throttle,
       @Nullable Peaks peaks,
       @Nullable BrokerStatistics view) {
-    recordChangeTimes(counts);
-    long now = counts.nanos;
+    recordChangeTimes(status);
+    long now = status.nanos();
     Sample base = samples.twoSecondsAgo(now);
-    Counts minute = lastMinute.getFirst();
+    Outcomes minute = lastMinute.getFirst();
     LatencySnapshot all = latency.snapshot(0);
     LatencySnapshot recent = all.since(base.latencies);
     return new PublisherSnapshot(
         displayName,
         broker,
-        state,
+        switch (status.state()) {
+          case RECOVERING -> PublisherSnapshot.State.RECOVERING;
+          case OPEN -> PublisherSnapshot.State.OPEN;
+          case BLOCKED -> PublisherSnapshot.State.BLOCKED;
+          case CLOSING, CLOSED -> PublisherSnapshot.State.ENDING;
+        },
         current,
         new Since(
-            sinceNanos(now, counts.connectedNanos),
+            sinceNanos(now, status.connectedNanos()),
             sinceNanos(now, answeredNanos),
-            blocked,
+            sinceNanos(now, status.blockedNanos()),
             sinceNanos(now, windowNotFullNanos)),
         new Recent(
-            sinceNanos(now, base.counts.nanos),
-            counts.confirmed - base.counts.confirmed,
-            counts.refused - minute.refused,
-            counts.unknown - minute.unknown,
-            counts.notSent - minute.notSent,
+            sinceNanos(now, base.outcomes.nanos),
+            base.outcomes.addedUntil(status, Kind.CONFIRMED),
+            minute.addedUntil(status, Kind.RETURNED) + minute.addedUntil(status, Kind.NACKED),
+            minute.addedUntil(status, Kind.UNKNOWN),
+            minute.addedUntil(status, Kind.NOT_SENT),
             Timing.of(recent, "sent-confirmed"),
             Timing.of(recent, "queued-sent")),
         Timing.of(all, "sent-confirmed"),

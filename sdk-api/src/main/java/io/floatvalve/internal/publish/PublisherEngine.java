@@ -283,7 +283,7 @@ public final class PublisherEngine implements AutoCloseable {
     ConfirmTracker silent;
     ConfirmTracker nacking;
     List<Event> events;
-    PublishWatch.Counts counts;
+    PublisherStatus status;
     String unconfirmed;
     lock.lock();
     try {
@@ -305,7 +305,7 @@ public final class PublisherEngine implements AutoCloseable {
               .isLimitedByBroker(
                   queue.first() != null, recovery.latest().window().size(), oldestNanos);
       events = throttling.tick(now, channel != null && state.sends(), limitedByBroker);
-      counts = report.counts(now);
+      status = report.status(now);
       unconfirmed = outcomes.report(now);
     } finally {
       unlock();
@@ -314,7 +314,7 @@ public final class PublisherEngine implements AutoCloseable {
     if (unconfirmed != null) {
       report(Event.Type.NOT_CONFIRMED, unconfirmed);
     }
-    Duration stalled = watch.detectStall(counts, publishers.longestPause(now));
+    Duration stalled = watch.detectStall(status, publishers.longestPause(now));
     if (!stalled.isZero()) {
       reportStall(stalled);
     }

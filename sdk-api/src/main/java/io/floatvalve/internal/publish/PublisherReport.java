@@ -1,10 +1,8 @@
 package io.floatvalve.internal.publish;
 
-import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Peaks;
-import io.floatvalve.internal.health.PublisherSnapshot;
 import io.floatvalve.internal.health.PublisherSnapshot.Current;
 import io.floatvalve.internal.health.RateWatch;
 import io.floatvalve.internal.health.Throttle;
@@ -12,6 +10,7 @@ import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.rate.Usage;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /** Reads the state and the counters of a publisher, for metrics and health checks. */
 final class PublisherReport {
@@ -43,39 +42,53 @@ final class PublisherReport {
   PublisherStatus status() {
     engine.lock();
     try {
-      ConfirmTracker channel = engine.recovery().latest();
-      InFlightWindow<PendingPublish> window = channel.window();
-      ConfirmTracker.AnswerCounts counts = engine.recovery().counts();
-      return new PublisherStatus(
-          switch (engine.state()) {
-            case RECOVERING -> PublisherStatus.State.RECOVERING;
-            case OPEN -> PublisherStatus.State.OPEN;
-            case BLOCKED -> PublisherStatus.State.BLOCKED;
-            case CLOSING, CLOSING_BLOCKED, CLOSING_RECOVERING -> PublisherStatus.State.CLOSING;
-            case CLOSED -> PublisherStatus.State.CLOSED;
-          },
-          flow(),
-          engine.recovery().blockedBy(),
-          channel.generation,
-          queue.size(),
-          queue.bytes(),
-          window.size(),
-          window.bytes(),
-          window.limit(),
-          Duration.ofNanos(oldestInFlightNanos(System.nanoTime())),
-          outcomes.byKind(),
-          outcomes.byReason(),
-          engine.decider().resendCount(),
-          counts.lateConfirms,
-          counts.lateNacks,
-          counts.answersOfOldChannels,
-          counts.answersForUnknownMessages,
-          counts.returnsOfUnknownMessages,
-          engine.recovery().reconnectCount(),
-          engine.recovery().lastLoss());
+      return status(System.nanoTime());
     } finally {
       engine.unlock();
     }
+  }
+
+  PublisherStatus status(long now) { // caller must hold the lock
+    ConfirmTracker open = engine.channel();
+    ConfirmTracker channel = engine.recovery().latest();
+    InFlightWindow<PendingPublish> window = channel.window();
+    ConfirmTracker.AnswerCounts counts = engine.recovery().counts();
+    return new PublisherStatus(
+        now,
+        switch (engine.state()) {
+          case RECOVERING -> PublisherStatus.State.RECOVERING;
+          case OPEN -> PublisherStatus.State.OPEN;
+          case BLOCKED -> PublisherStatus.State.BLOCKED;
+          case CLOSING, CLOSING_BLOCKED, CLOSING_RECOVERING -> PublisherStatus.State.CLOSING;
+          case CLOSED -> PublisherStatus.State.CLOSED;
+        },
+        flow(),
+        engine.recovery().blockedBy(),
+        channel.generation,
+        queue.size(),
+        queue.bytes(),
+        window.size(),
+        window.bytes(),
+        window.limit(),
+        Duration.ofNanos(oldestInFlightNanos(now)),
+        outcomes.byKind(),
+        Map.copyOf(outcomes.byReason()),
+        engine.decider().resendCount(),
+        counts.lateConfirms,
+        counts.lateNacks,
+        counts.answersOfOldChannels,
+        counts.answersForUnknownMessages,
+        counts.returnsOfUnknownMessages,
+        engine.recovery().reconnectCount(),
+        engine.recovery().lastLoss(),
+        engine.recovery().refusal(),
+        engine.admission().waiters(),
+        window.next() - window.oldest() - window.size(),
+        window.span(),
+        // Each confirm makes room for a moment, so the window counts as full at 75 %.
+        queue.first() != null && window.size() >= window.limit() - Math.max(1, window.limit() / 4),
+        open == null ? now : open.acceptingSince,
+        engine.state() == PublisherState.BLOCKED ? channel.blockedNanos : now);
   }
 
   private long oldestInFlightNanos(long now) { // caller must hold the lock
@@ -97,47 +110,14 @@ final class PublisherReport {
   /** Diagnoses the publisher. Does not wait for the broker. */
   Explanation explain() {
     long now = System.nanoTime();
-    PublisherSnapshot.State shown;
-    Current current;
-    Duration blocked;
-    PublishWatch.Counts counts;
+    PublisherStatus status;
     Throttle throttle;
     Peaks peaks;
     engine.lock();
     try {
-      counts = counts(now);
+      status = status(now);
       throttle = throttling.throttle(now);
       peaks = throttling.peaks(now);
-      ConfirmTracker channel = engine.recovery().latest();
-      InFlightWindow<PendingPublish> window = channel.window();
-      shown =
-          switch (engine.state()) {
-            case RECOVERING -> PublisherSnapshot.State.RECOVERING;
-            case OPEN -> PublisherSnapshot.State.OPEN;
-            case BLOCKED -> PublisherSnapshot.State.BLOCKED;
-            case CLOSING, CLOSING_BLOCKED, CLOSING_RECOVERING, CLOSED ->
-                PublisherSnapshot.State.ENDING;
-          };
-      blocked =
-          engine.state() == PublisherState.BLOCKED
-              ? Duration.ofNanos(Math.max(0, now - channel.blockedNanos))
-              : Duration.ZERO;
-      current =
-          new Current(
-              queue.size(),
-              settings.maxQueued(),
-              engine.admission().waiters(),
-              window.size(),
-              window.limit(),
-              settings.window().max(),
-              window.next() - window.oldest() - window.size(),
-              window.span(),
-              Duration.ofNanos(oldestInFlightNanos(now)),
-              engine.recovery().blockedBy(),
-              channel.generation,
-              engine.recovery().reconnectCount(),
-              engine.recovery().lastLoss(),
-              engine.recovery().refusal());
     } finally {
       engine.unlock();
     }
@@ -145,36 +125,32 @@ final class PublisherReport {
         publishers.statisticsReader().of(List.of(settings.address()), null, "").orElse(null);
     return Explanation.of(
         watch.snapshot(
-            counts,
+            status,
             engine.toString(),
             publishers.broker().describe(),
-            shown,
-            current,
-            blocked,
+            current(status),
             publishers.longestPause(now),
             throttle,
             peaks,
             view));
   }
 
-  PublishWatch.Counts counts(long now) { // caller must hold the lock
-    InFlightWindow<PendingPublish> window = engine.recovery().latest().window();
-    int limit = window.limit();
-    ConfirmTracker channel = engine.channel();
-    ConfirmTracker.AnswerCounts late = engine.recovery().counts();
-    long confirmed = outcomes.count(Kind.CONFIRMED);
-    long refused = outcomes.count(Kind.RETURNED) + outcomes.count(Kind.NACKED);
-    return new PublishWatch.Counts(
-        now,
-        confirmed,
-        refused,
-        outcomes.count(Kind.UNKNOWN),
-        outcomes.count(Kind.NOT_SENT),
-        confirmed + refused + late.lateConfirms + late.lateNacks,
-        // Each confirm makes room for a moment, so the window counts as full at 75 %.
-        queue.first() != null && window.size() >= limit - Math.max(1, limit / 4),
-        engine.state().accepts() && (queue.size() > 0 || window.size() > 0),
-        channel == null ? now : channel.acceptingSince);
+  private Current current(PublisherStatus status) {
+    return new Current(
+        status.queued(),
+        settings.maxQueued(),
+        status.waiters(),
+        status.inFlight(),
+        status.window(),
+        settings.window().max(),
+        status.confirmedAfterOldest(),
+        status.span(),
+        status.oldestInFlight(),
+        status.flowReason(),
+        status.generation(),
+        status.reopened(),
+        status.lastLoss(),
+        status.refusal());
   }
 
   /** Returns the latencies since the publisher was opened. */

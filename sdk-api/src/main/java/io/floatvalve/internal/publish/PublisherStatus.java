@@ -2,12 +2,16 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.PublishOutcome.Reason;
+import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The state and the counters of a publisher at one moment.
+ * The state and the counters of a publisher, read in one hold of its lock. Metrics, stall detection
+ * and health all use this record.
  *
+ * @param nanos the {@link System#nanoTime} of the reading
  * @param flow whether the broker blocks the connection
  * @param flowReason why the broker blocks the connection; empty if it does not
  * @param generation the number of the current channel, or of the last one if there is none
@@ -28,8 +32,17 @@ import java.util.Map;
  * @param returnsOfUnknownMessages ignored returns of unknown messages
  * @param reopened how often a lost channel or connection was replaced
  * @param lastLoss why the last channel was lost; empty if none was lost
+ * @param refusal the kind of error at the last attempt to open a channel, or null
+ * @param waiters the callers that are blocked because the send queue is full
+ * @param confirmedAfterOldest the confirmed messages that were sent after the oldest unconfirmed
+ *     one
+ * @param span the largest allowed value of {@code confirmedAfterOldest + inFlight}
+ * @param windowFull whether messages wait because too many are unconfirmed
+ * @param connectedNanos when the channel was last opened, reconnected or unblocked
+ * @param blockedNanos when the broker blocked the connection; {@code nanos} if it is not blocked
  */
 public record PublisherStatus(
+    long nanos,
     State state,
     Flow flow,
     String flowReason,
@@ -49,11 +62,34 @@ public record PublisherStatus(
     long answersForUnknownMessages,
     long returnsOfUnknownMessages,
     long reopened,
-    String lastLoss) {
+    String lastLoss,
+    BrokerException.@Nullable Kind refusal,
+    int waiters,
+    long confirmedAfterOldest,
+    long span,
+    boolean windowFull,
+    long connectedNanos,
+    long blockedNanos) {
 
-  public PublisherStatus {
-    outcomes = Map.copyOf(outcomes);
-    unconfirmed = Map.copyOf(unconfirmed);
+  long count(Kind kind) {
+    return outcomes.getOrDefault(kind, 0L);
+  }
+
+  /**
+   * Returns how many messages the broker has confirmed, nacked or returned, also after the publish
+   * timeout.
+   */
+  long answers() {
+    return count(Kind.CONFIRMED)
+        + count(Kind.RETURNED)
+        + count(Kind.NACKED)
+        + lateConfirms
+        + lateNacks;
+  }
+
+  /** Returns whether messages are queued or unconfirmed, and the publisher is not closing. */
+  boolean hasWork() {
+    return state != State.CLOSING && state != State.CLOSED && queued + inFlight > 0;
   }
 
   public enum State {

@@ -90,14 +90,6 @@ public interface ReceiveLink {
    */
   Observation observe();
 
-  /**
-   * Returns the ack timeout of Pulsar's client library: the time after which it requests the
-   * redelivery of an unacknowledged message. Zero means never. The result never changes.
-   */
-  default Duration ackTimeout() {
-    return Duration.ZERO;
-  }
-
   /** Returns the consumer's name at the broker, or a prefix of it; empty if unknown. */
   default String name() {
     return "";
