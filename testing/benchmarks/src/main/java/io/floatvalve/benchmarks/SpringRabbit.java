@@ -23,6 +23,20 @@ final class SpringRabbit implements Client {
 
   @Override
   public void publish(String queue, byte[] payload, Progress progress) throws Exception {
+    // Outside invoke, each unconfirmed message occupies a channel of its own.
+    template.invoke(
+        operations -> {
+          try {
+            publishOnOneChannel(queue, payload, progress);
+            return progress;
+          } catch (Exception e) {
+            throw new IllegalStateException("spring-rabbit could not publish to " + queue, e);
+          }
+        });
+  }
+
+  private void publishOnOneChannel(String queue, byte[] payload, Progress progress)
+      throws Exception {
     Semaphore room = new Semaphore(WINDOW);
     for (int i = 0; i < progress.total(); i++) {
       int message = i;
