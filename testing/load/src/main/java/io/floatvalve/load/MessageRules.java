@@ -143,16 +143,7 @@ final class MessageRules {
         && history.successes() == 0
         && history.places().isEmpty()
         && !wasDiscarded(history)
-        && !wasDeleted(history)
-        && !wasConfirmedByAFullQueue(history);
-  }
-
-  /** A full quorum queue sometimes confirms a message that it has not stored. */
-  private boolean wasConfirmedByAFullQueue(MessageHistory history) {
-    return settings.quorum()
-        && history.firstAttemptAt() == 0
-        && faults.affecting(history).stream()
-            .anyMatch(each -> each.fault().name().equals(RabbitFaults.SOURCE_QUEUE_FULL));
+        && !wasDeleted(history);
   }
 
   private boolean wasDiscarded(MessageHistory history) {

@@ -14,8 +14,6 @@ import java.util.Random;
  * and commands of an operator.
  */
 final class RabbitFaults {
-  static final String SOURCE_QUEUE_FULL = "source queue full";
-
   private static final int EXPIRES_MILLIS = 1_000;
   private static final String USERS = "rabbit_auth_backend_internal";
 
@@ -48,7 +46,7 @@ final class RabbitFaults {
         new Fault("broker restarted", true, () -> anyNode().restart()),
         new Fault("broker paused", true, this::pauseBroker),
         new Fault("memory alarm", false, this::raiseMemoryAlarm),
-        new Fault(SOURCE_QUEUE_FULL, false, () -> simulateFullQueue(TestBroker.SOURCE)),
+        new Fault("source queue full", false, () -> simulateFullQueue(TestBroker.SOURCE)),
         new Fault("retry queue full", false, () -> simulateFullQueue(RabbitTestBroker.RETRY)),
         new Fault(
             "dead-letter queue full", false, () -> simulateFullQueue(TestBroker.DEAD_LETTERS)),

@@ -12,7 +12,9 @@ import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link HostileClient} for RabbitMQ. */
@@ -77,8 +79,16 @@ final class RabbitHostileClient implements HostileClient {
     headers.put(MessageNumber.HEADER, message);
     try {
       Channel open = channel();
+      // The result of waitForConfirms is sometimes true after a nack. Listeners are called before
+      // it returns.
+      AtomicReference<Kind> outcome = new AtomicReference<>(Kind.UNKNOWN);
+      open.clearConfirmListeners();
+      open.addConfirmListener(
+          (tag, multiple) -> outcome.set(Kind.CONFIRMED),
+          (tag, multiple) -> outcome.set(Kind.NACKED));
       open.basicPublish("", TestBroker.SOURCE, properties.headers(headers).build(), payload);
-      return open.waitForConfirms(TIMEOUT_MILLIS) ? Kind.CONFIRMED : Kind.NACKED;
+      open.waitForConfirms(TIMEOUT_MILLIS);
+      return Objects.requireNonNull(outcome.get());
     } catch (IOException | TimeoutException | ShutdownSignalException e) {
       close();
       return Kind.UNKNOWN;
