@@ -78,10 +78,7 @@ final class Episode {
    */
   Result run(List<String> only) throws Exception {
     broker.createQueues(settings);
-    List<Fault> faults =
-        broker.faults(records, random).stream()
-            .filter(fault -> only.isEmpty() || only.contains(fault.name()))
-            .toList();
+    List<Fault> faults = Fault.select(broker.faults(records, random), only);
     Messaging messaging = broker.connect(this::countEvent);
     try (Handlers handlers = new Handlers(settings, plan, records);
         HostileClient hostile = broker.connectHostileClient();
@@ -145,13 +142,13 @@ final class Episode {
       int from = records.now();
       try {
         fault.action().run();
+        faultCount++;
       } catch (Exception e) { // a busy broker may refuse a request
         out.println(fault.name() + " failed: " + e);
         if (++failed == MAX_FAILED_FAULTS) {
           throw e;
         }
       }
-      faultCount++;
       var occurrence = new FaultHistory.Occurrence(fault, from, records.now());
       records.recordFault(occurrence);
       out.println("  " + occurrence + ": " + records.progress());

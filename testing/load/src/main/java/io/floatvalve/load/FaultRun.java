@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * happened. The seed of the run and the number of the episode decide the settings of the episode.
  */
 final class FaultRun {
+  /** Some episodes have no fault by design. So many in a row mean that episodes are too short. */
+  static final int MAX_EPISODES_WITHOUT_FAULT = 12;
+
   private final TestBroker broker;
   private final boolean inProcess;
   private final long seed;
@@ -52,7 +55,8 @@ final class FaultRun {
   }
 
   /**
-   * Runs episodes until at least this many messages were published and this many faults happened.
+   * Runs episodes until at least this many messages were published and this many faults happened. A
+   * run never passes without a fault.
    *
    * @param log a file to which each finished episode adds a line, or null. If the file exists, the
    *     run continues after the last episode in it.
@@ -65,8 +69,14 @@ final class FaultRun {
       Files.readAllLines(log).forEach(this::addLoggedResult);
       out.println("Continuing after " + this);
     }
-    while (messages < minMessages || faults < minFaults) {
+    int withoutFault = 0;
+    while (messages < minMessages || faults < Math.max(1, minFaults)) {
+      if (withoutFault == MAX_EPISODES_WITHOUT_FAULT) {
+        out.println(withoutFault + " episodes in a row ended before a fault. Raise --seconds.");
+        return false;
+      }
       Episode.Result result = runEpisode(episode, only);
+      withoutFault = result.faults() == 0 ? withoutFault + 1 : 0;
       addResult(result.messages(), result.faults(), result.violations());
       if (log != null) {
         appendToLog(log, result);
@@ -89,6 +99,9 @@ final class FaultRun {
             ? new ProcessEpisode(broker, settings, episodeSeed, messagesOfEpisode, time, out)
                 .run(only)
             : new Episode(broker, settings, episodeSeed, messagesOfEpisode, time, out).run(only);
+    if (result.faults() == 0) {
+      out.println("  This episode had no fault.");
+    }
     List<String> left = leaks.find();
     left.forEach(each -> out.println("VIOLATION: after close(), " + each));
     if (firstUsedBytes == 0) {

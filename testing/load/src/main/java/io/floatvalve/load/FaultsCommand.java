@@ -25,7 +25,7 @@ final class FaultsCommand implements Callable<Integer> {
   private long messages = 1_000_000;
 
   @Option(names = "--faults", description = "The run causes at least this number of faults.")
-  private int faults;
+  private int faults = 1;
 
   @Option(
       names = "--seed",

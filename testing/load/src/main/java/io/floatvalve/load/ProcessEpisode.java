@@ -84,8 +84,7 @@ final class ProcessEpisode {
 
   Episode.Result run(List<String> only) throws Exception {
     broker.createQueues(settings);
-    List<Fault> faults =
-        faults().stream().filter(each -> only.isEmpty() || only.contains(each.name())).toList();
+    List<Fault> faults = Fault.select(faults(), only);
     client = startClient();
     try {
       int code = awaitClient(faults);

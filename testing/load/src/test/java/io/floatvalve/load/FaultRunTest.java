@@ -1,6 +1,7 @@
 package io.floatvalve.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.floatvalve.testkit.NeedsRabbit;
 import java.io.ByteArrayOutputStream;
@@ -37,6 +38,33 @@ final class FaultRunTest {
   }
 
   @Test
+  @Tag("slow")
+  @NeedsRabbit(ownProcess = true)
+  void nothingIsLost_whenTheProcessIsKilled() throws Exception {
+    try (TestBroker broker = new RabbitTestBroker()) {
+      ByteArrayOutputStream out = new ByteArrayOutputStream();
+      PrintStream print = new PrintStream(out, true, StandardCharsets.UTF_8);
+      FaultRun run = new FaultRun(broker, true, 1, 4 * MESSAGES, Duration.ofSeconds(15), print);
+
+      // A run continues until its first fault, even if it needs no message and no fault.
+      boolean passed = run.run(0, 0, null, List.of("process killed"));
+
+      String report = out.toString(StandardCharsets.UTF_8);
+      assertThat(passed).as(report).isTrue();
+      assertThat(report).contains("process killed");
+    }
+  }
+
+  @Test
+  void unknownFault_isRefused() {
+    List<Fault> all = List.of(new Fault("broker killed", true, () -> {}));
+
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Fault.select(all, List.of("broker killed", "broker kiled")))
+        .withMessageContaining("'broker kiled'");
+  }
+
+  @Test
   @Tag("long")
   @NeedsRabbit(ownProcess = true)
   void nothingIsLost_whenTheProcessIsKilledAndRunsOutOfResources() throws Exception {
@@ -49,23 +77,20 @@ final class FaultRunTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     PrintStream print = new PrintStream(out, true, StandardCharsets.UTF_8);
 
-    int violations =
-        new Episode(broker, EpisodeSettings.DEFAULTS, 1, MESSAGES, TIME, print)
-            .run(List.of(faults))
-            .violations();
-
-    assertThat(violations).as(out.toString(StandardCharsets.UTF_8)).isZero();
+    expectFaultsButNoViolation(
+        1,
+        out,
+        i ->
+            new Episode(broker, EpisodeSettings.DEFAULTS, 1L + i, MESSAGES, TIME, print)
+                .run(List.of(faults)));
   }
 
   static void expectNoViolationWithRandomSettings(TestBroker broker) throws Exception {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     PrintStream print = new PrintStream(out, true, StandardCharsets.UTF_8);
     FaultRun run = new FaultRun(broker, false, 1, 10 * MESSAGES, EPISODE_TIME, print);
-    for (int i = 0; i < EPISODES; i++) {
-      int violations = run.runEpisode(i, List.of()).violations();
 
-      assertThat(violations).as(out.toString(StandardCharsets.UTF_8)).isZero();
-    }
+    expectFaultsButNoViolation(EPISODES, out, i -> run.runEpisode(i, List.of()));
   }
 
   static void expectNoViolationWithProcessFaults(TestBroker broker) throws Exception {
@@ -76,8 +101,22 @@ final class FaultRunTest {
     List<String> faults =
         List.of("process killed", "no threads left", "no file descriptors left", "no heap left");
 
-    int violations = run.runEpisode(0, faults).violations();
+    expectFaultsButNoViolation(1, out, i -> run.runEpisode(i, faults));
+  }
 
-    assertThat(violations).as(out.toString(StandardCharsets.UTF_8)).isZero();
+  private interface Episodes {
+    Episode.Result run(int number) throws Exception;
+  }
+
+  /** Runs at least this many episodes, and continues until one of them has caused a fault. */
+  private static void expectFaultsButNoViolation(
+      int count, ByteArrayOutputStream out, Episodes episodes) throws Exception {
+    int faults = 0;
+    for (int i = 0; i < count || faults == 0; i++) {
+      assertThat(i).as("episodes without a fault").isLessThan(FaultRun.MAX_EPISODES_WITHOUT_FAULT);
+      Episode.Result result = episodes.run(i);
+      assertThat(result.violations()).as(out.toString(StandardCharsets.UTF_8)).isZero();
+      faults += result.faults();
+    }
   }
 }
