@@ -2,11 +2,15 @@ package io.floatvalve.jackson;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.PropertyName;
+import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -14,14 +18,45 @@ import tools.jackson.databind.json.JsonMapper;
  * the consumer decides the type. The JSON value {@code null} is refused. Missing fields become
  * null, so check them in the constructor of your record. Unknown fields are ignored, so a publisher
  * can add fields before its consumers know them.
+ *
+ * <p>A value of a subtype is written with all its fields. To decode it as that subtype, annotate
+ * the declared type with {@code @JsonTypeInfo}.
  */
 public final class JsonCodec<T> implements Codec<T> {
-  private final ObjectWriter writer;
+  private final Function<Object, byte[]> writer;
   private final ObjectReader reader;
 
   private JsonCodec(JsonMapper mapper, JavaType type) {
-    this.writer = mapper.writerFor(type);
+    this.writer = writerOf(mapper, type);
     this.reader = mapper.readerFor(type);
+  }
+
+  /**
+   * Jackson writes a root value with only the fields of the declared type. It writes the content of
+   * a reference with the fields of its actual class, and with the type information of the declared
+   * type. The reference itself does not appear in the JSON.
+   */
+  private static Function<Object, byte[]> writerOf(JsonMapper mapper, JavaType type) {
+    if (type.isJavaLangObject()) {
+      return mapper::writeValueAsBytes;
+    }
+    JavaType reference =
+        mapper.getTypeFactory().constructReferenceType(AtomicReference.class, type);
+    ObjectWriter writer = withRootNameOf(type, mapper.writer().forType(reference));
+    return value -> writer.writeValueAsBytes(new AtomicReference<>(value));
+  }
+
+  /** A mapper that wraps root values would otherwise name them after the reference. */
+  private static ObjectWriter withRootNameOf(JavaType type, ObjectWriter writer) {
+    SerializationConfig config = writer.getConfig();
+    if (!config.useRootWrapping()) {
+      return writer;
+    }
+    var annotations = config.classIntrospectorInstance().introspectClassAnnotations(type);
+    PropertyName name = config.getAnnotationIntrospector().findRootName(config, annotations);
+    return name != null && name.hasSimpleName()
+        ? writer.withRootName(name)
+        : writer.withRootName(type.getRawClass().getSimpleName());
   }
 
   public static <T> JsonCodec<T> of(Class<T> type) {
@@ -55,7 +90,7 @@ public final class JsonCodec<T> implements Codec<T> {
     if (value == null) {
       throw new IllegalArgumentException("null cannot be published as JSON");
     }
-    return Message.builder(writer.writeValueAsBytes(value)).contentType("application/json").build();
+    return Message.builder(writer.apply(value)).contentType("application/json").build();
   }
 
   @Override

@@ -4,18 +4,23 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonRootName;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.floatvalve.Message;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.DefaultTyping;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 
 final class JsonCodecTest {
   record Order(String customer, int items, @Nullable Instant at) {}
@@ -25,6 +30,23 @@ final class JsonCodecTest {
 
   @JsonTypeName("circle")
   record Circle(int radius) implements Shape {}
+
+  sealed interface Event permits Placed {}
+
+  record Placed(String id) implements Event {}
+
+  @JsonRootName("parcel")
+  static class Parcel {
+    public int grams = 1;
+  }
+
+  static final class InsuredParcel extends Parcel {
+    public int value = 2;
+  }
+
+  interface Envelope<T> {}
+
+  record Letter<T>(T content) implements Envelope<T> {}
 
   private final JsonCodec<Order> codec = JsonCodec.of(Order.class);
 
@@ -82,6 +104,57 @@ final class JsonCodecTest {
     var strictCodec = JsonCodec.of(Order.class, strict);
     assertThatThrownBy(() -> strictCodec.decode(json("{\"items\":3,\"colour\":\"red\"}")))
         .hasMessageContaining("colour");
+  }
+
+  @Test
+  void valueOfASubtype_keepsItsFields() {
+    assertThat(encoded(JsonCodec.of(Event.class), new Placed("1"))).isEqualTo("{'id':'1'}");
+    assertThat(encoded(JsonCodec.of(Parcel.class), new InsuredParcel()))
+        .isEqualTo("{'grams':1,'value':2}");
+  }
+
+  @Test
+  void elementsOfASubtype_keepTheirFields() {
+    Event event = new Placed("1");
+    assertThat(encoded(JsonCodec.of(new TypeReference<List<Event>>() {}), List.of(event)))
+        .isEqualTo("[{'id':'1'}]");
+    assertThat(
+            encoded(JsonCodec.of(new TypeReference<Map<String, Event>>() {}), Map.of("a", event)))
+        .isEqualTo("{'a':{'id':'1'}}");
+    assertThat(encoded(JsonCodec.of(Event[].class), new Event[] {event})).isEqualTo("[{'id':'1'}]");
+  }
+
+  @Test
+  void declaredTypeInformation_isWritten() {
+    String circle = "{'@type':'circle','radius':1}";
+    assertThat(encoded(JsonCodec.of(Shape.class), new Circle(1))).isEqualTo(circle);
+    assertThat(encoded(JsonCodec.of(Circle.class), new Circle(1))).isEqualTo(circle);
+    assertThat(encoded(JsonCodec.of(Object.class), new Circle(1))).isEqualTo(circle);
+    var envelopes = JsonCodec.of(new TypeReference<Envelope<Shape>>() {});
+    assertThat(encoded(envelopes, new Letter<Shape>(new Circle(1))))
+        .isEqualTo("{'content':" + circle + "}");
+  }
+
+  @Test
+  void defaultTypingOfTheMapper_appliesToTheDeclaredType() {
+    var allowed = BasicPolymorphicTypeValidator.builder().allowIfSubType(Event.class).build();
+    var mapper =
+        JsonMapper.builder().activateDefaultTyping(allowed, DefaultTyping.NON_FINAL).build();
+    var events = JsonCodec.of(Event.class, mapper);
+    assertThat(events.decode(events.encode(new Placed("1")))).isEqualTo(new Placed("1"));
+  }
+
+  @Test
+  void rootName_isThatOfTheDeclaredType() {
+    var mapper = JsonMapper.builder().enable(SerializationFeature.WRAP_ROOT_VALUE).build();
+    assertThat(encoded(JsonCodec.of(Parcel.class, mapper), new Parcel()))
+        .isEqualTo("{'parcel':{'grams':1}}");
+    assertThat(encoded(JsonCodec.of(Event.class, mapper), new Placed("1")))
+        .isEqualTo("{'Event':{'id':'1'}}");
+  }
+
+  private static <T> String encoded(JsonCodec<T> codec, T value) {
+    return new String(codec.encode(value).payload(), UTF_8).replace('"', '\'');
   }
 
   private static Message json(String payload) {
