@@ -6,7 +6,8 @@ import java.nio.ByteBuffer;
 
 /** Implements {@link Codec#bytes} and {@link Codec#text}. */
 final class BasicCodec<T> implements Codec<T> {
-  static final Codec<byte[]> BYTES = new BasicCodec<>(Message::of, Message::payload);
+  static final Codec<byte[]> BYTES =
+      new BasicCodec<>(bytes -> Message.of(bytes.clone()), message -> message.payload().clone());
   static final Codec<String> TEXT =
       new BasicCodec<>(
           text -> Message.builder(text.getBytes(UTF_8)).contentType("text/plain").build(),

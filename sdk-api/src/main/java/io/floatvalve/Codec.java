@@ -15,7 +15,10 @@ public interface Codec<T> {
    */
   T decode(Message message) throws Exception;
 
-  /** Uses the byte array as the payload, without a conversion. */
+  /**
+   * Copies bytes to and from the payload. So a publisher may reuse its array, and a handler may
+   * change the one that it receives. {@link Publisher#publish(Message)} makes no copy.
+   */
   static Codec<byte[]> bytes() {
     return BasicCodec.BYTES;
   }

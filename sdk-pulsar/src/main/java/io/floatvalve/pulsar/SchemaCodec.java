@@ -6,6 +6,8 @@ import java.util.Objects;
 import org.apache.pulsar.client.api.Schema;
 import org.apache.pulsar.client.api.schema.KeyValueSchema;
 import org.apache.pulsar.common.schema.KeyValueEncodingType;
+import org.apache.pulsar.common.schema.SchemaInfo;
+import org.apache.pulsar.common.schema.SchemaType;
 
 /** Encodes and decodes values with a schema of Pulsar's client. */
 record SchemaCodec<T>(Schema<T> schema) implements Codec<T> {
@@ -26,12 +28,12 @@ record SchemaCodec<T>(Schema<T> schema) implements Codec<T> {
 
   @Override
   public Message encode(T value) {
-    return Message.of(schema.encode(value));
+    return Message.of(unshared(schema.encode(value)));
   }
 
   @Override
   public T decode(Message message) {
-    return schema.decode(message.payload());
+    return schema.decode(unshared(message.payload()));
   }
 
   /** Decodes a payload with the publisher's version of the schema. */
@@ -41,6 +43,12 @@ record SchemaCodec<T>(Schema<T> schema) implements Codec<T> {
   }) // the schema decodes values of type T, which may be null
   T decode(byte[] payload, org.apache.pulsar.client.api.Message<?> message) {
     EncodedSchema written = (EncodedSchema) message.getReaderSchema().orElseThrow();
-    return (T) written.decodeValue(payload, message.getSchemaVersion());
+    return (T) written.decodeValue(unshared(payload), message.getSchemaVersion());
+  }
+
+  /** Copies the payload for schemas of bytes, whose values would share its array. */
+  private byte[] unshared(byte[] payload) {
+    SchemaInfo info = schema.getSchemaInfo();
+    return info == null || info.getType() == SchemaType.BYTES ? payload.clone() : payload;
   }
 }
