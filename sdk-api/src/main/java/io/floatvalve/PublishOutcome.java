@@ -164,7 +164,10 @@ public sealed interface PublishOutcome {
     QUEUE_FULL,
     /** A {@link RateLimit} delayed messages until the publisher's {@code timeout} expired. */
     RATE_LIMITED,
-    /** The message is larger than the broker accepts. */
+    /**
+     * The message is larger than the broker accepts, or than a {@link RateLimit} allows within the
+     * publisher's {@code timeout}.
+     */
     TOO_LARGE,
     /** A property of the message is invalid. */
     INVALID,

@@ -20,6 +20,9 @@ public interface Publisher<T> extends AutoCloseable {
   /**
    * Publishes all values, then waits for their confirms. The {@link PublishException} lists every
    * message that was not confirmed. If the values do not fit in memory, use {@code publishAsync}.
+   *
+   * <p>The call ends if the broker answers no message for one publish timeout. The remaining
+   * messages are then not sent.
    */
   void publishAll(Iterable<? extends T> values);
 

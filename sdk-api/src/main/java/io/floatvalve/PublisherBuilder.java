@@ -7,7 +7,10 @@ public interface PublisherBuilder<T> {
   /** Sets the name for metrics and logs. Default: the destination. */
   PublisherBuilder<T> name(String name);
 
-  /** Sets the maximum time from the call of {@code publish} to the outcome. Default: 30 s. */
+  /**
+   * Sets the maximum time from the call of {@code publish} to the outcome, from 1 ms to 1 day.
+   * Default: 30 s.
+   */
   PublisherBuilder<T> timeout(Duration timeout);
 
   /**

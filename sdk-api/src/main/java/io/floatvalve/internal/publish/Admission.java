@@ -3,6 +3,7 @@ package io.floatvalve.internal.publish;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
+import io.floatvalve.internal.rate.RateLimits;
 import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
 
@@ -14,14 +15,21 @@ final class Admission {
   private final PublisherEngine engine;
   private final PublisherSettings settings;
   private final SendQueue queue;
+  private final RateLimits limits;
   private final DelayCause delayCause;
   private final Condition room;
   private int waiters; // threads that wait in awaitRoom
 
-  Admission(PublisherEngine engine, SendQueue queue, DelayCause delayCause, Condition room) {
+  Admission(
+      PublisherEngine engine,
+      SendQueue queue,
+      RateLimits limits,
+      DelayCause delayCause,
+      Condition room) {
     this.engine = engine;
     this.settings = engine.settings();
     this.queue = queue;
+    this.limits = limits;
     this.delayCause = delayCause;
     this.room = room;
   }
@@ -43,10 +51,22 @@ final class Admission {
           "the payload has " + pending.bytes + " bytes, the limit is " + settings.maxMessageBytes();
       return new NotSent(message, Reason.TOO_LARGE, detail);
     }
+    if (limits.needsLongerThan(settings.timeout().toNanos(), pending, pending.bytes)) {
+      String detail =
+          "the payload has "
+              + pending.bytes
+              + " bytes, more than the rate limit allows within the timeout of "
+              + settings.timeout()
+              + ". Raise the limit or the timeout";
+      return new NotSent(message, Reason.TOO_LARGE, detail);
+    }
     int ahead = waiters; // threads that are already waiting come first
     while (true) {
       if (!engine.state().accepts()) {
         return new NotSent(message, Reason.CLOSED, engine + " is closed");
+      }
+      if (pending.deadlineNanos - pending.queuedNanos <= 0) {
+        return delayCause.outcomeAfterTimeout(message);
       }
       if (hasRoom(pending.bytes, ahead)) {
         return null;
@@ -55,14 +75,10 @@ final class Admission {
         return new NotSent(
             message, Reason.QUEUE_FULL, "the send queue is full; " + delayCause.describe());
       }
-      long left = pending.deadlineNanos - System.nanoTime();
-      if (left <= 0) {
-        return delayCause.outcomeAfterTimeout(message);
-      }
       ahead = 0;
       waiters++;
       try {
-        long unused = room.awaitNanos(left);
+        long unused = room.awaitNanos(pending.deadlineNanos - System.nanoTime());
         pending.queuedNanos = System.nanoTime();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();

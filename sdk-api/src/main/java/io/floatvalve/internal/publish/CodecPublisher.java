@@ -77,8 +77,11 @@ final class CodecPublisher<T> implements Publisher<T> {
       messages.add(encode(value));
     }
     List<CompletableFuture<PublishOutcome>> outcomes = new ArrayList<>(messages.size());
+    SharedDeadline deadline = new SharedDeadline();
+    Function<Message, CompletableFuture<PublishOutcome>> sendInTime =
+        sent -> engine.publish(sent, deadline);
     for (Message message : messages) {
-      outcomes.add(publishAsync(message));
+      outcomes.add(intercept(message, sendInTime));
     }
     List<Unconfirmed> unconfirmed = new ArrayList<>();
     for (int i = 0; i < messages.size(); i++) {

@@ -25,6 +25,7 @@ final class OutcomeDecider {
   private final OutcomeCounter outcomes;
   private final OutcomeWaits waits;
   private long resent;
+  private long progress;
   // A linked list of the messages that have an outcome, but were not passed to the dispatcher yet.
   private @Nullable PendingPublish first;
   private @Nullable PendingPublish last;
@@ -36,6 +37,11 @@ final class OutcomeDecider {
     this.queue = queue;
     this.outcomes = outcomes;
     this.waits = waits;
+  }
+
+  /** Returns how many messages the broker or its client has confirmed or finally refused. */
+  long progress() {
+    return progress;
   }
 
   long resendCount() {
@@ -55,6 +61,9 @@ final class OutcomeDecider {
         && (failed.kind() == Kind.NACKED || failed.kind() == Kind.UNKNOWN)) {
       resend(pending, failed, now);
     } else {
+      if (outcome.kind() != Kind.UNKNOWN) {
+        progress++;
+      }
       setOutcome(pending, outcome, now);
     }
   }

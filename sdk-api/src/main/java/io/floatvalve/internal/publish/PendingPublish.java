@@ -32,7 +32,8 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
   /** The intended publish time. Latencies are measured from it. */
   final long intendedNanos;
 
-  final long deadlineNanos;
+  final long calledNanos;
+  long deadlineNanos;
 
   final PublisherEngine owner;
   long queuedNanos;
@@ -57,6 +58,7 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
     this.message = message;
     this.bytes = message.payload().length;
     this.intendedNanos = intendedNanos;
+    this.calledNanos = calledNanos;
     this.deadlineNanos = calledNanos + timeoutNanos;
     this.queuedNanos = calledNanos;
     this.owner = owner;

@@ -99,7 +99,7 @@ final class PublisherCloser {
     } catch (TimeoutException | ExecutionException | CancellationException e) {
       // The application may have cancelled the future. The loop below checks the callbacks.
     }
-    while (!pending.callbacksDone() && System.nanoTime() < deadline) {
+    while (!pending.callbacksDone() && deadline - System.nanoTime() > 0) {
       LockSupport.parkNanos(100_000); // wait for a callback that is still running
       if (Thread.currentThread().isInterrupted()) {
         return false;

@@ -71,10 +71,11 @@ public final class PublisherEngine implements AutoCloseable {
     this.watch = new PublishWatch(latency, settings.stallWarning(), now);
     this.outcomes = new OutcomeCounter(now);
     this.throttling = new RateWatch(name, true, settings.rateLimits(), now, Publishers.TICK_NANOS);
-    this.sending = new SendLoop(this, queue, new RateLimits(settings.rateLimits()));
+    RateLimits limits = new RateLimits(settings.rateLimits());
+    this.sending = new SendLoop(this, queue, limits);
     this.recovery = new ChannelRecovery(this, lock.newCondition());
     this.delayCause = new DelayCause(this, sending);
-    this.admission = new Admission(this, queue, delayCause, lock.newCondition());
+    this.admission = new Admission(this, queue, limits, delayCause, lock.newCondition());
     this.deadlines = new Deadlines(this, queue, delayCause, now);
     this.waits = new OutcomeWaits(this, sending, lock.newCondition());
     this.decider = new OutcomeDecider(this, queue, outcomes, waits);
@@ -100,7 +101,7 @@ public final class PublisherEngine implements AutoCloseable {
   /** Publishes a message. See {@link io.floatvalve.Publisher#publishAsync(Message)}. */
   public CompletableFuture<PublishOutcome> publish(Message message) {
     long now = System.nanoTime();
-    return publish(message, now, now);
+    return publish(message, now, now, null);
   }
 
   /**
@@ -109,16 +110,26 @@ public final class PublisherEngine implements AutoCloseable {
    */
   public CompletableFuture<PublishOutcome> publish(Message message, long intendedNanos) {
     long now = System.nanoTime();
-    return publish(message, intendedNanos - now > 0 ? now : intendedNanos, now);
+    return publish(message, intendedNanos - now > 0 ? now : intendedNanos, now, null);
   }
 
-  private CompletableFuture<PublishOutcome> publish(Message message, long intendedNanos, long now) {
+  /** Publishes one of the messages of a {@code publishAll}. */
+  CompletableFuture<PublishOutcome> publish(Message message, SharedDeadline deadline) {
+    long now = System.nanoTime();
+    return publish(message, now, now, deadline);
+  }
+
+  private CompletableFuture<PublishOutcome> publish(
+      Message message, long intendedNanos, long now, @Nullable SharedDeadline shared) {
     Objects.requireNonNull(message, "message");
     PendingPublish pending = new PendingPublish(message, intendedNanos, now, timeoutNanos, this);
     NotSent refused;
     boolean runHere = false;
     lock.lock();
     try {
+      if (shared != null) {
+        pending.deadlineNanos = shared.next(pending.deadlineNanos, decider.progress());
+      }
       refused = admission.awaitRoom(pending);
       if (refused == null) {
         queue.add(pending);
@@ -181,11 +192,6 @@ public final class PublisherEngine implements AutoCloseable {
 
   PublishLatency latencies() {
     return latency;
-  }
-
-  /** Returns the {@link System#nanoTime} at which {@code publish} was called for a message. */
-  long calledNanos(PendingPublish pending) {
-    return pending.deadlineNanos - timeoutNanos;
   }
 
   void report(Event.Type type, String text) {

@@ -270,8 +270,8 @@ public final class Publishers {
    * to avoid an overflow.
    */
   static long deadline(Duration timeout) {
-    Duration max = Duration.ofDays(36_500);
-    return System.nanoTime() + (timeout.compareTo(max) > 0 ? max : timeout).toNanos();
+    long nanos = Math.max(0, TimeUnit.NANOSECONDS.convert(timeout));
+    return System.nanoTime() + Math.min(nanos, TimeUnit.DAYS.toNanos(36_500));
   }
 
   StartupWait startup() {

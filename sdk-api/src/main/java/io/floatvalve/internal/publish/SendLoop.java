@@ -158,15 +158,30 @@ final class SendLoop {
       }
       Objects.requireNonNull(next);
       String refusal = refusal(current, next.message);
-      if (refusal == null) {
-        return limits.isEmpty() || isAllowedByRateLimits(current, next) ? next : null;
+      if (refusal != null) {
+        engine.dequeue();
+        engine
+            .decider()
+            .attemptEnded(
+                next, new NotSent(next.message, Reason.INVALID, refusal), System.nanoTime());
+      } else if (limits.isEmpty()) {
+        return next;
+      } else if (limits.needsLongerThan(next.deadlineNanos - System.nanoTime(), next, next.bytes)) {
+        rejectAsRateLimited(next);
+      } else {
+        return isAllowedByRateLimits(current, next) ? next : null;
       }
-      engine.dequeue();
-      engine
-          .decider()
-          .attemptEnded(
-              next, new NotSent(next.message, Reason.INVALID, refusal), System.nanoTime());
     }
+  }
+
+  private void rejectAsRateLimited(PendingPublish first) {
+    String detail =
+        "a rate limit would delay the message beyond its timeout of " + engine.settings().timeout();
+    engine.dequeue();
+    engine
+        .decider()
+        .setOutcome(
+            first, new NotSent(first.message, Reason.RATE_LIMITED, detail), System.nanoTime());
   }
 
   private static @Nullable String refusal(ConfirmTracker current, Message message) {
@@ -300,7 +315,7 @@ final class SendLoop {
         Message message =
             next.message.deliverAfter() == null
                 ? next.message
-                : withRemainingDelay(next.message, next.sentNanos - engine.calledNanos(next));
+                : withRemainingDelay(next.message, next.sentNanos - next.calledNanos);
         if (next.partition == PendingPublish.NO_PARTITION) {
           current.link().send(firstSequence + i, message);
         } else {
@@ -319,11 +334,13 @@ final class SendLoop {
   /** Reduces the delivery delay of a message by the time that it has waited in the send queue. */
   static Message withRemainingDelay(Message message, long waitedNanos) {
     Duration delay = Objects.requireNonNull(message.deliverAfter());
-    Duration left = delay.minusMillis(TimeUnit.NANOSECONDS.toMillis(waitedNanos));
-    if (left.isNegative() || left.isZero()) {
+    Duration waited = Duration.ofMillis(TimeUnit.NANOSECONDS.toMillis(waitedNanos));
+    if (delay.compareTo(waited) <= 0) {
       return message.toBuilder().deliverAfter(null).build();
     }
-    return left.equals(delay) ? message : message.toBuilder().deliverAfter(left).build();
+    return waited.isZero()
+        ? message
+        : message.toBuilder().deliverAfter(delay.minus(waited)).build();
   }
 
   /**

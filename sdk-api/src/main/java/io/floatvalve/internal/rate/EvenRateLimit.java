@@ -84,7 +84,17 @@ public final class EvenRateLimit implements RateLimit {
         byPartition
             ? partitions.computeIfAbsent(partition, name -> RateLimiter.of(name, config))
             : shared;
-    return limiter.reservePermission(countsBytes ? Math.min(bytes, MAX_RESERVED / 2) : 1);
+    return limiter.reservePermission(permits(bytes));
+  }
+
+  /** Returns the nanoseconds that a message must wait even if no other message uses the limit. */
+  long shortestWait(int bytes) {
+    // The current period may be unused, and the next one may begin at once.
+    return Math.max(0, permits(bytes) - 2L * config.getLimitForPeriod()) * SECOND / perSecond;
+  }
+
+  private int permits(int bytes) {
+    return countsBytes ? Math.min(bytes, MAX_RESERVED / 2) : 1;
   }
 
   @Override

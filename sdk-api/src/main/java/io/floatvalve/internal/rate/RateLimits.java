@@ -90,4 +90,18 @@ public final class RateLimits {
     reservedFor = null;
     return 0;
   }
+
+  /**
+   * Returns whether the size of a message alone delays it for more than {@code nanos}. A
+   * reservation cannot be undone, so such a message would delay later ones in vain. Returns false
+   * if the message already has a reservation.
+   */
+  public boolean needsLongerThan(long nanos, Object message, int bytes) {
+    for (int i = 0; i < limits.size(); i++) {
+      if (limits.get(i).shortestWait(bytes) > Math.max(0, nanos)) {
+        return reservedFor != message;
+      }
+    }
+    return false;
+  }
 }

@@ -11,11 +11,14 @@ import io.floatvalve.MessagingException;
 import io.floatvalve.PublishException;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Confirmed;
+import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
+import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 final class CodecPublisherTest {
@@ -165,5 +170,119 @@ final class CodecPublisherTest {
         .hasMessage("timeout must be from PT0.001S to PT24H, was PT0S");
     assertThatThrownBy(() -> builder.maxInFlight(0)).hasMessageContaining("maxInFlight");
     assertThatThrownBy(() -> builder.memoryLimit(0)).hasMessageContaining("memoryLimit");
+  }
+
+  @Test
+  void buffer_canBeReusedAfterPublishAsync() throws Exception {
+    Publisher<byte[]> publisher = new Builder<>(publishers, Codec.bytes(), null).open();
+    var channel = broker.nextChannel();
+    byte[] buffer = {1};
+
+    var unused = publisher.publishAsync(buffer);
+    buffer[0] = 2;
+    unused = publisher.publishAsync(Message.of(buffer));
+
+    channel.awaitSent(2);
+    assertThat(channel.messages.get(0).payload()).containsExactly(1);
+    assertThat(channel.messages.get(1).payload()).as("the payload of a Message").isSameAs(buffer);
+  }
+
+  /** With one timeout for each filling of the send queue, the call would take 30 s. */
+  @ParameterizedTest
+  @CsvSource({"true, NO_CONNECTION", "false, TIMEOUT"})
+  @Timeout(10)
+  void publishAll_endsAfterOneTimeoutWithoutProgress(boolean disconnected, Reason reason)
+      throws Exception {
+    Publisher<String> publisher =
+        new Builder<>(publishers, Codec.text(), null).timeout(Duration.ofSeconds(1)).open();
+    if (disconnected) {
+      broker.nextChannel().listener.disconnected("connection reset");
+    }
+
+    assertThatThrownBy(() -> publisher.publishAll(Collections.nCopies(30_000, "a")))
+        .isInstanceOfSatisfying(
+            PublishException.class,
+            thrown -> {
+              assertThat(thrown.unconfirmed().size()).isEqualTo(30_000);
+              assertThat(thrown.unconfirmed().stream().map(each -> each.reason()).distinct())
+                  .containsExactly(reason);
+            });
+  }
+
+  @Test
+  void publishAll_outlastsTheTimeout_whileTheBrokerConfirms() throws Exception {
+    broker.confirmImmediately = true;
+    Publisher<String> publisher =
+        new Builder<>(publishers, Codec.text(), null)
+            .timeout(Duration.ofSeconds(2))
+            .memoryLimit(2)
+            .rateLimit(RateLimit.messagesPerSecond(20))
+            .open();
+
+    publisher.publishAll(Collections.nCopies(50, "a"));
+
+    assertThat(broker.nextChannel().messages).hasSize(50);
+  }
+
+  @Test
+  void messageTooLargeForTheRateLimit_isRefusedAtOnce() throws Exception {
+    broker.confirmImmediately = true;
+    Publisher<byte[]> publisher =
+        new Builder<>(publishers, Codec.bytes(), null)
+            .rateLimit(RateLimit.bytesPerSecond(1_000))
+            .open();
+
+    var large = publisher.publishAsync(new byte[500_000]);
+
+    assertThat(large).isDone();
+    NotSent refused = (NotSent) large.join();
+    assertThat(refused.reason()).isEqualTo(Reason.TOO_LARGE);
+    assertThat(refused.detail()).contains("500000", "rate limit", "PT30S");
+    publisher.publish(new byte[1]);
+    assertThat(broker.nextChannel().messages).hasSize(1);
+  }
+
+  @Test
+  void messageWithTooLittleTimeLeft_doesNotUseTheRateLimit() throws Exception {
+    broker.confirmImmediately = true;
+    Publisher<byte[]> publisher =
+        new Builder<>(publishers, Codec.bytes(), null)
+            .rateLimit(RateLimit.bytesPerSecond(1_000))
+            .open();
+
+    var first = publisher.publishAsync(new byte[1_000]);
+    var late = publisher.publishAsync(new byte[29_990]);
+    var small = publisher.publishAsync(new byte[1]);
+
+    assertThat(small.get(10, TimeUnit.SECONDS)).isEqualTo(new Confirmed());
+    assertThat(first.join()).isEqualTo(new Confirmed());
+    assertThat(((NotSent) late.join()).reason()).isEqualTo(Reason.RATE_LIMITED);
+  }
+
+  @Test
+  void flush_acceptsEveryDuration() {
+    broker.confirmImmediately = true;
+    Publisher<String> publisher = new Builder<>(publishers, Codec.text(), null).open();
+    var outcome = publisher.publishAsync("a");
+
+    assertThat(publisher.flush(Duration.ofMillis(Long.MAX_VALUE))).isTrue();
+    assertThat(outcome).isDone();
+    assertThat(publisher.flush(Duration.ofSeconds(Long.MAX_VALUE))).isTrue();
+    assertThat(publisher.flush(Duration.ofMillis(Long.MIN_VALUE))).isTrue();
+  }
+
+  @Test
+  void mostNegativeDelay_hasNoEffect() throws Exception {
+    broker.confirmImmediately = true;
+    Publisher<byte[]> publisher =
+        new Builder<>(publishers, Codec.bytes(), null)
+            .rateLimit(RateLimit.bytesPerSecond(1_000))
+            .open();
+
+    // The rate limit makes the message wait, and the publisher subtracts this time from the delay.
+    publisher.publish(
+        new byte[100], message -> message.deliverAfter(Duration.ofSeconds(Long.MIN_VALUE)));
+
+    assertThat(broker.nextChannel().messages.get(0).deliverAfter()).isNull();
   }
 }
