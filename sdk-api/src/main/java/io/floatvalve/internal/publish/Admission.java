@@ -8,8 +8,8 @@ import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Blocks callers of {@code publish} while the send queue is full. Callers of all methods must hold
- * the engine's lock, which is released while a thread waits.
+ * Blocks callers of {@code publish} while the send queue is full. The engine's lock is released
+ * while a thread waits.
  */
 final class Admission {
   private final PublisherEngine engine;
@@ -36,6 +36,7 @@ final class Admission {
 
   /** Returns how many threads wait for room in the send queue. */
   int waiters() {
+    assert engine.holdsLock();
     return waiters;
   }
 
@@ -45,6 +46,7 @@ final class Admission {
    * @return null if there is room; otherwise the outcome of the message
    */
   @Nullable NotSent awaitRoom(PendingPublish pending) {
+    assert engine.holdsLock();
     Message message = pending.message;
     if (pending.bytes > settings.maxMessageBytes()) {
       String detail =
@@ -112,6 +114,7 @@ final class Admission {
    * after a message was dequeued, confirmed or rejected.
    */
   void wakeIfHalfEmpty() {
+    assert engine.holdsLock();
     // Waking a thread after each message would cost two thread switches per message. So wait until
     // the queue is half empty, or until the timer wakes the threads.
     if (waiters > 0
@@ -123,6 +126,7 @@ final class Admission {
 
   /** If the send queue is not full, wakes the threads that wait for room. Called by the timer. */
   void wakeIfNotFull() {
+    assert engine.holdsLock();
     if (waiters > 0 && hasRoom(0, 0)) {
       room.signalAll();
     }
@@ -130,6 +134,7 @@ final class Admission {
 
   /** Wakes all waiting threads, because the publisher was closed. */
   void wakeAll() {
+    assert engine.holdsLock();
     room.signalAll();
   }
 }

@@ -42,62 +42,63 @@ final class ChannelRecovery {
     this.latest = new ConfirmTracker(engine, 0, counts);
   }
 
-  /** Returns the open channel, or null if there is none. Caller must hold the lock. */
+  /** Returns the open channel, or null if there is none. */
   @Nullable ConfirmTracker current() {
+    assert engine.holdsLock();
     return current;
   }
 
-  /** Returns the newest channel, which may be lost. Caller must hold the lock. */
+  /** Returns the newest channel, which may be lost. */
   ConfirmTracker latest() {
+    assert engine.holdsLock();
     return latest;
   }
 
   ConfirmTracker.AnswerCounts counts() {
+    assert engine.holdsLock();
     return counts;
   }
 
-  /** Caller must hold the lock. */
   long reconnectCount() {
+    assert engine.holdsLock();
     return reopened;
   }
 
-  /** Returns why the last channel was lost, or an empty text. Caller must hold the lock. */
+  /** Returns why the last channel was lost, or an empty text. */
   String lastLoss() {
+    assert engine.holdsLock();
     return lastLoss;
   }
 
-  /**
-   * Returns why the broker refused the last attempt to open a channel, or null. Caller must hold
-   * the lock.
-   */
+  /** Returns why the broker refused the last attempt to open a channel, or null. */
   BrokerException.@Nullable Kind refusal() {
+    assert engine.holdsLock();
     return refusal;
   }
 
-  /**
-   * Returns why the broker blocks the connection; empty if it does not. Caller must hold the lock.
-   */
+  /** Returns why the broker blocks the connection; empty if it does not. */
   String blockedBy() {
+    assert engine.holdsLock();
     String reason = current == null ? null : current.blockedBy;
     return reason == null ? "" : reason;
   }
 
-  /** Must be called when the client library has lost its connection. Caller must hold the lock. */
+  /** Must be called when the client library has lost its connection. */
   void connectionLost(String detail) {
+    assert engine.holdsLock();
     lastLoss = detail;
     refusal = null;
   }
 
-  /** Must be called when the client library has reconnected. Caller must hold the lock. */
+  /** Must be called when the client library has reconnected. */
   void reconnected() {
+    assert engine.holdsLock();
     reopened++;
   }
 
-  /**
-   * Removes and returns the open channel, so that the publisher can close it. Caller must hold the
-   * lock.
-   */
+  /** Removes and returns the open channel, so that the publisher can close it. */
   @Nullable ConfirmTracker detach() {
+    assert engine.holdsLock();
     ConfirmTracker detached = current;
     current = null;
     return detached;

@@ -82,14 +82,14 @@ final class ConfirmTracker implements PublishLink.Listener {
     return Objects.requireNonNull(link);
   }
 
-  // Callers of the following methods must hold the engine's lock.
-
   InFlightWindow<PendingPublish> window() {
+    assert engine.holdsLock();
     return window;
   }
 
   /** Returns whether this message may be sent now. */
   boolean hasRoom(PendingPublish next) {
+    assert engine.holdsLock();
     if (retired || !window.hasRoom(next.bytes)) {
       return false;
     }
@@ -102,6 +102,7 @@ final class ConfirmTracker implements PublishLink.Listener {
 
   /** Adds a message that will now be sent, and returns its sequence number on this channel. */
   long add(PendingPublish next) {
+    assert engine.holdsLock();
     long sequence = window.tryAdd(next, next.bytes);
     if (next.isSentAlone()) {
       aloneSequence = sequence;
@@ -113,6 +114,7 @@ final class ConfirmTracker implements PublishLink.Listener {
    * Removes a message that was added but not sent. Returns false if its outcome is already decided.
    */
   boolean removeUnsent(long sequence, PendingPublish unsent) {
+    assert engine.holdsLock();
     if (window.get(sequence) != unsent || unsent.decided()) {
       return false;
     }
@@ -122,10 +124,12 @@ final class ConfirmTracker implements PublishLink.Listener {
 
   /** Returns the oldest unconfirmed message, or null. */
   @Nullable PendingPublish oldest() {
+    assert engine.holdsLock();
     return window.get(window.oldest());
   }
 
   boolean mustBeReplaced() {
+    assert engine.holdsLock();
     return retired && window.size() == 0;
   }
 
@@ -134,6 +138,7 @@ final class ConfirmTracker implements PublishLink.Listener {
    * Called by the timer.
    */
   void restoreWindowIfUnanswered(long now) {
+    assert engine.holdsLock();
     if (adaptiveWindow != null) {
       window.setLimit(adaptiveWindow.restoreIfUnanswered(now, window.next() - 1));
     }
@@ -147,6 +152,7 @@ final class ConfirmTracker implements PublishLink.Listener {
    * @return the nanoseconds until the next timeout expires; {@code Long.MAX_VALUE} for none
    */
   long expire(long now, String detail) {
+    assert engine.holdsLock();
     long next = Long.MAX_VALUE;
     for (long s = window.oldest(); s < window.next(); s++) {
       PendingPublish pending = window.get(s);
@@ -171,6 +177,7 @@ final class ConfirmTracker implements PublishLink.Listener {
    * @return how many unconfirmed messages had no outcome before this call
    */
   long endAllAttempts(Reason reason, String detail) {
+    assert engine.holdsLock();
     long now = System.nanoTime();
     long count = 0;
     PendingPublish pending = window.removeOldest(Long.MAX_VALUE);
@@ -282,11 +289,12 @@ final class ConfirmTracker implements PublishLink.Listener {
 
   /**
    * Returns whether the publisher still uses this channel. If not, counts the given answers as
-   * ignored. Caller must hold the lock.
+   * ignored.
    *
    * @param answers how many confirms, nacks or returns have arrived
    */
   private boolean isCurrent(int answers) {
+    assert engine.holdsLock();
     if (engine.channel() != this) {
       counts.answersOfOldChannels += answers;
       return false;
@@ -300,7 +308,8 @@ final class ConfirmTracker implements PublishLink.Listener {
       long now,
       @Nullable Object receipt,
       @Nullable String reason,
-      boolean confirmed) { // caller must hold the lock
+      boolean confirmed) {
+    assert engine.holdsLock();
     if (pending.decided()) { // its timeout has already expired
       if (confirmed) {
         counts.lateConfirms++;
@@ -321,13 +330,13 @@ final class ConfirmTracker implements PublishLink.Listener {
   }
 
   /**
-   * Adapts the limit on unconfirmed messages after the broker has answered. Caller must hold the
-   * lock.
+   * Adapts the limit on unconfirmed messages after the broker has answered.
    *
    * @param settled how many messages the broker has confirmed or nacked
    * @param latencyNanos the sum of their latencies
    */
   private void adaptWindow(long now, int settled, double latencyNanos) {
+    assert engine.holdsLock();
     if (settled == 0) {
       return;
     }

@@ -21,6 +21,7 @@ final class Deadlines {
 
   /** Must be called for each message that enters the send queue. */
   void add(PendingPublish pending) {
+    assert engine.holdsLock();
     if (pending.deadlineNanos - nextNanos < 0) {
       nextNanos = pending.deadlineNanos;
     }
@@ -28,6 +29,7 @@ final class Deadlines {
 
   /** Sets the outcome of all messages whose publish timeout has expired. Called by the timer. */
   void expireMessages(long now) {
+    assert engine.holdsLock();
     if (now - nextNanos < 0) {
       return;
     }

@@ -55,6 +55,7 @@ final class OutcomeDecider {
    * @param outcome the result of this attempt
    */
   void attemptEnded(PendingPublish pending, PublishOutcome outcome, long now) {
+    assert engine.holdsLock();
     if (resends
         && engine.state() != PublisherState.CLOSED
         && outcome instanceof Unconfirmed failed
@@ -89,6 +90,7 @@ final class OutcomeDecider {
 
   /** Sets the outcome of a message, but does not complete its future. See {@link #dispatch}. */
   void setOutcome(PendingPublish pending, PublishOutcome outcome, long now) {
+    assert engine.holdsLock();
     PublishOutcome all =
         pending.failedAttempts == null ? outcome : pending.failedAttempts.combine(outcome);
     pending.waiterCompletes = pending.waiter != null && pending.getNumberOfDependents() == 0;
@@ -106,6 +108,7 @@ final class OutcomeDecider {
   }
 
   void countOutcome(PublishOutcome outcome, long latencyNanos) {
+    assert engine.holdsLock();
     outcomes.count(outcome);
     engine.latencies().recordOutcome(outcome.kind(), latencyNanos);
   }
@@ -115,6 +118,7 @@ final class OutcomeDecider {
    * Never throws.
    */
   void dispatch() {
+    assert engine.holdsLock();
     PendingPublish from = first;
     PendingPublish to = last;
     first = null;

@@ -186,9 +186,9 @@ final class OutcomeDispatcher {
 
   /**
    * Makes another thread complete the next futures. Returns false if there are too many threads.
-   * Caller must hold {@code lock}.
    */
   private boolean replaceActive() {
+    assert lock.isHeldByCurrentThread();
     if (idle == 0 && running.size() >= MAX_WORKERS) {
       if (!maxWorkersLogged) {
         maxWorkersLogged = true;
@@ -206,8 +206,9 @@ final class OutcomeDispatcher {
     return true;
   }
 
-  /** Wakes an idle thread, or starts one. Caller must hold {@code lock}. */
+  /** Wakes an idle thread, or starts one. */
   private void activateWorker() {
+    assert lock.isHeldByCurrentThread();
     if (idle > 0) {
       work.signal();
     } else if (running.size() < MAX_WORKERS) {

@@ -90,9 +90,10 @@ final class OutcomeWaits {
 
   /**
    * Must be called when an outcome was decided. The threads that wait for it are woken when the
-   * lock is released. Caller must hold the lock.
+   * lock is released.
    */
   void wakeWaiters(PendingPublish pending) {
+    assert engine.holdsLock();
     PendingPublish.Waiter waiter = pending.waiter;
     if (waiter != null) {
       waiter.next = toWake;
@@ -103,8 +104,9 @@ final class OutcomeWaits {
     }
   }
 
-  /** Removes and returns the threads to wake, linked by {@code next}. Caller must hold the lock. */
+  /** Removes and returns the threads to wake, linked by {@code next}. */
   PendingPublish.@Nullable Waiter removeThreadsToWake() {
+    assert engine.holdsLock();
     PendingPublish.Waiter first = toWake;
     toWake = null;
     return first;

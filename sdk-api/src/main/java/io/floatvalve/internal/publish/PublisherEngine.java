@@ -150,6 +150,10 @@ public final class PublisherEngine implements AutoCloseable {
     return pending;
   }
 
+  boolean holdsLock() {
+    return lock.isHeldByCurrentThread();
+  }
+
   void lock() {
     lock.lock();
   }
@@ -207,13 +211,13 @@ public final class PublisherEngine implements AutoCloseable {
     }
   }
 
-  // Callers of the following methods must hold the lock.
-
   PublisherState state() {
+    assert holdsLock();
     return state;
   }
 
   void changeState(PublisherState.Event event) {
+    assert holdsLock();
     state = state.on(event);
   }
 
@@ -235,11 +239,13 @@ public final class PublisherEngine implements AutoCloseable {
   }
 
   RateWatch throttling() {
+    assert holdsLock();
     return throttling;
   }
 
   /** Must be called when a channel was opened. */
   void channelOpened(ConfirmTracker channel) {
+    assert holdsLock();
     throttling.detector().reset();
     queue.moveDelayedToFront(channel.openedNanos);
     changeState(channel.connected ? PublisherState.Event.CONNECTED : PublisherState.Event.LOST);
@@ -253,6 +259,7 @@ public final class PublisherEngine implements AutoCloseable {
    * delay it.
    */
   boolean hasMessageToSend() {
+    assert holdsLock();
     return queue.first() != null && state.sends() && !sending.isWaitingForRateLimit();
   }
 
@@ -264,6 +271,7 @@ public final class PublisherEngine implements AutoCloseable {
    * @param inFlight how many messages are still unconfirmed
    */
   void answered(long now, int count, long latencyNanos, long inFlight) {
+    assert holdsLock();
     long left = inFlight + (sending.isWaitingForRateLimit() ? 0 : queue.size());
     throttling.detector().answered(now, count, latencyNanos, left);
     admission.wakeIfHalfEmpty();
@@ -271,16 +279,16 @@ public final class PublisherEngine implements AutoCloseable {
 
   /** Makes {@link #unlock} flush the client library's buffer. */
   void flushAfterUnlock(@Nullable ConfirmTracker channel) {
+    assert holdsLock();
     channelToFlush = channel;
   }
 
   /** Removes the first message from the send queue, because it will now be sent or rejected. */
   void dequeue() {
+    assert holdsLock();
     PendingPublish unused = queue.remove();
     admission.wakeIfHalfEmpty();
   }
-
-  // Callers of the following methods need not hold the lock.
 
   /**
    * Handles timeouts and delayed messages, and detects problems. The timer calls it every 20 ms.

@@ -57,13 +57,12 @@ final class SendLoop {
     this.rateLimitedNanos = System.nanoTime() - RECENTLY_NANOS;
   }
 
-  // Callers of the following methods must hold the engine's lock.
-
   /**
    * Returns true if a message can be sent and no thread is sending. Then the caller must call
    * {@link #run}.
    */
   boolean tryStart() {
+    assert engine.holdsLock();
     if (running || !canSend(engine.channel(), queue.first())) {
       return false;
     }
@@ -80,6 +79,7 @@ final class SendLoop {
    * itself. Also fills the first batch.
    */
   boolean tryStartOnCaller() {
+    assert engine.holdsLock();
     ConfirmTracker current = engine.channel();
     if (current == null || !current.link().sendsImmediately() || !tryStart()) {
       return false;
@@ -93,16 +93,19 @@ final class SendLoop {
    * begins to wait for an outcome.
    */
   void flushAfterRun() {
+    assert engine.holdsLock();
     waiterArrived |= running;
   }
 
   /** Returns whether a message had to wait for a rate limit in the last 100 ms. */
   boolean isRateLimited() {
+    assert engine.holdsLock();
     return rateLimited || System.nanoTime() - rateLimitedNanos < RECENTLY_NANOS;
   }
 
   /** Returns whether a rate limit delays the next message now. */
   boolean isWaitingForRateLimit() {
+    assert engine.holdsLock();
     return rateLimited;
   }
 
@@ -120,6 +123,7 @@ final class SendLoop {
    * may wait for the network.
    */
   private void fillBatch() {
+    assert engine.holdsLock();
     batchSize = 0;
     ConfirmTracker current = engine.channel();
     if (current == null || (channel != null && current != channel)) {
@@ -220,14 +224,13 @@ final class SendLoop {
     }
   }
 
-  // Callers of the following methods must not hold the engine's lock.
-
   /**
    * Sends up to 256 messages, or about 1 MiB.
    *
    * @param batchFilled whether {@link #tryStartOnCaller} has already filled the first batch
    */
   void run(boolean batchFilled) {
+    assert !engine.holdsLock();
     try {
       sendBatches(batchFilled);
     } catch (Throwable e) { // a bug; the sender thread must continue for other publishers
@@ -288,6 +291,7 @@ final class SendLoop {
   }
 
   private void flushChannel(ConfirmTracker current) {
+    assert !engine.holdsLock();
     try {
       current.link().flush();
     } catch (Exception e) {
@@ -295,8 +299,9 @@ final class SendLoop {
     }
   }
 
-  /** Ends the run, so that another thread can begin one. Caller must hold the lock. */
+  /** Ends the run, so that another thread can begin one. */
   private void endRun() {
+    assert engine.holdsLock();
     ConfirmTracker current = channel;
     if (current != null && (flushForWaiter || waiterArrived)) {
       engine.flushAfterUnlock(current);
@@ -307,6 +312,7 @@ final class SendLoop {
 
   /** Passes the messages of the batch to the client library. Returns false if that failed. */
   private boolean sendBatch(ConfirmTracker current) {
+    assert !engine.holdsLock();
     int i = 0;
     try {
       while (i < batchSize) {

@@ -59,7 +59,8 @@ final class SenderThread {
     }
   }
 
-  private void startThread() { // caller must hold lock
+  private void startThread() {
+    assert lock.isHeldByCurrentThread();
     Thread next = new Thread(this::runScheduledPublishers, "floatvalve-sender");
     next.setDaemon(true);
     try {
