@@ -12,9 +12,7 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
-import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.spi.StartupWait;
-import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.internal.MessagingSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -27,26 +25,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests of the settings and handlers of {@link ConsumerBuilder}, with a simulated broker. */
-@Timeout(60)
-final class ConsumerBuilderTest {
-  private static final Duration LIMIT = Duration.ofSeconds(20);
-
-  private final FakeConsumeBroker broker = new FakeConsumeBroker();
-  private final Queue<Event> events = new ConcurrentLinkedQueue<>();
-  private final Consumers consumers =
-      new Consumers(broker, events::add, new StartupWait(), Timeouts.DEFAULTS);
-
-  private static final class Builder<T> extends AbstractConsumerBuilder<T, ConsumerBuilder<T>> {
-    Builder(Consumers consumers, Codec<T> codec, @Nullable Interceptor interceptor) {
-      super(consumers, Address.queue("orders"), codec, interceptor);
-    }
-  }
+final class ConsumerBuilderTest extends ConsumerFixture {
 
   /** Decodes each message to its id. */
   private static final class IdCodec implements Codec<Integer> {
@@ -65,29 +47,14 @@ final class ConsumerBuilderTest {
     }
   }
 
-  private ConsumerBuilder<Integer> consumer() {
-    return new Builder<>(consumers, new IdCodec(), null).retryDelays(Duration.ZERO);
-  }
-
-  @AfterEach
-  void closeConsumersAndBroker() {
-    consumers.closeWithin(Duration.ofSeconds(1));
-    broker.close(Duration.ZERO);
-    assertThat(broker.protocolErrors()).isEmpty();
-  }
-
-  private void awaitAcked(int count) {
-    await().atMost(LIMIT).untilAsserted(() -> assertThat(broker.acked()).hasSize(count));
-  }
-
-  private List<Event> events(Event.Type type) {
-    return events.stream().filter(event -> event.type() == type).toList();
+  private ConsumerBuilder<Integer> consumerOfIds() {
+    return messaging.consumer("orders", new IdCodec()).retryDelays(Duration.ZERO);
   }
 
   @Test
   void message_isAcknowledged_whenItsHandlerReturns() {
     Queue<Integer> handled = new ConcurrentLinkedQueue<>();
-    consumer().start(delivery -> handled.add(delivery.value()));
+    consumerOfIds().start(delivery -> handled.add(delivery.value()));
 
     broker.publish(10);
 
@@ -97,7 +64,7 @@ final class ConsumerBuilderTest {
 
   @Test
   void failedAttempts_areReportedAsEventsWithTheirException() {
-    consumer()
+    consumerOfIds()
         .ordered()
         .deadLetter("orders.dead")
         .maxAttempts(3)
@@ -121,7 +88,7 @@ final class ConsumerBuilderTest {
 
   @Test
   void discardFailed_dropsTheMessageAfterTheLastAttempt() {
-    consumer()
+    consumerOfIds()
         .ordered()
         .discardFailed()
         .maxAttempts(2)
@@ -140,16 +107,16 @@ final class ConsumerBuilderTest {
   @Test
   void maxAttempts_isRefused_withoutADeadLetterQueue() {
     assertThatIllegalStateException()
-        .isThrownBy(() -> consumer().maxAttempts(3).start(delivery -> {}))
+        .isThrownBy(() -> consumerOfIds().maxAttempts(3).start(delivery -> {}))
         .withMessageContaining("maxAttempts");
     assertThatIllegalStateException()
-        .isThrownBy(() -> consumer().discardFailed().deadLetter("d").start(delivery -> {}));
+        .isThrownBy(() -> consumerOfIds().discardFailed().deadLetter("d").start(delivery -> {}));
   }
 
   @Test
   void undecodableMessage_isDeadLetteredImmediately() {
     AtomicInteger handled = new AtomicInteger();
-    consumer().deadLetter("orders.dead").start(delivery -> handled.incrementAndGet());
+    consumerOfIds().deadLetter("orders.dead").start(delivery -> handled.incrementAndGet());
 
     broker.publish(20);
 
@@ -166,7 +133,7 @@ final class ConsumerBuilderTest {
 
   @Test
   void undecodableMessage_isRetried_ifThereIsNoDeadLetterQueue() {
-    consumer().start(delivery -> {});
+    consumerOfIds().start(delivery -> {});
 
     broker.publish(20);
 
@@ -179,7 +146,7 @@ final class ConsumerBuilderTest {
   @Test
   void ackAfterADiscard_isIgnored() {
     Queue<Boolean> answers = new ConcurrentLinkedQueue<>();
-    consumer()
+    consumerOfIds()
         .start(
             delivery -> {
               answers.add(delivery.discard("old"));
@@ -190,6 +157,7 @@ final class ConsumerBuilderTest {
     broker.publish(1);
 
     awaitAcked(1);
+    await().atMost(LIMIT).until(() -> answers.size() == 3);
     assertThat(answers).containsExactly(true, false, false);
     assertThat(events(Event.Type.DISCARDED)).hasSize(1);
   }
@@ -197,7 +165,7 @@ final class ConsumerBuilderTest {
   @Test
   void deadLetterCall_fails_ifThereIsNoDeadLetterQueue() {
     Queue<Exception> refused = new ConcurrentLinkedQueue<>();
-    consumer()
+    consumerOfIds()
         .start(
             delivery -> {
               try {
@@ -215,7 +183,7 @@ final class ConsumerBuilderTest {
 
   @Test
   void message_isRetried_ifTheFutureOfItsHandlerFails() {
-    consumer()
+    consumerOfIds()
         .startNonBlocking(
             delivery ->
                 delivery.value() == 3
@@ -232,7 +200,7 @@ final class ConsumerBuilderTest {
   @Test
   void messagesOfAFailedBatch_areHandledAgainOneByOne() {
     Queue<List<Integer>> batches = new ConcurrentLinkedQueue<>();
-    consumer()
+    consumerOfIds()
         .concurrency(1)
         .startBatch(
             5,
@@ -272,7 +240,7 @@ final class ConsumerBuilderTest {
 
   @Test
   void exceptionWhoseGetMessageThrows_doesNotStopBatches() {
-    consumer()
+    consumerOfIds()
         .concurrency(1)
         .startBatch(
             1,
@@ -293,7 +261,7 @@ final class ConsumerBuilderTest {
     CountDownLatch closed = new CountDownLatch(1);
     AtomicReference<MessageConsumer> consumer = new AtomicReference<>();
     consumer.set(
-        consumer()
+        consumerOfIds()
             .startBatch(
                 3,
                 Duration.ofMillis(10),
@@ -311,14 +279,15 @@ final class ConsumerBuilderTest {
   @Test
   void orderedAndOrderedBy_cannotBeCombined() {
     assertThatIllegalStateException()
-        .isThrownBy(() -> consumer().ordered().orderedBy(Message::key).start(delivery -> {}))
+        .isThrownBy(() -> consumerOfIds().ordered().orderedBy(Message::key).start(delivery -> {}))
         .withMessageContaining("orderedBy");
   }
 
   @Test
   void incompleteBatch_isHandledAfterTheMaximumWait() {
     Queue<Integer> sizes = new ConcurrentLinkedQueue<>();
-    consumer().startBatch(100, Duration.ofMillis(100), deliveries -> sizes.add(deliveries.size()));
+    consumerOfIds()
+        .startBatch(100, Duration.ofMillis(100), deliveries -> sizes.add(deliveries.size()));
 
     broker.publish(3);
 
@@ -329,7 +298,7 @@ final class ConsumerBuilderTest {
   @Test
   void prefetchOfOne_handlesOneMessageAtATime() {
     AtomicInteger maxUnacknowledged = new AtomicInteger();
-    consumer()
+    consumerOfIds()
         .prefetch(1)
         .start(
             delivery ->
@@ -343,7 +312,7 @@ final class ConsumerBuilderTest {
 
   @Test
   void poll_returnsADecodedMessage_orNullIfThereIsNone() throws Exception {
-    try (PullConsumer<Integer> consumer = consumer().pull()) {
+    try (PullConsumer<Integer> consumer = consumerOfIds().pull()) {
       broker.publish(1);
 
       Delivery<Integer> delivery = Objects.requireNonNull(consumer.poll(LIMIT));
@@ -359,7 +328,7 @@ final class ConsumerBuilderTest {
     CountDownLatch started = new CountDownLatch(1);
     CountDownLatch release = new CountDownLatch(1);
     MessageConsumer consumer =
-        consumer()
+        consumerOfIds()
             .start(
                 delivery -> {
                   started.countDown();
@@ -392,7 +361,8 @@ final class ConsumerBuilderTest {
             return stage;
           }
         };
-    new Builder<>(consumers, new IdCodec(), interceptor).start(delivery -> calls.add("handler"));
+    restartWith(MessagingSettings.DEFAULTS.plusInterceptor(interceptor));
+    consumerOfIds().start(delivery -> calls.add("handler"));
 
     broker.publish(1);
 

@@ -3,21 +3,18 @@ package io.floatvalve.internal.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.floatvalve.internal.consume.ForTests.Consumer;
-import io.floatvalve.internal.consume.ForTests.Delivery;
-import io.floatvalve.internal.consume.ForTests.Settlement;
-import io.floatvalve.internal.consume.ForTests.SettlementConsumer;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.Delivery;
+import io.floatvalve.MessageConsumer;
 import io.floatvalve.internal.spi.BrokerException;
-import io.floatvalve.internal.spi.Ordering;
-import io.floatvalve.internal.spi.StartupWait;
-import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.internal.util.Backoff;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -26,54 +23,35 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Rare situations in which a consumer could lose messages or stop. */
-@Timeout(60)
-final class ConsumerRobustnessTest {
-  private static final Duration LIMIT = Duration.ofSeconds(20);
-
-  private final FakeConsumeBroker broker = new FakeConsumeBroker();
-  private final Consumers consumers =
-      new Consumers(broker, event -> {}, new StartupWait(), Timeouts.DEFAULTS);
-  private final ConsumerSettings settings =
-      ConsumerSettings.from(Address.topic("t"))
-          .withRetryDelays(List.of(Duration.ZERO))
-          .withCloseTimeout(Duration.ofSeconds(2));
+final class ConsumerRobustnessTest extends ConsumerFixture {
   private final CountDownLatch release = new CountDownLatch(1);
 
   @AfterEach
-  void closeConsumersAndBroker() {
+  void releaseHandlers() {
     release.countDown();
-    consumers.closeWithin(null);
-    broker.close(Duration.ZERO);
-    assertThat(broker.protocolErrors()).isEmpty();
   }
 
-  private static int id(Delivery delivery) {
-    return delivery.unwrap(Integer.class);
-  }
-
-  private void awaitAcked(Integer... ids) {
+  private void awaitAckOf(Integer... ids) {
     await().atMost(LIMIT).untilAsserted(() -> assertThat(broker.acked()).contains(ids));
   }
 
   @Test
   void withoutADeadLetterQueue_failedMessageIsRetriedUntilSuccess() {
     AtomicInteger attempts = new AtomicInteger();
-    consumers
-        .open(settings.withOrdering(Ordering.TOTAL))
-        .handle(
+    consumer()
+        .ordered()
+        .start(
             delivery -> {
               if (attempts.incrementAndGet() < 9) {
                 throw new IllegalStateException("caused by the test");
               }
-              return Settlement.ack();
             });
 
     broker.publish(1);
 
-    awaitAcked(0);
+    awaitAckOf(0);
     assertThat(attempts).hasValue(9);
     assertThat(broker.copies()).isEmpty();
   }
@@ -81,16 +59,14 @@ final class ConsumerRobustnessTest {
   @Test
   void acknowledgedMessage_isHandledAgain_ifItIsRedelivered() {
     Map<Integer, Integer> handled = new ConcurrentHashMap<>();
-    consumers
-        .open(settings)
-        .handle(
+    consumer()
+        .start(
             delivery -> {
               Thread.sleep(600);
               handled.merge(id(delivery), 1, Integer::sum);
-              return Settlement.ack();
             });
     broker.publish(5);
-    awaitAcked(0, 1, 2, 3, 4);
+    awaitAckOf(0, 1, 2, 3, 4);
 
     broker.redeliverFromStart(5, 10);
 
@@ -102,26 +78,24 @@ final class ConsumerRobustnessTest {
     AtomicInteger maxUnacknowledged = new AtomicInteger();
     // Simulates a redelivery after another consumer has crashed.
     broker.redeliverFromStart(10, 10);
-    consumers
-        .open(settings)
-        .handle(
+    consumer()
+        .start(
             delivery -> {
               maxUnacknowledged.accumulateAndGet(broker.channel().unacknowledged(), Math::max);
-              return Settlement.ack();
             });
 
-    awaitAcked(0, 1, 2, 3, 4, 5, 6, 7, 8, 9);
+    awaitAckOf(0, 1, 2, 3, 4, 5, 6, 7, 8, 9);
     assertThat(maxUnacknowledged).hasValue(1);
   }
 
   @Test
   void channel_isReplaced_afterAPermanentError() {
-    consumers.open(settings).handle(delivery -> Settlement.ack());
+    consumer().start(delivery -> {});
 
     broker.channel().closeWithPermanentError();
     broker.publish(1);
 
-    awaitAcked(0);
+    awaitAckOf(0);
   }
 
   private static final class ThrowingException extends RuntimeException {
@@ -135,41 +109,37 @@ final class ConsumerRobustnessTest {
 
   @Test
   void exceptionWhoseGetMessageThrows_countsAsAFailedAttempt() {
-    consumers
-        .open(settings.withConcurrency(2))
-        .handle(
+    consumer()
+        .concurrency(2)
+        .start(
             delivery -> {
               if (id(delivery) < 10) {
                 throw new ThrowingException();
               }
-              return Settlement.ack();
             });
 
     broker.publish(20);
 
-    awaitAcked(10, 11, 12, 13, 14, 15, 16, 17, 18, 19);
+    awaitAckOf(10, 11, 12, 13, 14, 15, 16, 17, 18, 19);
     await().atMost(LIMIT).untilAsserted(() -> assertThat(broker.copies()).hasSize(10));
   }
 
   @Test
   void keyFunctionThatThrowsAnError_doesNotStopTheConsumer() {
     AtomicInteger errors = new AtomicInteger();
-    consumers
-        .open(
-            settings
-                .withOrdering(Ordering.BY_KEY)
-                .withKeyOf(
-                    message -> {
-                      if (errors.incrementAndGet() <= 3) {
-                        throw new StackOverflowError();
-                      }
-                      return "k";
-                    }))
-        .handle(delivery -> Settlement.ack());
+    consumer()
+        .orderedBy(
+            message -> {
+              if (errors.incrementAndGet() <= 3) {
+                throw new StackOverflowError();
+              }
+              return "k";
+            })
+        .start(delivery -> {});
 
     broker.publish(5);
 
-    awaitAcked(0, 1, 2, 3, 4);
+    awaitAckOf(0, 1, 2, 3, 4);
   }
 
   @Test
@@ -183,19 +153,19 @@ final class ConsumerRobustnessTest {
           }
           threads.execute(task);
         };
-    consumers.open(settings.withExecutor(executor)).handle(delivery -> Settlement.ack());
+    consumer().executor(executor).start(delivery -> {});
 
     broker.publish(1);
 
-    awaitAcked(0);
+    awaitAckOf(0);
     threads.shutdown();
   }
 
   @Test
   void errorWhileThePrefetchIsSet_doesNotStopTheConsumer() {
-    consumers.open(settings).handle(delivery -> Settlement.ack());
+    consumer().start(delivery -> {});
     broker.publish(1);
-    awaitAcked(0);
+    awaitAckOf(0);
     synchronized (broker) {
       broker.failingPrefetchCalls = 2;
     }
@@ -203,20 +173,18 @@ final class ConsumerRobustnessTest {
     broker.channels.get(0).loseConnection();
     broker.publish(1);
 
-    awaitAcked(1);
+    awaitAckOf(1);
   }
 
   @Test
   void blockedHandlers_doNotStopOtherConsumers() {
     AtomicInteger blockedHandlers = new AtomicInteger();
     for (int i = 0; i < 16; i++) {
-      consumers
-          .open(settings)
-          .handle(
+      consumer()
+          .start(
               delivery -> {
                 blockedHandlers.incrementAndGet();
                 release.await();
-                return Settlement.ack();
               });
     }
     // Each of the 16 consumers has 16 handlers. So 256 messages are in handlers, and the others
@@ -224,12 +192,10 @@ final class ConsumerRobustnessTest {
     broker.publish(400);
     await().atMost(LIMIT).untilAtomic(blockedHandlers, org.hamcrest.Matchers.equalTo(256));
     AtomicInteger healthy = new AtomicInteger();
-    consumers
-        .open(settings)
-        .handle(
+    consumer()
+        .start(
             delivery -> {
               healthy.incrementAndGet();
-              return Settlement.ack();
             });
 
     broker.publish(100);
@@ -240,12 +206,10 @@ final class ConsumerRobustnessTest {
   @Test
   void unresponsiveQueues_doNotDelayReconnectsOfOtherConsumers() {
     for (int i = 0; i < 20; i++) {
-      consumers
-          .open(ConsumerSettings.from(Address.topic("silent")).withCloseTimeout(Duration.ZERO))
-          .handle(delivery -> Settlement.ack());
+      messaging.consumer("silent").start(delivery -> {});
     }
     List<FakeConsumeBroker.FakeChannel> silent = List.copyOf(broker.channels);
-    consumers.open(settings).handle(delivery -> Settlement.ack());
+    consumer().start(delivery -> {});
     FakeConsumeBroker.FakeChannel healthy = broker.channel();
     broker.openingBlocked = release;
     silent.forEach(FakeConsumeBroker.FakeChannel::loseConnection);
@@ -253,21 +217,20 @@ final class ConsumerRobustnessTest {
     healthy.loseConnection();
     broker.publish(1);
 
-    awaitAcked(0);
+    awaitAckOf(0);
   }
 
   @Test
   void interruptByAHandler_doesNotAffectTheNextHandler() {
     Set<Integer> interrupted = ConcurrentHashMap.newKeySet();
-    consumers
-        .open(settings.withConcurrency(1))
-        .handle(
+    consumer()
+        .concurrency(1)
+        .start(
             delivery -> {
               if (Thread.currentThread().isInterrupted()) {
                 interrupted.add(id(delivery));
               }
               Thread.currentThread().interrupt();
-              return Settlement.ack();
             });
 
     broker.publish(20);
@@ -292,23 +255,22 @@ final class ConsumerRobustnessTest {
   @Test
   void redeliveredMessage_isNotInTwoHandlersAtTheSameTime() {
     HandlerCounter handlers = new HandlerCounter();
-    Consumer consumer = consumers.open(settings);
-    consumer.handle(
-        delivery -> {
-          if (handlers.start() == 1) {
-            release.await();
-          }
-          handlers.running.decrementAndGet();
-          return Settlement.ack();
-        });
+    consumer()
+        .start(
+            delivery -> {
+              if (handlers.start() == 1) {
+                release.await();
+              }
+              handlers.running.decrementAndGet();
+            });
     broker.publish(1);
     await().atMost(LIMIT).until(() -> handlers.started.get() == 1);
 
     broker.channel().loseConnection();
-    await().atMost(LIMIT).until(() -> consumer.status().polled() == 2);
+    await().atMost(LIMIT).until(() -> metric("received") == 2);
     release.countDown();
 
-    awaitAcked(0);
+    awaitAckOf(0);
     assertThat(handlers.maxRunning).hasValue(1);
     assertThat(handlers.started).hasValue(2);
   }
@@ -316,23 +278,22 @@ final class ConsumerRobustnessTest {
   @Test
   void severalRedeliveriesOfAMessage_areHandledOneAfterAnother() {
     HandlerCounter handlers = new HandlerCounter();
-    Consumer consumer = consumers.open(settings);
-    consumer.handle(
-        delivery -> {
-          if (handlers.start() == 1) {
-            release.await();
-          }
-          Thread.sleep(50); // time for another handler to start
-          handlers.running.decrementAndGet();
-          return Settlement.ack();
-        });
+    consumer()
+        .start(
+            delivery -> {
+              if (handlers.start() == 1) {
+                release.await();
+              }
+              Thread.sleep(50); // time for another handler to start
+              handlers.running.decrementAndGet();
+            });
     broker.publish(1);
     for (int i = 1; i <= 3; i++) {
       int received = i;
-      await().atMost(LIMIT).until(() -> consumer.status().polled() == received);
+      await().atMost(LIMIT).until(() -> metric("received") == received);
       broker.channel().reconnect();
     }
-    await().atMost(LIMIT).until(() -> consumer.status().polled() == 4);
+    await().atMost(LIMIT).until(() -> metric("received") == 4);
 
     release.countDown();
 
@@ -344,19 +305,19 @@ final class ConsumerRobustnessTest {
   void retry_waitsForTheHandlerOfARedelivery() {
     HandlerCounter handlers = new HandlerCounter();
     broker.storesCopies = false; // the retry waits in the process
-    Consumer consumer = consumers.open(settings.withRetryDelays(List.of(Duration.ofMillis(100))));
-    consumer.handle(
-        delivery -> {
-          int attempt = handlers.start();
-          if (attempt == 2) {
-            Thread.sleep(300); // longer than the delay of the retry
-          }
-          handlers.running.decrementAndGet();
-          if (attempt == 1) {
-            throw new IllegalStateException("caused by the test");
-          }
-          return Settlement.ack();
-        });
+    consumer()
+        .retryDelays(Duration.ofMillis(100))
+        .start(
+            delivery -> {
+              int attempt = handlers.start();
+              if (attempt == 2) {
+                Thread.sleep(300); // longer than the delay of the retry
+              }
+              handlers.running.decrementAndGet();
+              if (attempt == 1) {
+                throw new IllegalStateException("caused by the test");
+              }
+            });
     broker.publish(1);
     await().atMost(LIMIT).until(() -> handlers.started.get() == 1 && handlers.running.get() == 0);
 
@@ -370,14 +331,14 @@ final class ConsumerRobustnessTest {
   void close_onAnInterruptedThread_stillWaitsForHandlers() throws Exception {
     CountDownLatch started = new CountDownLatch(1);
     AtomicBoolean done = new AtomicBoolean();
-    Consumer consumer = consumers.open(settings);
-    consumer.handle(
-        delivery -> {
-          started.countDown();
-          Thread.sleep(200);
-          done.set(true);
-          return Settlement.ack();
-        });
+    MessageConsumer consumer =
+        consumer()
+            .start(
+                delivery -> {
+                  started.countDown();
+                  Thread.sleep(200);
+                  done.set(true);
+                });
     broker.publish(1);
     started.await();
 
@@ -392,15 +353,16 @@ final class ConsumerRobustnessTest {
   @Test
   void failedMessageWithAHugeAttemptsHeader_isDeadLettered() {
     broker.attemptsHeader = Integer.MAX_VALUE;
-    Consumer consumer =
-        consumers.open(settings.withConcurrency(4).withDeadLetter(Address.topic("dead")));
-    consumer.handle(
-        delivery -> {
-          if (id(delivery) < 20) {
-            throw new IllegalStateException("caused by the test");
-          }
-          return Settlement.ack();
-        });
+
+    consumer()
+        .concurrency(4)
+        .deadLetter("dead")
+        .start(
+            delivery -> {
+              if (id(delivery) < 20) {
+                throw new IllegalStateException("caused by the test");
+              }
+            });
 
     broker.publish(40);
 
@@ -411,14 +373,12 @@ final class ConsumerRobustnessTest {
   @Test
   void unconfirmedRetries_doNotDelayOtherMessages() {
     broker.copiesUnconfirmed = true; // like a broker with a memory alarm
-    consumers
-        .open(settings)
-        .handle(
+    consumer()
+        .start(
             delivery -> {
               if (id(delivery) < 200) {
                 throw new IllegalStateException("caused by the test");
               }
-              return Settlement.ack();
             });
 
     broker.publish(300);
@@ -431,9 +391,10 @@ final class ConsumerRobustnessTest {
   void deadLetterThatIsTooLarge_isSentWithoutExtraHeaders() {
     broker.copiesTooLarge = true;
     AtomicInteger attempts = new AtomicInteger();
-    consumers
-        .open(settings.withDeadLetter(Address.topic("dead")).withMaxAttempts(3))
-        .handle(
+    consumer()
+        .deadLetter("dead")
+        .maxAttempts(3)
+        .start(
             delivery -> {
               attempts.incrementAndGet();
               throw new IllegalStateException("caused by the test");
@@ -441,7 +402,7 @@ final class ConsumerRobustnessTest {
 
     broker.publish(1);
 
-    awaitAcked(0);
+    awaitAckOf(0);
     assertThat(attempts).hasValue(3);
     FakeConsumeBroker.Sent last = broker.copies().get(broker.copies().size() - 1);
     assertThat(last.copy().deadLetter()).isTrue();
@@ -451,13 +412,19 @@ final class ConsumerRobustnessTest {
   @Test
   void channel_isReplaced_beforeTheConsumerTimeoutExpires() {
     broker.consumerTimeout = Duration.ofSeconds(2);
-    consumers
-        .open(settings.withOrdering(Ordering.TOTAL).withRetryDelays(List.of(Duration.ofHours(1))))
-        .handle(delivery -> broker.channels.size() == 1 ? Settlement.retry() : Settlement.ack());
+    consumer()
+        .ordered()
+        .retryDelays(Duration.ofHours(1))
+        .start(
+            delivery -> {
+              if (broker.channels.size() == 1) {
+                delivery.retry();
+              }
+            });
 
     broker.publish(3);
 
-    awaitAcked(0, 1, 2);
+    awaitAckOf(0, 1, 2);
     assertThat(broker.acked()).containsExactly(0, 1, 2);
   }
 
@@ -465,28 +432,39 @@ final class ConsumerRobustnessTest {
   void consumer_connectsLater_ifTheBrokerIsUnreachableAtTheStart() {
     broker.refusal = new BrokerException(BrokerException.Kind.UNREACHABLE, "down", null);
 
-    Consumer consumer = consumers.open(settings);
-    consumer.handle(delivery -> Settlement.ack());
-    assertThat(consumer.status().state()).isEqualTo(ConsumerStatus.State.RECOVERING);
+    consumer().start(delivery -> {});
+    assertThat(metric("disconnected")).isOne();
     broker.refusal = null;
     broker.publish(1);
 
-    awaitAcked(0);
+    awaitAckOf(0);
   }
 
   @Test
   void waitingRetries_areRemovedFromMemory_ifTheChannelIsLost() {
     broker.storesCopies = false;
-    SettlementConsumer consumer =
-        (SettlementConsumer) consumers.open(settings.withRetryDelays(List.of(Duration.ofHours(1))));
-    consumer.handle(delivery -> Settlement.retry());
+    Queue<WeakReference<Delivery<?>>> failed = new ConcurrentLinkedQueue<>();
+    consumer()
+        .retryDelays(Duration.ofHours(1))
+        .start(
+            delivery -> {
+              failed.add(new WeakReference<>(delivery));
+              delivery.retry();
+            });
     broker.publish(50);
-    await().atMost(LIMIT).until(() -> consumer.waitingRetries() == 50);
+    await().atMost(LIMIT).until(() -> failed.size() == 50 && heldBack() == 50);
 
     broker.refusal = new BrokerException(BrokerException.Kind.UNREACHABLE, "down", null);
     broker.channel().loseConnection();
 
-    await().atMost(LIMIT).until(() -> consumer.waitingRetries() == 0);
+    await()
+        .atMost(LIMIT)
+        .until(
+            () -> {
+              System.gc();
+              return metric("unacknowledged") == 0
+                  && failed.stream().allMatch(each -> each.get() == null);
+            });
   }
 
   @Test

@@ -3,14 +3,9 @@ package io.floatvalve.internal.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.Message;
 import io.floatvalve.Seeds;
-import io.floatvalve.internal.consume.ForTests.Consumer;
-import io.floatvalve.internal.consume.ForTests.Settlement;
-import io.floatvalve.internal.flow.PrefetchPolicy;
-import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.spi.Ordering;
-import io.floatvalve.internal.spi.StartupWait;
-import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,25 +23,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks that a free handler gets the next message immediately, without waiting for a timer. */
-@Timeout(120)
-final class DispatcherTest {
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+final class DispatcherTest extends ConsumerFixture {
   private static final int WORKERS = 4;
-
-  private final FakeConsumeBroker broker = new FakeConsumeBroker();
-  private final Consumers consumers =
-      new Consumers(broker, event -> {}, new StartupWait(), Timeouts.DEFAULTS);
-  private final ConsumerSettings settings =
-      ConsumerSettings.from(Address.topic("t"))
-          .withOrdering(Ordering.BY_KEY)
-          .withConcurrency(WORKERS)
-          .withRetryDelays(List.of(Duration.ofHours(1)))
-          .withCloseTimeout(Duration.ZERO);
+  private static final int SMALL_PREFETCH = 15;
 
   /** A latch for each running handler, by message id. */
   private final Map<Integer, CountDownLatch> running = new ConcurrentHashMap<>();
@@ -57,29 +40,27 @@ final class DispatcherTest {
   private int fed;
 
   @AfterEach
-  void closeConsumersAndBroker() {
+  void releaseHandlers() {
     running.values().forEach(CountDownLatch::countDown);
-    consumers.closeWithin(null);
-    broker.close(Duration.ZERO);
-    assertThat(broker.protocolErrors()).isEmpty();
+  }
+
+  private ConsumerBuilder<byte[]> byKey() {
+    return consumer().orderedBy(Message::key).concurrency(WORKERS).retryDelays(Duration.ofHours(1));
   }
 
   static LongStream seeds() {
     return Seeds.of(5);
   }
 
-  private void startConsumer(ConsumerSettings all) {
+  private void startConsumer(ConsumerBuilder<byte[]> builder) {
     broker.hideWaitingFromTimer = true;
-    consumers
-        .open(all)
-        .handle(
-            delivery -> {
-              CountDownLatch done = new CountDownLatch(1);
-              int id = delivery.unwrap(Integer.class);
-              running.put(id, done);
-              done.await();
-              return Settlement.ack();
-            });
+    builder.start(
+        delivery -> {
+          CountDownLatch done = new CountDownLatch(1);
+          int id = id(delivery);
+          running.put(id, done);
+          done.await();
+        });
   }
 
   private void finishHandler(int id) {
@@ -94,7 +75,7 @@ final class DispatcherTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void waitingMessages_areHandled_ifSeveralHandlersEndTogether(long seed) throws Exception {
-    startConsumer(settings.withPrefetchPolicy(PrefetchPolicy.fixed(1_000)));
+    startConsumer(byKey().prefetch(1_000));
     Random random = new Random(seed);
     for (int round = 0; round < 400; round++) {
       List<Runnable> together = new ArrayList<>();
@@ -132,7 +113,7 @@ final class DispatcherTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void freeHandler_getsTheNextMessageImmediately(long seed) throws Exception {
-    startConsumer(settings.withPrefetchPolicy(PrefetchPolicy.fixed(1)));
+    startConsumer(byKey().prefetch(SMALL_PREFETCH));
     Random random = new Random(seed);
     Set<Integer> received = new HashSet<>();
     Set<Integer> expected = new HashSet<>();
@@ -153,7 +134,7 @@ final class DispatcherTest {
     }
   }
 
-  /** Simulates a correct consumer that buffers up to 16 messages. */
+  /** Simulates a correct consumer that holds up to {@link #SMALL_PREFETCH} messages. */
   private void simulateConsumer(Set<Integer> received, Set<Integer> inHandlers) {
     Set<String> busy = new HashSet<>();
     inHandlers.forEach(id -> busy.add(keys.get(id)));
@@ -166,7 +147,7 @@ final class DispatcherTest {
         continue;
       }
       if (!received.contains(id)) {
-        if (received.size() - inHandlers.size() >= 16) {
+        if (received.size() >= SMALL_PREFETCH) {
           return;
         }
         received.add(id);
@@ -178,25 +159,20 @@ final class DispatcherTest {
   }
 
   /** The first message fails after {@code waitingMessages} others have arrived. */
-  private void startWithFailingFirstMessage(ConsumerSettings all, int waitingMessages) {
+  private void startWithFailingFirstMessage(ConsumerBuilder<byte[]> builder, int waitingMessages) {
     broker.hideWaitingFromTimer = true;
-    Consumer consumer = consumers.open(all);
-    consumer.handle(
+    builder.start(
         delivery -> {
-          if (delivery.unwrap(Integer.class) == 0) {
-            await()
-                .atMost(LIMIT)
-                .until(() -> consumer.status().waitingInEngine() >= waitingMessages);
+          if (id(delivery) == 0) {
+            await().atMost(LIMIT).until(() -> heldBack() >= waitingMessages);
             throw new IllegalStateException("caused by the test");
           }
-          return Settlement.ack();
         });
   }
 
   @Test
   void messageWaitingForItsRetry_doesNotUseUpTheMemoryLimit() {
-    startWithFailingFirstMessage(
-        settings.withPrefetchPolicy(PrefetchPolicy.fixed(10).withMaxBytes(1_000)), 1);
+    startWithFailingFirstMessage(byKey().prefetch(10).memoryLimit(1_000), 1);
 
     broker.publish(2, 600, id -> "k" + id);
 
@@ -205,7 +181,7 @@ final class DispatcherTest {
 
   @Test
   void failedMessage_doesNotBlockOtherKeys() {
-    startWithFailingFirstMessage(settings.withPrefetchPolicy(PrefetchPolicy.fixed(100)), 100);
+    startWithFailingFirstMessage(byKey(), 16);
 
     broker.publish(301, 10, id -> id < 300 ? "fails" : "other");
     broker.publish(20, 10, id -> "other");

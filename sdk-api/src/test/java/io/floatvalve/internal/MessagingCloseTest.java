@@ -2,14 +2,11 @@ package io.floatvalve.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.floatvalve.Message;
-import io.floatvalve.internal.consume.ConsumerSettings;
+import io.floatvalve.Messaging;
+import io.floatvalve.Publisher;
 import io.floatvalve.internal.consume.FakeConsumeBroker;
-import io.floatvalve.internal.consume.ForTests.Settlement;
+import io.floatvalve.internal.consume.SimulatedMessaging;
 import io.floatvalve.internal.publish.FakePublishBroker;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
@@ -21,11 +18,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * An engine waits for running handlers and callbacks before it closes. A handler or callback that
- * closes the engine must not cause a deadlock.
+ * A {@code Messaging} waits for running handlers and callbacks before it closes. A handler or
+ * callback that closes it must not cause a deadlock.
  */
 @Timeout(60)
-final class EngineCloseTest {
+final class MessagingCloseTest {
   private static final Duration MINUTES = Duration.ofMinutes(5);
 
   /** Combines the simulated brokers for publishers and for consumers. */
@@ -57,11 +54,11 @@ final class EngineCloseTest {
   }
 
   private final FakeBrokers broker = new FakeBrokers();
-  private final Engine engine = Engine.forTests(broker);
+  private final Messaging messaging = new SimulatedMessaging(broker, MessagingSettings.DEFAULTS);
   private final CountDownLatch closed = new CountDownLatch(2);
 
-  private void closeEngine() {
-    boolean unused = engine.closeWithin(MINUTES);
+  private void closeMessaging() {
+    boolean unused = messaging.close(MINUTES);
     closed.countDown();
   }
 
@@ -72,15 +69,14 @@ final class EngineCloseTest {
   @Test
   void closeInTwoHandlers_doesNotDeadlock() throws Exception {
     CyclicBarrier bothRunning = new CyclicBarrier(2);
-    // Each handler closes the engine while the handler of the other consumer is running.
+    // Each handler calls close while the handler of the other consumer is running.
     for (String queue : new String[] {"a", "b"}) {
-      engine
-          .consumer(ConsumerSettings.from(Address.queue(queue)))
-          .handle(
+      messaging
+          .consumer(queue)
+          .start(
               delivery -> {
                 int unused = bothRunning.await();
-                closeEngine();
-                return Settlement.ack();
+                closeMessaging();
               });
     }
 
@@ -92,11 +88,11 @@ final class EngineCloseTest {
   @Test
   void closeInTwoCallbacks_doesNotDeadlock() throws Exception {
     CyclicBarrier bothRunning = new CyclicBarrier(2);
-    PublisherEngine publisher = engine.publisher(PublisherSettings.to(Address.queue("a")));
+    Publisher<byte[]> publisher = messaging.publisher("a").open();
     for (int i = 0; i < 2; i++) {
       var unused =
           publisher
-              .publish(Message.of(new byte[1]))
+              .publishAsync(new byte[1])
               .thenRun(
                   () -> {
                     try {
@@ -104,7 +100,7 @@ final class EngineCloseTest {
                     } catch (Exception e) {
                       throw new IllegalStateException(e);
                     }
-                    closeEngine();
+                    closeMessaging();
                   });
     }
     // Confirm after `thenRun`. Otherwise, the callbacks would run in the thread of this test.
@@ -116,19 +112,18 @@ final class EngineCloseTest {
   @Test
   void closeInAHandlerAndACallback_doesNotDeadlock() throws Exception {
     CyclicBarrier bothRunning = new CyclicBarrier(2);
-    PublisherEngine publisher = engine.publisher(PublisherSettings.to(Address.queue("a")));
-    engine
-        .consumer(ConsumerSettings.from(Address.queue("a")))
-        .handle(
+    Publisher<byte[]> publisher = messaging.publisher("a").open();
+    messaging
+        .consumer("a")
+        .start(
             delivery -> {
               int unused = bothRunning.await();
-              closeEngine();
-              return Settlement.ack();
+              closeMessaging();
             });
 
     broker.consuming.publish(1);
     publisher
-        .publish(Message.of(new byte[1]))
+        .publishAsync(new byte[1])
         .thenRun(
             () -> {
               try {
@@ -136,7 +131,7 @@ final class EngineCloseTest {
               } catch (Exception e) {
                 throw new IllegalStateException(e);
               }
-              closeEngine();
+              closeMessaging();
             });
     // Confirm after `thenRun`. Otherwise, the callback would run in the thread of this test.
     broker.publishing.confirm(1);
