@@ -1,20 +1,16 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.ConsumerFixture.next;
+import static io.floatvalve.rabbitmq.ConsumerFixture.through;
+import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.AMQP;
+import io.floatvalve.Delivery;
 import io.floatvalve.Event;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.consume.ConsumerSettings;
-import io.floatvalve.internal.consume.ConsumerStatus.State;
-import io.floatvalve.internal.consume.ForTests.Consumer;
-import io.floatvalve.internal.consume.ForTests.Delivery;
-import io.floatvalve.internal.consume.ForTests.Delivery.SettleResult;
-import io.floatvalve.internal.consume.ForTests.PullConsumer;
-import io.floatvalve.internal.consume.ForTests.Settlement;
-import io.floatvalve.internal.flow.PrefetchPolicy;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -50,7 +46,7 @@ class AcknowledgementTest {
   private static final AtomicInteger NAMES = new AtomicInteger();
 
   private final RabbitNode node = RabbitNode.shared();
-  private final RabbitUnderTest broker = new RabbitUnderTest(node);
+  private final PlainClient broker = new PlainClient(node);
 
   private String queue(String what, String type) throws Exception {
     String name = what + "-" + ProcessHandle.current().pid() + "-" + NAMES.incrementAndGet();
@@ -63,9 +59,9 @@ class AcknowledgementTest {
     return what + "-own-" + ProcessHandle.current().pid() + "-" + NAMES.incrementAndGet();
   }
 
-  private ConnectionSettings through(FaultProxy proxy, Duration heartbeat) {
-    return ConnectionSettings.at(node.uri().replace(":" + node.port(), ":" + proxy.port()))
-        .withHeartbeat(heartbeat);
+  private RabbitMessaging.Builder withHeartbeat(FaultProxy proxy, int seconds) {
+    return through(node, proxy)
+        .connectionFactory(factory -> factory.setRequestedHeartbeat(seconds));
   }
 
   private void publishMessages(String queue, int count) throws Exception {
@@ -97,7 +93,7 @@ class AcknowledgementTest {
     return broker.withChannel(channel -> channel.messageCount(queue));
   }
 
-  private static int number(Delivery delivery) {
+  private static int number(Delivery<byte[]> delivery) {
     return Integer.parseInt(new String(delivery.message().payload(), StandardCharsets.UTF_8));
   }
 
@@ -109,33 +105,29 @@ class AcknowledgementTest {
     Queue<Integer> started = new ConcurrentLinkedQueue<>();
     AtomicInteger done = new AtomicInteger();
     List<Integer> rest = new ArrayList<>();
-    try (Engine messaging = Engine.forTests(RabbitBroker.connect(node.uri()))) {
-      Consumer consumer =
-          messaging.consumer(
-              ConsumerSettings.from(Address.queue(queue))
-                  .withConcurrency(4)
-                  .withPrefetchPolicy(PrefetchPolicy.fixed(200)));
-      consumer.handle(
-          delivery -> {
-            started.add(number(delivery));
-            TimeUnit.MILLISECONDS.sleep(20);
-            done.incrementAndGet();
-            return Settlement.ack();
-          });
+    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+      MessageConsumer consumer =
+          messaging
+              .consumer(queue)
+              .concurrency(4)
+              .prefetch(200)
+              .start(
+                  delivery -> {
+                    started.add(number(delivery));
+                    TimeUnit.MILLISECONDS.sleep(20);
+                    done.incrementAndGet();
+                  });
       await().atMost(TIMEOUT).until(() -> done.get() >= 50);
 
-      assertThat(consumer.drain(Duration.ofSeconds(10))).isZero();
       consumer.close();
 
       assertThat(done).hasValue(started.size());
       awaitReady(queue, 1_000 - started.size());
-      try (PullConsumer second =
-          messaging.pullConsumer(
-              ConsumerSettings.from(Address.queue(queue)).withMaxUnsettled(1_000))) {
+      try (PullConsumer<byte[]> second = messaging.consumer(queue).prefetch(1_000).pull()) {
         while (rest.size() < 1_000 - started.size()) {
-          Delivery next = second.receive(TIMEOUT).orElseThrow();
+          Delivery<byte[]> next = next(second);
           rest.add(number(next));
-          assertThat(next.ack()).isEqualTo(SettleResult.SETTLED);
+          assertThat(next.ack()).isTrue();
         }
       }
     }
@@ -160,16 +152,14 @@ class AcknowledgementTest {
   void close_losesNoAcknowledgement(int published) throws Exception {
     String queue = queue("single-acks", "quorum");
     publishMessages(queue, published);
-    try (Engine messaging = Engine.forTests(RabbitBroker.connect(node.uri()));
-        PullConsumer consumer =
-            messaging.pullConsumer(
-                ConsumerSettings.from(Address.queue(queue)).withMaxUnsettled(200))) {
-      List<Delivery> deliveries = new ArrayList<>();
+    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri());
+        PullConsumer<byte[]> consumer = messaging.consumer(queue).prefetch(200).pull()) {
+      List<Delivery<byte[]>> deliveries = new ArrayList<>();
       while (deliveries.size() < 200) {
-        deliveries.add(consumer.receive(TIMEOUT).orElseThrow());
+        deliveries.add(next(consumer));
       }
       for (int i = 1; i < 200; i += 2) {
-        assertThat(deliveries.get(i).ack()).isEqualTo(SettleResult.SETTLED);
+        assertThat(deliveries.get(i).ack()).isTrue();
       }
     }
 
@@ -184,26 +174,12 @@ class AcknowledgementTest {
             queue("locked", "classic"), queue("locked", "quorum"), exclusiveQueueName("locked"));
     Queue<Event> events = new ConcurrentLinkedQueue<>();
     Map<String, AtomicInteger> handled = new HashMap<>();
-    try (FaultProxy proxy = broker.openProxy();
-        Engine messaging =
-            Engine.create(
-                RabbitBroker.connect(through(proxy, Duration.ofSeconds(10))), events::add)) {
-      List<Consumer> consumers = new ArrayList<>();
+    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+        RabbitMessaging messaging = withHeartbeat(proxy, 10).onEvent(events::add).build()) {
+      messaging.declare(RabbitQueue.exclusive(queues.get(2)));
       for (String queue : queues) {
         AtomicInteger count = handled.computeIfAbsent(queue, name -> new AtomicInteger());
-        ConsumerSettings settings = ConsumerSettings.from(Address.queue(queue));
-        Consumer consumer =
-            messaging.consumer(
-                queue.equals(queues.get(2))
-                    ? settings.withNative(
-                        RabbitConsumerSettings.defaults().withQueue(RabbitQueue.exclusive(queue)))
-                    : settings);
-        consumer.handle(
-            delivery -> {
-              count.incrementAndGet();
-              return Settlement.ack();
-            });
-        consumers.add(consumer);
+        messaging.consumer(queue).name(queue).start(delivery -> count.incrementAndGet());
         publishMessages(queue, 1);
         await().atMost(TIMEOUT).until(() -> count.get() == 1);
       }
@@ -213,22 +189,20 @@ class AcknowledgementTest {
           .isPositive();
 
       for (int i = 0; i < 2; i++) {
-        Consumer consumer = consumers.get(i);
-        await().atMost(TIMEOUT).until(() -> consumer.status().state() == State.RUNNING);
-        await().atMost(TIMEOUT).until(() -> consumer.status().reopened() == 1);
+        String name = queues.get(i);
+        await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.reconnects", name) == 1);
         publishMessages(queues.get(i), 1);
         AtomicInteger count = Objects.requireNonNull(handled.get(queues.get(i)));
         await().atMost(TIMEOUT).until(() -> count.get() == 2);
       }
-      Consumer locked = consumers.get(2);
+
       assertThat(events)
           .as("events that report the locked queue")
           .anyMatch(
               event ->
                   event.type() == Event.Type.REFUSED_BY_BROKER
                       && event.source().contains(queues.get(2)));
-      assertThat(locked.status().state()).isIn(State.RECOVERING, State.RUNNING);
-      await().atMost(TIMEOUT).until(() -> locked.status().state() == State.RUNNING);
+      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.disconnected") == 0);
       publishMessages(queues.get(2), 1);
       AtomicInteger count = Objects.requireNonNull(handled.get(queues.get(2)));
       await().atMost(TIMEOUT).until(() -> count.get() == 2);
@@ -241,29 +215,29 @@ class AcknowledgementTest {
     String queue = queue("slow-handler", "classic");
     publishMessages(queue, 1);
     AtomicInteger deliveries = new AtomicInteger();
-    try (FaultProxy proxy = broker.openProxy();
-        Engine messaging =
-            Engine.forTests(RabbitBroker.connect(through(proxy, Duration.ofSeconds(2))))) {
+    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+        RabbitMessaging messaging = withHeartbeat(proxy, 2).build()) {
       AmqpTap tap = AmqpTap.on(proxy);
-      Consumer consumer =
-          messaging.consumer(
-              ConsumerSettings.from(Address.queue(queue))
-                  .withConcurrency(1)
-                  .withPrefetchPolicy(PrefetchPolicy.fixed(1)));
-      consumer.handle(
-          delivery -> {
-            deliveries.incrementAndGet();
-            TimeUnit.SECONDS.sleep(10);
-            return Settlement.ack();
-          });
+      MessageConsumer consumer =
+          messaging
+              .consumer(queue)
+              .concurrency(1)
+              .prefetch(1)
+              .start(
+                  delivery -> {
+                    deliveries.incrementAndGet();
+                    TimeUnit.SECONDS.sleep(10);
+                  });
 
-      await().atMost(TIMEOUT).until(() -> consumer.status().acknowledged() == 1);
-      assertThat(consumer.drain(TIMEOUT)).isZero();
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> count(messaging, "consumer.messages", "acknowledged") == 1);
 
       assertThat(deliveries).hasValue(1);
-      assertThat(consumer.status().reopened()).isZero();
-      assertThat(consumer.status().channelLost()).isZero();
+      assertThat(count(messaging, "consumer.reconnects")).isZero();
+      assertThat(count(messaging, "consumer.messages", "connection_lost")).isZero();
       assertThat(proxy.connections()).as("open connections").isEqualTo(proxy.accepted());
+      consumer.close();
       assertThat(tap.methods("basic.deliver")).hasSize(1);
       assertThat(tap.methods("basic.ack")).hasSize(1);
     }
@@ -275,26 +249,25 @@ class AcknowledgementTest {
   void retryOfOneMessage_doesNotRedeliverOthers(String type) throws Exception {
     String queue = queue("retry-one", type);
     publishMessages(queue, 2);
-    try (Engine messaging = Engine.forTests(RabbitBroker.connect(node.uri()));
-        PullConsumer consumer =
-            messaging.pullConsumer(
-                ConsumerSettings.from(Address.queue(queue))
-                    .withRetryDelays(List.of(Duration.ZERO)))) {
-      Delivery first = consumer.receive(TIMEOUT).orElseThrow();
-      Delivery second = consumer.receive(TIMEOUT).orElseThrow();
+    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri());
+        PullConsumer<byte[]> consumer =
+            messaging.consumer(queue).retryDelays(Duration.ZERO).pull()) {
+      Delivery<byte[]> first = next(consumer);
+      Delivery<byte[]> second = next(consumer);
 
-      assertThat(second.retry()).isEqualTo(SettleResult.SETTLED);
-      Delivery again = consumer.receive(TIMEOUT).orElseThrow();
+      assertThat(second.retry()).isTrue();
+      Delivery<byte[]> again = next(consumer);
 
       assertThat(number(again)).isEqualTo(number(second));
       assertThat(again.attempt()).isEqualTo(2);
-      assertThat(consumer.receive(Duration.ofMillis(500)))
+      assertThat(consumer.poll(Duration.ofMillis(500)))
           .as("redelivery of the first message")
-          .isEmpty();
-      assertThat(first.ack()).isEqualTo(SettleResult.SETTLED);
-      assertThat(again.ack()).isEqualTo(SettleResult.SETTLED);
-      assertThat(consumer.drain(TIMEOUT)).isZero();
-      assertThat(consumer.status().reopened()).isZero();
+          .isNull();
+      assertThat(first.ack()).isTrue();
+      assertThat(again.ack()).isTrue();
+
+      assertThat(count(messaging, "consumer.reconnects")).isZero();
+      assertThat(messaging.close(TIMEOUT)).isTrue();
     }
     awaitReady(queue, 0);
   }

@@ -1,17 +1,16 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.floatvalve.Codec;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Confirmed;
 import io.floatvalve.PublishOutcome.NotSent;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.Publisher;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -38,25 +37,25 @@ class BadInputTest {
   private static final String SECRET = "s3cr3t-word";
 
   private final RabbitNode node = RabbitNode.shared();
-  private final Engine messaging = Engine.forTests(RabbitBroker.connect(node.uri()));
+  private final RabbitMessaging messaging =
+      RabbitMessaging.builder().uri(node.uri()).maxMessageBytes(1_000).build();
 
   @AfterEach
   void closeMessaging() {
     messaging.close();
   }
 
-  private static PublishOutcome outcome(PublisherEngine publisher, Message message)
+  private static PublishOutcome outcome(Publisher<byte[]> publisher, Message message)
       throws Exception {
-    return publisher.publish(message).get(20, TimeUnit.SECONDS);
+    return publisher.publishAsync(message).get(20, TimeUnit.SECONDS);
   }
 
   @Test
   void invalidMessage_isNotSent_andLaterOnesAreConfirmed() throws Exception {
-    PublisherEngine publisher =
-        messaging.publisher(
-            PublisherSettings.to(Address.exchange("amq.topic", "k")).withMaxMessageBytes(1_000));
-    PublisherEngine otherPublisher =
-        messaging.publisher(PublisherSettings.to(Address.exchange("amq.fanout", "")));
+    Publisher<byte[]> publisher =
+        messaging.exchangePublisher("amq.topic", "k", Codec.bytes()).open();
+    Publisher<byte[]> otherPublisher =
+        messaging.exchangePublisher("amq.fanout", "", Codec.bytes()).open();
     String longText = "x".repeat(256);
     Map<String, Message> invalidMessages = new LinkedHashMap<>();
     invalidMessages.put("routing key", Message.builder(new byte[1]).routingKey(longText).build());
@@ -82,7 +81,7 @@ class BadInputTest {
       assertThat(outcome(publisher, good)).isEqualTo(new Confirmed());
       assertThat(outcome(otherPublisher, good)).isEqualTo(new Confirmed());
     }
-    assertThat(publisher.status().reopened()).isZero();
+    assertThat(count(messaging, "publisher.reconnects")).isZero();
   }
 
   @Test
@@ -103,19 +102,19 @@ class BadInputTest {
 
   @Test
   void unknownExchange_doesNotAffectOtherPublishers() throws Exception {
-    PublisherEngine otherPublisher =
-        messaging.publisher(PublisherSettings.to(Address.exchange("amq.fanout", "")));
+    Publisher<byte[]> otherPublisher =
+        messaging.exchangePublisher("amq.fanout", "", Codec.bytes()).open();
 
     BrokerException e =
         catchThrowableOfType(
             BrokerException.class,
-            () -> messaging.publisher(PublisherSettings.to(Address.exchange("none-such", "k"))));
+            () -> messaging.exchangePublisher("none-such", "k", Codec.bytes()).open());
 
     assertThat(e.kind()).isEqualTo(BrokerException.Kind.NOT_FOUND);
     assertThat(e).hasMessageContaining("none-such").hasMessageContaining(":" + node.port());
     assertThat(outcome(otherPublisher, Message.builder(new byte[1]).mandatory(false).build()))
         .isInstanceOf(Confirmed.class);
-    assertThat(otherPublisher.status().reopened()).isZero();
+    assertThat(count(messaging, "publisher.reconnects")).isZero();
   }
 
   @Test
@@ -202,12 +201,13 @@ class BadInputTest {
   @Test
   void secondAddress_isUsedIfTheFirstFails() throws Exception {
     try (Socket dead = closedPort()) {
-      ConnectionSettings two =
-          ConnectionSettings.at("amqp://guest:guest@127.0.0.1:" + dead.getLocalPort(), node.uri());
+      RabbitMessaging.Builder two =
+          RabbitMessaging.builder()
+              .uri("amqp://guest:guest@127.0.0.1:" + dead.getLocalPort(), node.uri());
 
-      try (Engine other = Engine.forTests(RabbitBroker.connect(two))) {
-        PublisherEngine publisher =
-            other.publisher(PublisherSettings.to(Address.exchange("amq.fanout", "")));
+      try (RabbitMessaging other = two.build()) {
+        Publisher<byte[]> publisher =
+            other.exchangePublisher("amq.fanout", "", Codec.bytes()).open();
         assertThat(outcome(publisher, Message.builder(new byte[1]).mandatory(false).build()))
             .isInstanceOf(Confirmed.class);
       }
@@ -216,15 +216,15 @@ class BadInputTest {
 
   @Test
   void exception_containsTheAllowedRange_ifASettingIsOutOfRange() {
-    PublisherSettings settings = PublisherSettings.to(Address.queue("q"));
+    var builder = messaging.publisher("q");
 
-    assertThatThrownBy(() -> settings.withMaxInFlight(0))
+    assertThatThrownBy(() -> builder.maxInFlight(0))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("maxInFlight must be from 1 to 1048576, was 0");
-    assertThatThrownBy(() -> settings.withTimeout(Duration.ZERO))
+    assertThatThrownBy(() -> builder.timeout(Duration.ZERO))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("timeout must be from PT0.001S to PT24H, was PT0S");
-    assertThatThrownBy(() -> Address.queue("")).hasMessage("queue name must not be empty");
+    assertThatThrownBy(() -> messaging.publisher("")).hasMessage("queue name must not be empty");
   }
 
   @Test
@@ -232,9 +232,7 @@ class BadInputTest {
     messaging.close();
 
     BrokerException e =
-        catchThrowableOfType(
-            BrokerException.class,
-            () -> messaging.publisher(PublisherSettings.to(Address.queue("q"))));
+        catchThrowableOfType(BrokerException.class, () -> messaging.publisher("q").open());
 
     assertThat(e.kind()).isEqualTo(BrokerException.Kind.CLOSED);
   }

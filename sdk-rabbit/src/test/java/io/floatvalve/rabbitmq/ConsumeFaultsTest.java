@@ -2,14 +2,14 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
-import static io.floatvalve.rabbitmq.ConsumerFixture.settingsFor;
+import static io.floatvalve.rabbitmq.ConsumerFixture.through;
+import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Event;
-import io.floatvalve.internal.consume.ConsumerStatus;
-import io.floatvalve.internal.consume.ForTests.Consumer;
-import io.floatvalve.internal.consume.ForTests.Settlement;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Consumers recover from failures of the broker, the network and the queue. */
 @NeedsRabbit(ownProcess = true)
 @Timeout(180)
+@SuppressWarnings("try") // consumers work in the background until they are closed
 class ConsumeFaultsTest {
   private final RabbitNode node = RabbitNode.shared();
   private FaultProxy proxy;
@@ -42,8 +43,7 @@ class ConsumeFaultsTest {
     fixture =
         new ConsumerFixture(
             node,
-            ConnectionSettings.at(node.uri().replace(":" + node.port(), ":" + proxy.port()))
-                .withHeartbeat(Duration.ofSeconds(5)));
+            through(node, proxy).connectionFactory(factory -> factory.setRequestedHeartbeat(5)));
   }
 
   @AfterEach
@@ -61,25 +61,27 @@ class ConsumeFaultsTest {
     Map<Integer, Integer> times = new ConcurrentHashMap<>();
     AtomicInteger handled = new AtomicInteger();
 
-    try (Consumer consumer = fixture.messaging.consumer(settingsFor(queue).withConcurrency(8))) {
-      consumer.handle(
-          delivery -> {
-            times.merge(number(delivery), 1, Integer::sum);
-            handled.incrementAndGet();
-            new CountDownLatch(1).await(1, TimeUnit.MILLISECONDS);
-            return Settlement.ack();
-          });
+    try (MessageConsumer consumer =
+        fixture
+            .messaging
+            .consumer(queue)
+            .concurrency(8)
+            .start(
+                delivery -> {
+                  times.merge(number(delivery), 1, Integer::sum);
+                  handled.incrementAndGet();
+                  new CountDownLatch(1).await(1, TimeUnit.MILLISECONDS);
+                })) {
       for (int i = 1; i <= 4; i++) {
         int threshold = i * messages / 6;
         await().atMost(TIMEOUT).until(() -> handled.get() > threshold);
         proxy.cut(i % 2 == 0 ? FaultProxy.Cut.RESET : FaultProxy.Cut.END);
       }
       await().atMost(TIMEOUT).until(() -> times.size() == messages);
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> fixture.ready(queue) == 0 && unacknowledged(consumer) == 0);
-      assertThat(consumer.drain(TIMEOUT)).isZero();
-      assertThat(consumer.status().reopened()).isBetween(1L, 4L);
+      await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 0 && unacknowledged() == 0);
+
+      assertThat(count(fixture.messaging, "consumer.reconnects")).isBetween(1L, 4L);
+      assertThat(fixture.messaging.close(TIMEOUT)).isTrue();
     }
 
     assertThat(fixture.ready(queue)).isZero();
@@ -110,20 +112,21 @@ class ConsumeFaultsTest {
           ConsumerFixture crashing =
               new ConsumerFixture(
                   node,
-                  ConnectionSettings.at(
-                      node.uri().replace(":" + node.port(), ":" + process.port())))) {
+                  through(node, process)
+                      .timeouts(Timeouts.DEFAULTS.withConsumerClose(Duration.ZERO))
+                      .closeTimeout(Duration.ofMillis(1)))) {
         CountDownLatch begun = new CountDownLatch(1);
         crashing
             .messaging
-            .consumer(settingsFor(queue).withConcurrency(1).withCloseTimeout(Duration.ZERO))
-            .handle(
+            .consumer(queue)
+            .concurrency(1)
+            .start(
                 delivery -> {
                   if (number(delivery) == 0) {
                     begun.countDown();
                     // Blocks until the test closes the connection, as if the process had crashed.
                     new CountDownLatch(1).await();
                   }
-                  return Settlement.ack();
                 });
         assertThat(begun.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
         process.refuse();
@@ -137,9 +140,9 @@ class ConsumeFaultsTest {
         .containsExactly("0");
   }
 
-  private static long unacknowledged(Consumer consumer) {
-    ConsumerStatus now = consumer.status();
-    return now.waiting() + now.inHandlers() + now.inFailureHandling();
+  private long unacknowledged() {
+    return count(fixture.messaging, "consumer.waiting")
+        + count(fixture.messaging, "consumer.unacknowledged");
   }
 
   @ParameterizedTest
@@ -149,12 +152,14 @@ class ConsumeFaultsTest {
     fixture.publish(queue, 0, 10);
     Set<Integer> seen = ConcurrentHashMap.newKeySet();
 
-    try (Consumer consumer = fixture.messaging.consumer(settingsFor(queue))) {
-      consumer.handle(
-          delivery -> {
-            seen.add(number(delivery));
-            return Settlement.ack();
-          });
+    try (MessageConsumer consumer =
+        fixture
+            .messaging
+            .consumer(queue)
+            .start(
+                delivery -> {
+                  seen.add(number(delivery));
+                })) {
       await().atMost(TIMEOUT).until(() -> seen.size() == 10);
       fixture.delete(queue);
       await()
@@ -175,23 +180,25 @@ class ConsumeFaultsTest {
     CountDownLatch firstConsumerMayEnd = new CountDownLatch(1);
     Set<Integer> seen = ConcurrentHashMap.newKeySet();
 
-    try (ConsumerFixture other = new ConsumerFixture(node);
-        Consumer consumer =
-            fixture.messaging.consumer(
-                settingsFor(queue)
-                    .withNative(RabbitConsumerSettings.defaults().withExclusive(true)))) {
-      try (Consumer first = other.messaging.consumer(settingsFor(queue))) {
-        first.handle(
-            delivery -> {
-              firstConsumerMayEnd.await(60, TimeUnit.SECONDS);
-              return Settlement.retry();
-            });
+    try (ConsumerFixture other = new ConsumerFixture(node)) {
+      try (MessageConsumer first =
+          other
+              .messaging
+              .consumer(queue)
+              .start(
+                  delivery -> {
+                    firstConsumerMayEnd.await(60, TimeUnit.SECONDS);
+                    delivery.retry();
+                  })) {
         await().atMost(TIMEOUT).until(() -> other.consumers(queue) > 0);
-        consumer.handle(
-            delivery -> {
-              seen.add(number(delivery));
-              return Settlement.ack();
-            });
+        fixture
+            .messaging
+            .consumer(queue)
+            .exclusive()
+            .start(
+                delivery -> {
+                  seen.add(number(delivery));
+                });
         await().atMost(TIMEOUT).until(() -> fixture.reported(Event.Type.CONNECTION_LOST, "403"));
         long start = System.nanoTime();
         await().atMost(TIMEOUT).until(() -> connectionLosses() >= 5);

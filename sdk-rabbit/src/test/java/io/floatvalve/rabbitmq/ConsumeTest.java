@@ -1,25 +1,23 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static io.floatvalve.rabbitmq.ConsumerFixture.next;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
-import static io.floatvalve.rabbitmq.ConsumerFixture.settingsFor;
+import static io.floatvalve.rabbitmq.ConsumerFixture.through;
+import static io.floatvalve.testkit.Readings.count;
+import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.GetResponse;
+import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.Message;
-import io.floatvalve.internal.consume.ConsumerSettings;
-import io.floatvalve.internal.consume.ForTests.Consumer;
-import io.floatvalve.internal.consume.ForTests.Delivery;
-import io.floatvalve.internal.consume.ForTests.PullConsumer;
-import io.floatvalve.internal.consume.ForTests.Settlement;
-import io.floatvalve.internal.flow.PrefetchPolicy;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.PullConsumer;
 import io.floatvalve.internal.spi.BrokerException;
-import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -48,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests of consumers with a real broker. */
 @NeedsRabbit
 @Timeout(120)
+@SuppressWarnings("try") // consumers work in the background until they are closed
 class ConsumeTest {
   private final ConsumerFixture fixture = new ConsumerFixture(RabbitNode.shared());
 
@@ -63,14 +62,18 @@ class ConsumeTest {
     fixture.publish(queue, 0, 3_000);
     Map<Integer, Integer> seen = new ConcurrentHashMap<>();
 
-    try (Consumer consumer = fixture.messaging.consumer(settingsFor(queue))) {
-      consumer.handle(
-          delivery -> {
-            seen.merge(number(delivery), 1, Integer::sum);
-            return Settlement.ack();
-          });
-      await().atMost(TIMEOUT).until(() -> consumer.status().acknowledged() == 3_000);
-      assertThat(consumer.drain(TIMEOUT)).isZero();
+    try (MessageConsumer consumer =
+        fixture
+            .messaging
+            .consumer(queue)
+            .start(
+                delivery -> {
+                  seen.merge(number(delivery), 1, Integer::sum);
+                })) {
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 3_000);
+      assertThat(fixture.messaging.close(TIMEOUT)).isTrue();
     }
 
     assertThat(seen).hasSize(3_000).containsValue(1).doesNotContainValue(2);
@@ -84,16 +87,22 @@ class ConsumeTest {
     fixture.publish(queue, 0, 10);
     Map<Integer, Integer> seen = new ConcurrentHashMap<>();
 
-    try (Consumer consumer =
-        fixture.messaging.consumer(
-            settingsFor(queue).withRetryDelays(List.of(Duration.ofMillis(20))))) {
-      consumer.handle(
-          delivery -> {
-            int times = seen.merge(number(delivery), 1, Integer::sum);
-            assertThat(delivery.attempt()).isEqualTo(times);
-            return number(delivery) == 3 && times < 3 ? Settlement.retry() : Settlement.ack();
-          });
-      await().atMost(TIMEOUT).until(() -> consumer.status().acknowledged() == 10);
+    try (MessageConsumer consumer =
+        fixture
+            .messaging
+            .consumer(queue)
+            .retryDelays(Duration.ofMillis(20))
+            .start(
+                delivery -> {
+                  int times = seen.merge(number(delivery), 1, Integer::sum);
+                  assertThat(delivery.attempt()).isEqualTo(times);
+                  if (number(delivery) == 3 && times < 3) {
+                    delivery.retry();
+                  }
+                })) {
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 10);
     }
 
     assertThat(seen).containsEntry(3, 3).containsEntry(4, 1);
@@ -107,12 +116,21 @@ class ConsumeTest {
     String queue = fixture.queue(type);
     fixture.publish(queue, 0, 10);
 
-    try (Consumer consumer =
-        fixture.messaging.consumer(settingsFor(queue).withDeadLetter(Address.queue(dead)))) {
-      consumer.handle(
-          delivery -> number(delivery) % 2 == 0 ? Settlement.reject("even") : Settlement.ack());
+    try (MessageConsumer consumer =
+        fixture
+            .messaging
+            .consumer(queue)
+            .deadLetter(dead)
+            .start(
+                delivery -> {
+                  if (number(delivery) % 2 == 0) {
+                    delivery.deadLetter("even");
+                  }
+                })) {
       await().atMost(TIMEOUT).until(() -> fixture.ready(dead) == 5);
-      await().atMost(TIMEOUT).until(() -> consumer.status().acknowledged() == 5);
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 5);
     }
 
     assertThat(fixture.ready(queue)).isZero();
@@ -136,21 +154,24 @@ class ConsumeTest {
     fixture.publish(queue, properties, "7".getBytes(StandardCharsets.UTF_8));
     List<Integer> attempts = new CopyOnWriteArrayList<>();
 
-    try (Consumer consumer =
-        fixture.messaging.consumer(
-            settingsFor(queue)
-                .withMaxAttempts(3)
-                .withRetryDelays(List.of(Duration.ofMillis(50), Duration.ofMillis(100)))
-                .withDeadLetter(Address.queue(dead)))) {
-      consumer.handle(
-          delivery -> {
-            attempts.add(delivery.attempt());
-            throw new IllegalStateException("handler failed");
-          });
+    try (MessageConsumer consumer =
+        fixture
+            .messaging
+            .consumer(queue)
+            .maxAttempts(3)
+            .retryDelays(Duration.ofMillis(50), Duration.ofMillis(100))
+            .deadLetter(dead)
+            .start(
+                delivery -> {
+                  attempts.add(delivery.attempt());
+                  throw new IllegalStateException("handler failed");
+                })) {
       await().atMost(TIMEOUT).until(() -> fixture.ready(dead) == 1);
-      await().atMost(TIMEOUT).until(() -> consumer.status().rejected() == 1);
-      assertThat(consumer.status().retried()).isEqualTo(2);
-      assertThat(consumer.status().copiesFailed()).isZero();
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> count(fixture.messaging, "consumer.messages", "dead_lettered") == 1);
+      assertThat(count(fixture.messaging, "consumer.messages", "retried")).isEqualTo(2);
+      assertThat(findings(fixture.messaging)).doesNotContain("failed-messages-stuck");
     }
 
     assertThat(attempts).containsExactly(1, 2, 3);
@@ -176,19 +197,22 @@ class ConsumeTest {
     fixture.publish(queue, 0, 5);
     List<String> seen = new CopyOnWriteArrayList<>();
 
-    try (Consumer consumer =
-        fixture.messaging.consumer(
-            settingsFor(queue)
-                .withOrdering(Ordering.TOTAL)
-                .withRetryDelays(List.of(Duration.ofMillis(30))))) {
-      consumer.handle(
-          delivery -> {
-            seen.add(number(delivery) + "/" + delivery.attempt());
-            return number(delivery) == 1 && delivery.attempt() < 3
-                ? Settlement.retry()
-                : Settlement.ack();
-          });
-      await().atMost(TIMEOUT).until(() -> consumer.status().acknowledged() == 5);
+    try (MessageConsumer consumer =
+        fixture
+            .messaging
+            .consumer(queue)
+            .ordered()
+            .retryDelays(Duration.ofMillis(30))
+            .start(
+                delivery -> {
+                  seen.add(number(delivery) + "/" + delivery.attempt());
+                  if (number(delivery) == 1 && delivery.attempt() < 3) {
+                    delivery.retry();
+                  }
+                })) {
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 5);
     }
 
     assertThat(seen).containsExactly("0/1", "1/1", "1/2", "1/3", "2/1", "3/1", "4/1");
@@ -203,25 +227,20 @@ class ConsumeTest {
     fixture.declare(queue, "stream", Map.of());
     fixture.publish(queue, 0, 200);
     try (FaultProxy proxy = FaultProxy.to(fixture.node.host(), fixture.node.port());
-        ConsumerFixture cut =
-            new ConsumerFixture(
-                fixture.node,
-                ConnectionSettings.at(
-                    fixture.node.uri().replace(":" + fixture.node.port(), ":" + proxy.port())))) {
+        ConsumerFixture cut = new ConsumerFixture(fixture.node, through(fixture.node, proxy))) {
       List<Integer> seen = new CopyOnWriteArrayList<>();
-      try (Consumer consumer =
-          cut.messaging.consumer(
-              settingsFor(queue)
-                  .withOrdering(Ordering.TOTAL)
-                  .withNative(
-                      RabbitConsumerSettings.defaults().withStreamOffset(StreamOffset.at(50))))) {
-        consumer.handle(
-            delivery -> {
-              seen.add(number(delivery));
-              return number(delivery) == 120 && delivery.attempt() == 1
-                  ? Settlement.retryAfter(Duration.ofMillis(1))
-                  : Settlement.ack();
-            });
+      try (MessageConsumer consumer =
+          cut.messaging
+              .consumer(queue)
+              .ordered()
+              .streamOffset(50)
+              .start(
+                  delivery -> {
+                    seen.add(number(delivery));
+                    if (number(delivery) == 120 && delivery.attempt() == 1) {
+                      delivery.retryAfter(Duration.ofMillis(1));
+                    }
+                  })) {
         await().atMost(TIMEOUT).until(() -> seen.contains(199));
         proxy.cut(FaultProxy.Cut.RESET);
         fixture.publish(queue, 200, 300);
@@ -244,18 +263,13 @@ class ConsumeTest {
     try (FaultProxy proxy = FaultProxy.to(fixture.node.host(), fixture.node.port())) {
       AmqpTap tap = AmqpTap.on(proxy);
       try (ConsumerFixture tapped =
-              new ConsumerFixture(
-                  fixture.node,
-                  ConnectionSettings.at(
-                      fixture.node.uri().replace(":" + fixture.node.port(), ":" + proxy.port())));
-          Consumer consumer =
-              tapped.messaging.consumer(
-                  settingsFor(queue)
-                      .withConcurrency(4)
-                      .withPrefetchPolicy(PrefetchPolicy.fixed(200)))) {
-        consumer.handle(delivery -> Settlement.ack());
-        await().atMost(TIMEOUT).until(() -> consumer.status().acknowledged() == 2_000);
-        assertThat(consumer.drain(TIMEOUT)).isZero();
+              new ConsumerFixture(fixture.node, through(fixture.node, proxy));
+          MessageConsumer consumer =
+              tapped.messaging.consumer(queue).concurrency(4).prefetch(200).start(delivery -> {})) {
+        await()
+            .atMost(TIMEOUT)
+            .until(() -> count(tapped.messaging, "consumer.messages", "acknowledged") == 2_000);
+        assertThat(tapped.messaging.close(TIMEOUT)).isTrue();
       }
       List<AmqpTap.Event> acks = tap.methods("basic.ack");
       Set<Long> unacknowledged = new TreeSet<>();
@@ -290,8 +304,8 @@ class ConsumeTest {
           return true;
         });
 
-    try (PullConsumer consumer = fixture.messaging.pullConsumer(settingsFor(queue))) {
-      Delivery delivery = consumer.receive(TIMEOUT).orElseThrow();
+    try (PullConsumer<byte[]> consumer = fixture.messaging.consumer(queue).pull()) {
+      Delivery<byte[]> delivery = next(consumer);
       Message message = delivery.message();
       assertThat(message.payload()).asString().isEqualTo("hello");
       assertThat(message.contentType()).isEqualTo("text/plain");
@@ -302,37 +316,36 @@ class ConsumeTest {
           .asString()
           .isEqualTo("hello");
       assertThat(delivery.redelivered()).isFalse();
-      assertThat(delivery.ack()).isEqualTo(Delivery.SettleResult.SETTLED);
+      assertThat(delivery.ack()).isTrue();
     }
     assertThat(fixture.ready(queue)).isZero();
   }
 
   @ParameterizedTest
   @CsvSource({
-    "classic, NONE, 0",
-    "classic, TOTAL, 0",
-    "quorum, TOTAL, 0",
-    "quorum, NONE, 5",
-    "quorum, TOTAL, 5"
+    "classic, false, 0",
+    "classic, true, 0",
+    "quorum, true, 0",
+    "quorum, false, 5",
+    "quorum, true, 5"
   })
-  void close_requeuesUnhandledMessagesInOrder(String type, Ordering ordering, int deliveryLimit)
+  void close_requeuesUnhandledMessagesInOrder(String type, boolean ordered, int deliveryLimit)
       throws Exception {
     String queue =
         fixture.queue(
             type, deliveryLimit == 0 ? Map.of() : Map.of("x-delivery-limit", deliveryLimit));
-    fixture.publish(queue, 0, 100);
+    fixture.publish(queue, 0, 200);
+    var builder = fixture.messaging.consumer(queue);
 
-    try (PullConsumer consumer =
-        fixture.messaging.pullConsumer(
-            settingsFor(queue).withMaxUnsettled(50).withOrdering(ordering))) {
+    try (PullConsumer<byte[]> consumer = (ordered ? builder.ordered() : builder).pull()) {
       for (int i = 0; i < 10; i++) {
-        consumer.receive(TIMEOUT).orElseThrow().ack();
+        next(consumer).ack();
       }
-      await().atMost(TIMEOUT).until(() -> consumer.status().waiting() > 20);
+      await().atMost(TIMEOUT).until(() -> count(fixture.messaging, "consumer.waiting") > 20);
     }
 
-    assertThat(fixture.broker.stored(Address.queue(queue)))
-        .isEqualTo(IntStream.range(10, 100).mapToObj(Integer::toString).toList());
+    assertThat(fixture.broker.stored(queue))
+        .isEqualTo(IntStream.range(10, 200).mapToObj(Integer::toString).toList());
   }
 
   @ParameterizedTest
@@ -344,66 +357,53 @@ class ConsumeTest {
     CountDownLatch handlersMayContinue = new CountDownLatch(1);
     AtomicInteger started = new AtomicInteger();
 
-    try (Consumer consumer = fixture.messaging.consumer(settingsFor(queue).withConcurrency(8))) {
-      consumer.handle(
-          delivery -> {
-            // The handlers block only after the prefetch has grown.
-            if (started.incrementAndGet() > 2_000) {
-              handlersMayContinue.await();
-            }
-            return Settlement.ack();
-          });
+    try (MessageConsumer consumer =
+        fixture
+            .messaging
+            .consumer(queue)
+            .concurrency(8)
+            .start(
+                delivery -> {
+                  // The handlers block only after the prefetch has grown.
+                  if (started.incrementAndGet() > 2_000) {
+                    handlersMayContinue.await();
+                  }
+                })) {
       // Waiting messages: 12 of the new consumer, and up to 10 of the old one.
       await()
           .atMost(TIMEOUT)
           .untilAsserted(
               () -> {
-                assertThat(started).as("with the status %s", consumer.status()).hasValue(2_008);
-                assertThat(consumer.status().requeued())
-                    .as("with the status %s", consumer.status())
+                assertThat(started).as(fixture.messaging::explain).hasValue(2_008);
+                assertThat(count(fixture.messaging, "consumer.messages", "requeued"))
+                    .as(fixture.messaging::explain)
                     .isPositive();
-                assertThat(waiting(consumer))
-                    .as("with the status %s", consumer.status())
+                assertThat(count(fixture.messaging, "consumer.waiting"))
+                    .as(fixture.messaging::explain)
                     .isLessThanOrEqualTo(22);
               });
       TimeUnit.SECONDS.sleep(1); // the prefetch may still be changing
-      long before = consumer.status().requeued();
+      long before = count(fixture.messaging, "consumer.messages", "requeued");
 
       TimeUnit.SECONDS.sleep(2);
 
-      assertThat(waiting(consumer)).isLessThanOrEqualTo(22);
-      assertThat(consumer.status().requeued()).isEqualTo(before);
+      assertThat(count(fixture.messaging, "consumer.waiting")).isLessThanOrEqualTo(22);
+      assertThat(count(fixture.messaging, "consumer.messages", "requeued")).isEqualTo(before);
       handlersMayContinue.countDown();
-      await().atMost(TIMEOUT).until(() -> consumer.status().acknowledged() == 5_000);
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 5_000);
     }
-  }
-
-  private static int waiting(Consumer consumer) {
-    return consumer.status().waiting();
   }
 
   @Test
   void missingQueue_isReportedAtStart() {
-    Assertions.assertThatThrownBy(() -> fixture.messaging.consumer(settingsFor("no-such-queue")))
+    Assertions.assertThatThrownBy(() -> fixture.messaging.consumer("no-such-queue").pull())
         .isInstanceOfSatisfying(
             BrokerException.class,
             e -> {
               assertThat(e.kind()).isEqualTo(BrokerException.Kind.NOT_FOUND);
               assertThat(e).hasMessageContaining("no-such-queue");
             });
-  }
-
-  @Test
-  void consumer_mustHaveExactlyOneQueue() {
-    for (ConsumerSettings settings :
-        List.of(
-            ConsumerSettings.from(Address.exchange("amq.direct", "k")),
-            ConsumerSettings.from(Address.topic("t")),
-            ConsumerSettings.from(Address.queue("a"), Address.queue("b")))) {
-      Assertions.assertThatThrownBy(() -> fixture.messaging.consumer(settings))
-          .isInstanceOfSatisfying(
-              BrokerException.class,
-              e -> assertThat(e.kind()).isEqualTo(BrokerException.Kind.INVALID));
-    }
   }
 }

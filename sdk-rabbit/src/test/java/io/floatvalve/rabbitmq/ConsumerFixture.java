@@ -4,11 +4,10 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
+import io.floatvalve.Delivery;
 import io.floatvalve.Event;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.consume.ConsumerSettings;
-import io.floatvalve.internal.consume.ForTests.Delivery;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.PullConsumer;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -16,31 +15,32 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates queues on a broker, publishes to them, and provides an engine that is connected to the
- * broker.
+ * Creates queues on a broker, publishes to them, and provides a {@link RabbitMessaging} that is
+ * connected to the broker.
  */
 final class ConsumerFixture implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final AtomicInteger NAMES = new AtomicInteger();
 
   final RabbitNode node;
-  final RabbitUnderTest broker;
+  final PlainClient broker;
   final List<Event> events = new CopyOnWriteArrayList<>();
-  final Engine messaging;
+  final RabbitMessaging messaging;
 
   ConsumerFixture(RabbitNode node) {
-    this(node, ConnectionSettings.at(node.uri()));
+    this(node, RabbitMessaging.builder().uri(node.uri()));
   }
 
-  ConsumerFixture(RabbitNode node, ConnectionSettings settings) {
+  ConsumerFixture(RabbitNode node, RabbitMessaging.Builder builder) {
     this.node = node;
-    this.broker = new RabbitUnderTest(node);
-    this.messaging = Engine.create(RabbitBroker.connect(settings), events::add);
+    this.broker = new PlainClient(node);
+    this.messaging = builder.onEvent(events::add).build();
   }
 
   static String newName(String what) {
@@ -128,12 +128,16 @@ final class ConsumerFixture implements AutoCloseable {
     return new String(body, StandardCharsets.UTF_8);
   }
 
-  static int number(Delivery delivery) {
+  static int number(Delivery<byte[]> delivery) {
     return Integer.parseInt(text(delivery.message().payload()));
   }
 
-  static ConsumerSettings settingsFor(String queue) {
-    return ConsumerSettings.from(Address.queue(queue));
+  static Delivery<byte[]> next(PullConsumer<byte[]> consumer) throws InterruptedException {
+    return Objects.requireNonNull(consumer.poll(TIMEOUT), "no message arrived");
+  }
+
+  static MessagingBuilder through(RabbitNode node, FaultProxy proxy) {
+    return new MessagingBuilder().uri(node.uri().replace(":" + node.port(), ":" + proxy.port()));
   }
 
   @Override

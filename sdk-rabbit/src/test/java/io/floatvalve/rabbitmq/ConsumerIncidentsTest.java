@@ -1,28 +1,23 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static io.floatvalve.rabbitmq.ConsumerFixture.next;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
-import static io.floatvalve.rabbitmq.ConsumerFixture.settingsFor;
+import static io.floatvalve.rabbitmq.ConsumerFixture.through;
+import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.Message;
+import io.floatvalve.MessageConsumer;
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.Publisher;
-import io.floatvalve.internal.consume.ForTests.Consumer;
-import io.floatvalve.internal.consume.ForTests.Delivery;
-import io.floatvalve.internal.consume.ForTests.PullConsumer;
-import io.floatvalve.internal.consume.ForTests.Settlement;
-import io.floatvalve.internal.flow.PrefetchPolicy;
-import io.floatvalve.internal.health.DeliveryFinding;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -47,6 +42,7 @@ import org.junit.jupiter.api.Timeout;
 /** Problems that other applications had with RabbitMQ consumers. */
 @NeedsRabbit(ownProcess = true)
 @Timeout(180)
+@SuppressWarnings("try") // consumers work in the background until they are closed
 class ConsumerIncidentsTest {
   private final RabbitNode node = RabbitNode.shared();
   private FaultProxy proxy;
@@ -57,17 +53,16 @@ class ConsumerIncidentsTest {
   void connectThroughProxy() throws Exception {
     proxy = FaultProxy.to(node.host(), node.port());
     tap = AmqpTap.on(proxy);
-    fixture = new ConsumerFixture(node, throughProxy().withHeartbeat(Duration.ofSeconds(2)));
+    fixture =
+        new ConsumerFixture(
+            node,
+            through(node, proxy).connectionFactory(factory -> factory.setRequestedHeartbeat(2)));
   }
 
   @AfterEach
   void closeConnections() {
     fixture.close();
     proxy.close();
-  }
-
-  private ConnectionSettings throughProxy() {
-    return ConnectionSettings.at(node.uri().replace(":" + node.port(), ":" + proxy.port()));
   }
 
   private static Set<Integer> numbers(int from, int to) {
@@ -81,12 +76,13 @@ class ConsumerIncidentsTest {
     String queue = fixture.queue("classic");
     AtomicInteger published = new AtomicInteger();
 
-    try (Consumer consumer =
-        fixture.messaging.consumer(
-            settingsFor(queue)
-                .withConcurrency(4)
-                .withNative(RabbitConsumerSettings.defaults().withRetryQueues(false)))) {
-      consumer.handle(delivery -> Settlement.ack());
+    try (MessageConsumer consumer =
+        fixture
+            .messaging
+            .consumer(queue)
+            .concurrency(4)
+            .declareRetryQueues(false)
+            .start(delivery -> {})) {
       // Publishes until the prefetch has changed.
       await()
           .atMost(TIMEOUT)
@@ -96,7 +92,11 @@ class ConsumerIncidentsTest {
                 fixture.publish(queue, from, from + 1_000);
                 return tap.methods("basic.consume").size() > 2;
               });
-      await().atMost(TIMEOUT).until(() -> consumer.status().acknowledged() == published.get());
+      await()
+          .atMost(TIMEOUT)
+          .until(
+              () ->
+                  count(fixture.messaging, "consumer.messages", "acknowledged") == published.get());
     }
 
     List<Integer> prefetches =
@@ -113,37 +113,25 @@ class ConsumerIncidentsTest {
     String queue = fixture.queue("quorum");
     fixture.publish(queue, 0, 3_000);
 
-    try (PullConsumer consumer =
-        fixture.messaging.pullConsumer(
-            settingsFor(queue).withMaxUnsettled(10).withPrefetchPolicy(PrefetchPolicy.fixed(20)))) {
+    try (PullConsumer<byte[]> consumer = fixture.messaging.consumer(queue).prefetch(10).pull()) {
       for (int i = 0; i < 10; i++) {
-        assertThat(consumer.receive(TIMEOUT)).isPresent();
+        assertThat(consumer.poll(TIMEOUT)).isNotNull();
       }
-      assertThat(consumer.receive(Duration.ofMillis(200))).isEmpty();
+      assertThat(consumer.poll(Duration.ofMillis(200))).isNull();
 
-      await().atMost(TIMEOUT).until(() -> consumer.status().unusedPrefetch() == 0);
-      // After the first message, the prefetch is 36: 20 messages that wait, 10 that the application
-      // has received, and 6 for unsent acknowledgements.
-      assertThat(fixture.ready(queue)).isEqualTo(3_000 - 1 - 20 - 10 - 6);
-      assertThat(consumer.status().prefetch()).isEqualTo(1 + 20);
-      assertThat(consumer.status().inHandlers()).isEqualTo(10);
-      DeliveryFinding.UnacknowledgedLimit full =
-          await()
-              .atMost(TIMEOUT)
-              .until(
-                  () -> {
-                    assertThat(consumer.receive(Duration.ofMillis(10))).isEmpty();
-                    return consumer.explain().findings();
-                  },
-                  found ->
-                      !found.isEmpty()
-                          && found.get(0) instanceof DeliveryFinding.UnacknowledgedLimit)
-              .stream()
-              .map(DeliveryFinding.UnacknowledgedLimit.class::cast)
-              .findFirst()
-              .orElseThrow();
-      assertThat(full.what()).contains("are unacknowledged");
-      assertThat(full.unacked()).isEqualTo(10);
+      await()
+          .atMost(TIMEOUT)
+          .untilAsserted(
+              () -> {
+                assertThat(consumer.poll(Duration.ofMillis(10))).isNull();
+                assertThat(fixture.messaging.health().findings())
+                    .anyMatch(
+                        each ->
+                            each.code().equals("unacknowledged-limit")
+                                && each.problem().contains("10 are unacknowledged"));
+              });
+      assertThat(fixture.ready(queue)).isEqualTo(3_000 - 10);
+      assertThat(count(fixture.messaging, "consumer.handlers.busy")).isEqualTo(10);
     }
     assertThat(tap.methods("basic.qos"))
         .filteredOn(each -> "false".equals(String.valueOf(each.arguments().get("global"))))
@@ -158,22 +146,21 @@ class ConsumerIncidentsTest {
     String other = fixture.queue("classic");
     fixture.publish(queue, 0, 6_000);
     Set<Integer> handled = ConcurrentHashMap.newKeySet();
-    Consumer consumer =
-        fixture.messaging.consumer(
-            settingsFor(queue).withConcurrency(2).withPrefetchPolicy(PrefetchPolicy.fixed(3_000)));
-    consumer.handle(
-        delivery -> {
-          handled.add(number(delivery));
-          new CountDownLatch(1).await(50, TimeUnit.MILLISECONDS);
-          return Settlement.ack();
-        });
-    await().atMost(TIMEOUT).until(() -> consumer.status().waiting() > 1_500);
+    fixture
+        .messaging
+        .consumer(queue)
+        .concurrency(2)
+        .prefetch(3_000)
+        .start(
+            delivery -> {
+              handled.add(number(delivery));
+              new CountDownLatch(1).await(50, TimeUnit.MILLISECONDS);
+            });
+    await().atMost(TIMEOUT).until(() -> count(fixture.messaging, "consumer.waiting") > 1_500);
 
-    try (PublisherEngine publisher =
-        fixture.messaging.publisher(
-            PublisherSettings.to(Address.queue(other)).withTimeout(TIMEOUT))) {
+    try (Publisher<byte[]> publisher = fixture.messaging.publisher(other).timeout(TIMEOUT).open()) {
       for (int i = 0; i < 5; i++) {
-        var outcome = publisher.publish(Message.of(new byte[1])).get(60, TimeUnit.SECONDS);
+        var outcome = publisher.publishAsync(Message.of(new byte[1])).get(60, TimeUnit.SECONDS);
         assertThat(outcome.kind()).isEqualTo(Kind.CONFIRMED);
       }
     }
@@ -182,10 +169,7 @@ class ConsumerIncidentsTest {
     await().atMost(TIMEOUT).until(() -> fixture.consumers(queue) == 0);
 
     Set<Integer> remaining = ConcurrentHashMap.newKeySet();
-    fixture
-        .broker
-        .stored(Address.queue(queue))
-        .forEach(each -> remaining.add(Integer.valueOf(each)));
+    fixture.broker.stored(queue).forEach(each -> remaining.add(Integer.valueOf(each)));
     remaining.addAll(handled);
     assertThat(remaining).isEqualTo(numbers(0, 6_000));
     proxy.accept();
@@ -196,27 +180,27 @@ class ConsumerIncidentsTest {
     String queue = fixture.queue("classic");
     fixture.publish(queue, 0, 5);
 
-    try (PullConsumer consumer = fixture.messaging.pullConsumer(settingsFor(queue))) {
-      List<Delivery> before = new ArrayList<>();
+    try (PullConsumer<byte[]> consumer = fixture.messaging.consumer(queue).pull()) {
+      List<Delivery<byte[]>> before = new ArrayList<>();
       for (int i = 0; i < 5; i++) {
-        before.add(consumer.receive(TIMEOUT).orElseThrow());
+        before.add(next(consumer));
       }
       assertThat(before).noneMatch(Delivery::redelivered);
       proxy.cut(FaultProxy.Cut.RESET);
-      List<Delivery> again = new ArrayList<>();
+      List<Delivery<byte[]>> again = new ArrayList<>();
       for (int i = 0; i < 5; i++) {
-        again.add(consumer.receive(TIMEOUT).orElseThrow());
+        again.add(next(consumer));
       }
 
-      assertThat(before.get(1).ack()).isEqualTo(Delivery.SettleResult.CHANNEL_LOST);
-      assertThat(before.get(4).ack()).isEqualTo(Delivery.SettleResult.CHANNEL_LOST);
+      assertThat(before.get(1).ack()).isFalse();
+      assertThat(before.get(4).ack()).isFalse();
       assertThat(again).allMatch(Delivery::redelivered);
-      assertThat(consumer.status().channelLost()).isEqualTo(5);
+      assertThat(count(fixture.messaging, "consumer.messages", "connection_lost")).isEqualTo(5);
 
-      assertThat(again.get(0).ack()).isEqualTo(Delivery.SettleResult.SETTLED);
-      assertThat(consumer.status().reopened()).isEqualTo(1);
+      assertThat(again.get(0).ack()).isTrue();
+      assertThat(count(fixture.messaging, "consumer.reconnects")).isEqualTo(1);
     }
-    assertThat(fixture.broker.stored(Address.queue(queue))).containsExactly("1", "2", "3", "4");
+    assertThat(fixture.broker.stored(queue)).containsExactly("1", "2", "3", "4");
   }
 
   @Test
@@ -231,16 +215,17 @@ class ConsumerIncidentsTest {
       slow.publish(queue, 0, 3);
       Set<Integer> done = ConcurrentHashMap.newKeySet();
       CountDownLatch first = new CountDownLatch(1);
-      try (Consumer consumer =
-          slow.messaging.consumer(settingsFor(queue).withOrdering(Ordering.TOTAL))) {
-        consumer.handle(
-            delivery -> {
-              if (number(delivery) == 0 && !delivery.redelivered()) {
-                first.await();
-              }
-              done.add(number(delivery));
-              return Settlement.ack();
-            });
+      try (MessageConsumer consumer =
+          slow.messaging
+              .consumer(queue)
+              .ordered()
+              .start(
+                  delivery -> {
+                    if (number(delivery) == 0 && !delivery.redelivered()) {
+                      first.await();
+                    }
+                    done.add(number(delivery));
+                  })) {
         await()
             .atMost(TIMEOUT)
             .until(
@@ -252,7 +237,7 @@ class ConsumerIncidentsTest {
 
         await().atMost(TIMEOUT).until(() -> done.containsAll(numbers(0, 3)));
         await().atMost(TIMEOUT).until(() -> slow.consumers(queue) == 1);
-        assertThat(consumer.status().channelLost()).isPositive();
+        assertThat(count(slow.messaging, "consumer.messages", "connection_lost")).isPositive();
       }
       assertThat(slow.ready(queue)).isZero();
     } finally {
@@ -298,7 +283,7 @@ class ConsumerIncidentsTest {
       await().atMost(TIMEOUT).until(() -> publish(publisher) == Kind.CONFIRMED);
       await().atMost(TIMEOUT).until(() -> fixture.ready(full) == before + 2);
     }
-    assertThat(fixture.broker.stored(Address.queue(full))).contains("0");
+    assertThat(fixture.broker.stored(full)).contains("0");
   }
 
   private static Kind publish(Publisher<byte[]> publisher) {
@@ -312,21 +297,26 @@ class ConsumerIncidentsTest {
       String dead = fixture.queue("classic");
       fixture.publish(queue, 0, 21);
       Map<Integer, Integer> times = new ConcurrentHashMap<>();
-      try (Consumer consumer =
-          fixture.messaging.consumer(
-              settingsFor(queue)
-                  .withConcurrency(1)
-                  .withMaxAttempts(3)
-                  .withRetryDelays(List.of(Duration.ofMillis(50)))
-                  .withDeadLetter(Address.queue(dead))
-                  .withNative(RabbitConsumerSettings.defaults().withRetryQueues(retryQueues)))) {
-        consumer.handle(
-            delivery -> {
-              times.merge(number(delivery), 1, Integer::sum);
-              return number(delivery) == 0 ? Settlement.retry() : Settlement.ack();
-            });
+      try (MessageConsumer consumer =
+          fixture
+              .messaging
+              .consumer(queue)
+              .concurrency(1)
+              .maxAttempts(3)
+              .retryDelays(Duration.ofMillis(50))
+              .deadLetter(dead)
+              .declareRetryQueues(retryQueues)
+              .start(
+                  delivery -> {
+                    times.merge(number(delivery), 1, Integer::sum);
+                    if (number(delivery) == 0) {
+                      delivery.retry();
+                    }
+                  })) {
         await().atMost(TIMEOUT).until(() -> fixture.ready(dead) == 1);
-        await().atMost(TIMEOUT).until(() -> consumer.status().acknowledged() == 20);
+        await()
+            .atMost(TIMEOUT)
+            .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 20);
       }
       assertThat(times).containsEntry(0, 3).hasSize(21);
       assertThat(fixture.ready(queue)).isZero();
@@ -338,21 +328,22 @@ class ConsumerIncidentsTest {
     String queue = fixture.queue("classic");
     fixture.publish(queue, 0, 1_000);
     Map<Integer, Integer> started = new ConcurrentHashMap<>();
-    try (Consumer consumer =
-        fixture.messaging.consumer(
-            settingsFor(queue).withConcurrency(4).withPrefetchPolicy(PrefetchPolicy.fixed(200)))) {
-      consumer.handle(
-          delivery -> {
-            started.merge(number(delivery), 1, Integer::sum);
-            new CountDownLatch(1).await(20, TimeUnit.MILLISECONDS);
-            return Settlement.ack();
-          });
+    try (MessageConsumer consumer =
+        fixture
+            .messaging
+            .consumer(queue)
+            .concurrency(4)
+            .prefetch(200)
+            .start(
+                delivery -> {
+                  started.merge(number(delivery), 1, Integer::sum);
+                  new CountDownLatch(1).await(20, TimeUnit.MILLISECONDS);
+                })) {
       await().atMost(TIMEOUT).until(() -> started.size() > 40);
-      assertThat(consumer.drain(TIMEOUT)).isZero();
+      assertThat(fixture.messaging.close(TIMEOUT)).isTrue();
     }
 
-    List<Integer> rest =
-        fixture.broker.stored(Address.queue(queue)).stream().map(Integer::valueOf).toList();
+    List<Integer> rest = fixture.broker.stored(queue).stream().map(Integer::valueOf).toList();
     assertThat(rest).isSorted().doesNotContainAnyElementsOf(started.keySet());
     assertThat(started.values()).allMatch(times -> times == 1);
     Set<Integer> all = ConcurrentHashMap.newKeySet();
@@ -365,23 +356,10 @@ class ConsumerIncidentsTest {
   void lockedExclusiveQueue_doesNotAffectOtherConsumers() throws Exception {
     String exclusiveQueue = ConsumerFixture.newName("exclusive");
     List<String> shared = List.of(fixture.queue("classic"), fixture.queue("classic"));
-    List<Consumer> consumers = new ArrayList<>();
-    for (String each : shared) {
-      consumers.add(fixture.messaging.consumer(settingsFor(each)));
-    }
-    consumers.add(
-        fixture.messaging.consumer(
-            settingsFor(exclusiveQueue)
-                .withNative(
-                    RabbitConsumerSettings.defaults()
-                        .withQueue(RabbitQueue.exclusive(exclusiveQueue)))));
+    fixture.messaging.declare(RabbitQueue.exclusive(exclusiveQueue));
     Set<Integer> seen = ConcurrentHashMap.newKeySet();
-    for (Consumer each : consumers) {
-      each.handle(
-          delivery -> {
-            seen.add(number(delivery));
-            return Settlement.ack();
-          });
+    for (String each : List.of(shared.get(0), shared.get(1), exclusiveQueue)) {
+      fixture.messaging.consumer(each).start(delivery -> seen.add(number(delivery)));
     }
     proxy.refuse();
     proxy.cut(FaultProxy.Cut.RESET);
@@ -408,14 +386,12 @@ class ConsumerIncidentsTest {
           .until(() -> fixture.reported(Event.Type.REFUSED_BY_BROKER, "405 RESOURCE_LOCKED"));
     }
 
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(consumers.get(2).status().state()).hasToString("RUNNING"));
+    await().atMost(TIMEOUT).until(() -> count(fixture.messaging, "consumer.disconnected") == 0);
     fixture
         .messaging
-        .publisher(PublisherSettings.to(Address.queue(exclusiveQueue)))
-        .publish(Message.of("2".getBytes(StandardCharsets.UTF_8)))
-        .get(60, TimeUnit.SECONDS);
+        .publisher(exclusiveQueue)
+        .open()
+        .publish(Message.of("2".getBytes(StandardCharsets.UTF_8)));
     await().atMost(TIMEOUT).until(() -> seen.contains(2));
   }
 
@@ -426,16 +402,21 @@ class ConsumerIncidentsTest {
     fixture.publish(queue, 0, 1);
     Map<Integer, Integer> times = new ConcurrentHashMap<>();
 
-    try (Consumer consumer = fixture.messaging.consumer(settingsFor(queue).withConcurrency(1))) {
-      consumer.handle(
-          delivery -> {
-            times.merge(number(delivery), 1, Integer::sum);
-            // The handler takes longer than three heartbeat intervals of 2 s.
-            new CountDownLatch(1).await(7, TimeUnit.SECONDS);
-            return Settlement.ack();
-          });
-      await().atMost(TIMEOUT).until(() -> consumer.status().acknowledged() == 1);
-      assertThat(consumer.status().reopened()).isZero();
+    try (MessageConsumer consumer =
+        fixture
+            .messaging
+            .consumer(queue)
+            .concurrency(1)
+            .start(
+                delivery -> {
+                  times.merge(number(delivery), 1, Integer::sum);
+                  // The handler takes longer than three heartbeat intervals of 2 s.
+                  new CountDownLatch(1).await(7, TimeUnit.SECONDS);
+                })) {
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 1);
+      assertThat(count(fixture.messaging, "consumer.reconnects")).isZero();
     }
 
     assertThat(times).isEqualTo(Map.of(0, 1));

@@ -5,14 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Message;
+import io.floatvalve.MessageConsumer;
 import io.floatvalve.PublishOutcome.Kind;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.consume.ConsumerSettings;
-import io.floatvalve.internal.consume.ForTests.Consumer;
-import io.floatvalve.internal.consume.ForTests.Settlement;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.Publisher;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -28,13 +23,14 @@ import org.junit.jupiter.api.Timeout;
 /** A password is changed while a publisher and a consumer are running. */
 @NeedsRabbit(ownProcess = true)
 @Timeout(120)
+@SuppressWarnings("try") // consumers work in the background until they are closed
 class CredentialsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String USER = "rotated";
 
-  private static boolean confirmed(PublisherEngine publisher) throws Exception {
+  private static boolean confirmed(Publisher<byte[]> publisher) throws Exception {
     return publisher
-            .publish(Message.of(new byte[] {1}))
+            .publishAsync(Message.of(new byte[] {1}))
             .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
             .kind()
         == Kind.CONFIRMED;
@@ -55,29 +51,29 @@ class CredentialsTest {
     AtomicInteger refused = new AtomicInteger();
     List<String> events = new CopyOnWriteArrayList<>();
     AtomicInteger handled = new AtomicInteger();
-    new RabbitUnderTest(node)
+    new PlainClient(node)
         .withChannel(channel -> channel.queueDeclare("rotated", true, false, false, null));
     try (FaultProxy proxy = FaultProxy.to(node.host(), node.port());
-        Engine messaging =
-            Engine.create(
-                RabbitBroker.connect(
-                    ConnectionSettings.at("amqp://127.0.0.1:" + proxy.port())
-                        .withCredentialsFrom(
-                            () -> new Credentials(USER, requireNonNull(password.get())))),
-                event -> {
-                  events.add(event.toString());
-                  if (event.toString().contains("ACCESS_REFUSED")) {
-                    refused.incrementAndGet();
-                  }
-                });
-        Consumer consumer = messaging.consumer(ConsumerSettings.from(Address.queue("rotated")))) {
-      consumer.handle(
-          delivery -> {
-            handled.incrementAndGet();
-            return Settlement.ack();
-          });
-      PublisherEngine publisher =
-          messaging.publisher(PublisherSettings.to(Address.queue("rotated")));
+        RabbitMessaging messaging =
+            RabbitMessaging.builder()
+                .uri("amqp://127.0.0.1:" + proxy.port())
+                .credentials(USER, () -> requireNonNull(password.get()))
+                .onEvent(
+                    event -> {
+                      events.add(event.toString());
+                      if (event.toString().contains("ACCESS_REFUSED")) {
+                        refused.incrementAndGet();
+                      }
+                    })
+                .build();
+        MessageConsumer consumer =
+            messaging
+                .consumer("rotated")
+                .start(
+                    delivery -> {
+                      handled.incrementAndGet();
+                    })) {
+      Publisher<byte[]> publisher = messaging.publisher("rotated").open();
       assertThat(confirmed(publisher)).isTrue();
       await().atMost(TIMEOUT).until(() -> handled.get() >= 1);
 

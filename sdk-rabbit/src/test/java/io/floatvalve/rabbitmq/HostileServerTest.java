@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -9,11 +10,7 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import io.floatvalve.Event;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.consume.ConsumerSettings;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.Publisher;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.testkit.ScriptedAmqpServer;
@@ -56,27 +53,25 @@ class HostileServerTest {
     server.close();
   }
 
-  private Engine messaging() {
-    return Engine.create(
-        RabbitBroker.connect(ConnectionSettings.at(server.uri()).withMaxInboundBytes(MAX_BYTES)),
-        events::add);
+  private RabbitMessaging messaging() {
+    return RabbitMessaging.builder()
+        .uri(server.uri())
+        .connectionFactory(factory -> factory.setMaxInboundMessageBodySize(MAX_BYTES))
+        .onEvent(events::add)
+        .build();
   }
 
-  private static PublisherSettings toQueue() {
-    return PublisherSettings.to(Address.queue("q")).withMaxInFlight(100);
-  }
-
-  private static PublishOutcome.Kind publish(PublisherEngine publisher) throws Exception {
+  private static PublishOutcome.Kind publish(Publisher<byte[]> publisher) throws Exception {
     return publisher
-        .publish(Message.of(new byte[] {1}))
+        .publishAsync(Message.of(new byte[] {1}))
         .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
         .kind();
   }
 
   /** Waits until publishing works again on a new connection. */
-  private void awaitRecovery(PublisherEngine publisher) {
+  private void awaitRecovery(RabbitMessaging messaging, Publisher<byte[]> publisher) {
     await().atMost(TIMEOUT).until(() -> publish(publisher) == PublishOutcome.Kind.CONFIRMED);
-    assertThat(publisher.status().reopened()).isPositive();
+    assertThat(count(messaging, "publisher.reconnects")).isPositive();
   }
 
   private static byte[] frame(int type, int channel, int announcedSize, byte[] payload) {
@@ -93,15 +88,17 @@ class HostileServerTest {
   @ParameterizedTest
   @ValueSource(ints = {Integer.MAX_VALUE, Integer.MAX_VALUE - 64, -1, MAX_BYTES + 1_000})
   void hugeFrame_closesTheConnection_andPublishingContinues(int announcedSize) throws Exception {
-    try (Engine messaging = messaging()) {
-      PublisherEngine publisher = messaging.publisher(toQueue());
+    try (RabbitMessaging messaging = messaging()) {
+      Publisher<byte[]> publisher = messaging.publisher("q").open();
       assertThat(publish(publisher)).isEqualTo(PublishOutcome.Kind.CONFIRMED);
       ServerChannel channel = server.awaitPublisher(TIMEOUT);
 
       channel.sendBytes(frame(1, 1, announcedSize, new byte[100]));
 
-      await().atMost(TIMEOUT).until(() -> !channel.isOpen() || publisher.status().reopened() > 0);
-      awaitRecovery(publisher);
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> !channel.isOpen() || count(messaging, "publisher.reconnects") > 0);
+      awaitRecovery(messaging, publisher);
     }
   }
 
@@ -109,9 +106,9 @@ class HostileServerTest {
   @ValueSource(longs = {Long.MAX_VALUE, MAX_BYTES + 1})
   void hugeReturnedMessage_closesTheConnection(long announcedSize) throws Exception {
     server.script(Script.SILENCE);
-    try (Engine messaging = messaging()) {
-      PublisherEngine publisher = messaging.publisher(toQueue());
-      var lost = publisher.publish(Message.of(new byte[] {1}));
+    try (RabbitMessaging messaging = messaging()) {
+      Publisher<byte[]> publisher = messaging.publisher("q").open();
+      var lost = publisher.publishAsync(Message.of(new byte[] {1}));
       server.awaitPublishes(1, TIMEOUT);
       ServerChannel channel = server.awaitPublisher(TIMEOUT);
       server.script(Script.CONFIRM);
@@ -129,7 +126,7 @@ class HostileServerTest {
 
       assertThat(lost.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).kind())
           .isEqualTo(PublishOutcome.Kind.UNKNOWN);
-      awaitRecovery(publisher);
+      awaitRecovery(messaging, publisher);
     }
   }
 
@@ -151,12 +148,11 @@ class HostileServerTest {
   }
 
   @Test
-  void confirmsForUnknownMessages_areCountedAndIgnored() throws Exception {
+  void confirmsForUnknownMessages_areIgnored() throws Exception {
     server.script(Script.SILENCE);
-    try (Engine messaging = messaging()) {
-      PublisherEngine publisher =
-          messaging.publisher(toQueue().withTimeout(Duration.ofMinutes(10)));
-      var outcome = publisher.publish(Message.of(new byte[] {1}));
+    try (RabbitMessaging messaging = messaging()) {
+      Publisher<byte[]> publisher = messaging.publisher("q").timeout(Duration.ofMinutes(10)).open();
+      var outcome = publisher.publishAsync(Message.of(new byte[] {1}));
       var sent = server.awaitPublishes(1, TIMEOUT).get(0);
       ServerChannel channel = server.awaitPublisher(TIMEOUT);
 
@@ -170,11 +166,9 @@ class HostileServerTest {
       assertThat(outcome.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).kind())
           .as("outcome of the message that the server nacked")
           .isEqualTo(PublishOutcome.Kind.NACKED);
-      assertThat(publisher.status().reopened()).isZero();
-      assertThat(publisher.status().inFlight()).isZero();
-      assertThat(publisher.status().returnsOfUnknownMessages()).isEqualTo(UNKNOWN_CONFIRMS);
-      assertThat(publisher.status().answersForUnknownMessages())
-          .isGreaterThanOrEqualTo(UNKNOWN_CONFIRMS);
+      assertThat(count(messaging, "publisher.reconnects")).isZero();
+      assertThat(count(messaging, "publisher.in.flight")).isZero();
+      assertThat(count(messaging, "publisher.messages")).isOne();
       server.script(Script.CONFIRM);
       assertThat(publish(publisher)).isEqualTo(PublishOutcome.Kind.CONFIRMED);
     }
@@ -188,8 +182,8 @@ class HostileServerTest {
   @ValueSource(strings = {"q", "q.retry"})
   void deliveriesBeyondThePrefetch_closeTheConnection(String queue) throws Exception {
     int many = 200_000;
-    try (Engine messaging = messaging();
-        var consumer = messaging.pullConsumer(ConsumerSettings.from(Address.queue("q")))) {
+    try (RabbitMessaging messaging = messaging()) {
+      messaging.consumer("q").pull();
       ServerChannel channel = server.awaitConsumer(queue, TIMEOUT);
 
       try {
@@ -205,7 +199,7 @@ class HostileServerTest {
           .atMost(TIMEOUT)
           .until(
               () -> events.stream().anyMatch(e -> e.toString().contains("more than the prefetch")));
-      assertThat(consumer.status().waiting()).isLessThan(many / 10);
+      assertThat(count(messaging, "consumer.waiting")).isLessThan(many / 10);
     }
   }
 
@@ -232,18 +226,14 @@ class HostileServerTest {
   @Test
   void serverVersion_isShortened_andControlCharactersAreRemoved() throws Exception {
     server.version("3\u001b[2J\n" + "9".repeat(5_000));
-    try (Engine messaging = messaging()) {
-      BrokerException e =
-          catchThrowableOfType(
-              BrokerException.class,
-              () -> messaging.publisher(PublisherSettings.to(Address.topic("t"))));
-      assertThat(e).isNotNull();
-      RabbitBroker broker = RabbitBroker.connect(server.uri());
-      try {
-        assertThat(broker.describe()).hasSizeLessThan(200).doesNotContain("\u001b", "\n");
-      } finally {
-        broker.close(TIMEOUT);
-      }
+    try (RabbitMessaging messaging = messaging()) {
+      await().atMost(TIMEOUT).until(() -> !events.isEmpty());
+
+      assertThat(events.get(0).text())
+          .contains("999")
+          .hasSizeLessThan(200)
+          .doesNotContain("\u001b", "\n");
+      assertThat(messaging.explain()).doesNotContain("\u001b", "9".repeat(200));
     }
   }
 

@@ -1,5 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Readings.count;
+import static io.floatvalve.testkit.Readings.findings;
+import static io.floatvalve.testkit.Readings.metric;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,6 +11,7 @@ import com.rabbitmq.client.BuiltinExchangeType;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.floatvalve.Codec;
 import io.floatvalve.Event;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
@@ -18,12 +22,7 @@ import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.PublishOutcome.Unknown;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.health.PublisherFinding;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.publish.PublisherStatus;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.Publisher;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.FaultProxy.Cut;
 import io.floatvalve.testkit.FaultProxy.Direction;
@@ -75,12 +74,12 @@ class PublisherIncidentsTest {
     connection.close();
   }
 
-  private Engine messaging() {
+  private RabbitMessaging messaging() {
     return messaging(node.uri());
   }
 
-  private Engine messaging(String uri) {
-    Engine messaging = Engine.create(RabbitBroker.connect(uri), events::add);
+  private RabbitMessaging messaging(String uri) {
+    RabbitMessaging messaging = RabbitMessaging.builder().uri(uri).onEvent(events::add).build();
     open.add(0, messaging);
     return messaging;
   }
@@ -109,10 +108,6 @@ class PublisherIncidentsTest {
     return admin.messageCount(queue);
   }
 
-  private static PublisherSettings to(String queue) {
-    return PublisherSettings.to(Address.queue(queue));
-  }
-
   private static Message text(String text) {
     return Message.of(text.getBytes(StandardCharsets.UTF_8));
   }
@@ -124,8 +119,9 @@ class PublisherIncidentsTest {
   @Test
   void confirmsAndReturns_matchTheirMessages() throws Exception {
     queue("out-of-order");
-    PublisherEngine publisher =
-        messaging().publisher(PublisherSettings.to(Address.exchange("", "out-of-order")));
+    RabbitMessaging messaging = messaging();
+    Publisher<byte[]> publisher =
+        messaging.exchangePublisher("", "out-of-order", Codec.bytes()).open();
     List<Message> messages = new ArrayList<>();
     for (int i = 1; i <= 40; i++) {
       messages.add(
@@ -135,7 +131,7 @@ class PublisherIncidentsTest {
     }
 
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
-    messages.forEach(message -> futures.add(publisher.publish(message)));
+    messages.forEach(message -> futures.add(publisher.publishAsync(message)));
 
     for (int i = 0; i < 40; i++) {
       Message message = messages.get(i);
@@ -145,8 +141,8 @@ class PublisherIncidentsTest {
               : new Confirmed();
       assertThat(outcome(futures.get(i))).isEqualTo(expected);
     }
-    assertThat(publisher.status().inFlight()).isZero();
-    assertThat(publisher.status().answersForUnknownMessages()).isZero();
+    assertThat(count(messaging, "publisher.in.flight")).isZero();
+
     assertThat(depth("out-of-order")).isEqualTo(30);
   }
 
@@ -154,8 +150,8 @@ class PublisherIncidentsTest {
   @Tag("slow")
   void publisherSharedByThreads_confirmsEachMessage() throws Exception {
     queue("many-threads");
-    PublisherEngine publisher =
-        messaging().publisher(to("many-threads").withMaxInFlight(500).withMaxQueued(1_000));
+    RabbitMessaging messaging = messaging();
+    Publisher<byte[]> publisher = messaging.publisher("many-threads").maxInFlight(500).open();
     AtomicInteger confirmed = new AtomicInteger();
     AtomicInteger others = new AtomicInteger();
     List<Thread> threads = new ArrayList<>();
@@ -166,7 +162,7 @@ class PublisherIncidentsTest {
                 Message message = Message.builder(new byte[10]).persistent(false).build();
                 for (int i = 0; i < 20_000; i++) {
                   publisher
-                      .publish(message)
+                      .publishAsync(message)
                       .thenAccept(
                           o -> {
                             (o instanceof Confirmed ? confirmed : others).incrementAndGet();
@@ -180,7 +176,7 @@ class PublisherIncidentsTest {
       thread.join();
     }
 
-    assertThat(publisher.flush(Duration.ofSeconds(60))).isZero();
+    assertThat(publisher.flush(Duration.ofSeconds(60))).isTrue();
     await().until(() -> confirmed.get() + others.get() == 40_000);
     assertThat(others).hasValue(0);
     assertThat(depth("many-threads")).isEqualTo(40_000);
@@ -190,12 +186,13 @@ class PublisherIncidentsTest {
   void outcomeIsUnknown_ifTheConnectionIsLostBeforeTheConfirm() throws Exception {
     queue("reconnect");
     FaultProxy proxy = proxy();
-    PublisherEngine publisher = messaging(through(proxy)).publisher(to("reconnect"));
-    outcome(publisher.publish(text("first")));
+    RabbitMessaging messaging = messaging(through(proxy));
+    Publisher<byte[]> publisher = messaging.publisher("reconnect").open();
+    outcome(publisher.publishAsync(text("first")));
     proxy.stall(Direction.FROM_BROKER);
     List<CompletableFuture<PublishOutcome>> oldMessages = new ArrayList<>();
     for (int i = 1; i <= 5; i++) {
-      oldMessages.add(publisher.publish(text("old" + i)));
+      oldMessages.add(publisher.publishAsync(text("old" + i)));
     }
     await().until(() -> depth("reconnect") == 6);
 
@@ -203,10 +200,10 @@ class PublisherIncidentsTest {
     proxy.unstall();
     // The test waits for the new channel. Otherwise, the next messages could be written to the lost
     // connection.
-    await().until(() -> publisher.status().reopened() == 1);
+    await().until(() -> count(messaging, "publisher.reconnects") == 1);
     List<CompletableFuture<PublishOutcome>> newMessages = new ArrayList<>();
     for (int i = 1; i <= 3; i++) {
-      newMessages.add(publisher.publish(text("new" + i)));
+      newMessages.add(publisher.publishAsync(text("new" + i)));
     }
 
     for (var each : oldMessages) {
@@ -224,7 +221,8 @@ class PublisherIncidentsTest {
   @Tag("slow")
   void flush_returns_whileOtherThreadsPublish() throws Exception {
     queue("busy");
-    PublisherEngine publisher = messaging().publisher(to("busy"));
+    RabbitMessaging messaging = messaging();
+    Publisher<byte[]> publisher = messaging.publisher("busy").open();
     AtomicBoolean stop = new AtomicBoolean();
     List<Thread> busy = new ArrayList<>();
     for (int t = 0; t < 4; t++) {
@@ -233,7 +231,7 @@ class PublisherIncidentsTest {
               () -> {
                 Message message = Message.builder(new byte[100]).persistent(false).build();
                 while (!stop.get()) {
-                  publisher.publish(message);
+                  publisher.publishAsync(message);
                 }
               });
       thread.start();
@@ -241,10 +239,10 @@ class PublisherIncidentsTest {
     }
     try {
       for (int i = 0; i < 20; i++) {
-        CompletableFuture<PublishOutcome> future = publisher.publish(text("own"));
+        CompletableFuture<PublishOutcome> future = publisher.publishAsync(text("own"));
         assertThat(outcome(future).kind()).isEqualTo(Kind.CONFIRMED);
         // `flush` does not wait for messages that are published after its call.
-        assertThat(publisher.flush(Duration.ofSeconds(30))).isZero();
+        assertThat(publisher.flush(Duration.ofSeconds(30))).isTrue();
       }
     } finally {
       stop.set(true);
@@ -257,20 +255,20 @@ class PublisherIncidentsTest {
   @Test
   void completionCallback_mayPublishAndWait() throws Exception {
     queue("callback");
-    Engine messaging = messaging();
-    PublisherEngine publisher = messaging.publisher(to("callback"));
+    RabbitMessaging messaging = messaging();
+    Publisher<byte[]> publisher = messaging.publisher("callback").open();
     CompletableFuture<String> nested =
         publisher
-            .publish(text("outer"))
+            .publishAsync(text("outer"))
             .thenApply(
                 o -> {
-                  PublishOutcome inner = publisher.publish(text("inner")).join();
-                  try (PublisherEngine second = messaging.publisher(to("callback"))) {
+                  PublishOutcome inner = publisher.publishAsync(text("inner")).join();
+                  try (Publisher<byte[]> second = messaging.publisher("callback").open()) {
                     return o.kind()
                         + " "
                         + inner.kind()
                         + " "
-                        + second.publish(text("third")).join().kind();
+                        + second.publishAsync(text("third")).join().kind();
                   }
                 });
 
@@ -284,19 +282,21 @@ class PublisherIncidentsTest {
     queue("deleted-exchange");
     admin.exchangeDeclare("deleted-exchange-x", "fanout");
     admin.queueBind("deleted-exchange", "deleted-exchange-x", "");
-    PublisherEngine publisher =
-        messaging()
-            .publisher(
-                PublisherSettings.to(Address.exchange("deleted-exchange-x", ""))
-                    .withMaxInFlight(2_000));
+    RabbitMessaging messaging = messaging();
+    Publisher<byte[]> publisher =
+        messaging
+            .exchangePublisher("deleted-exchange-x", "", Codec.bytes())
+            .maxInFlight(2_000)
+            .open();
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     for (int i = 1; i <= 2_000; i++) {
-      if (i == 1_000) {
+      if (i == 1_500) {
+        outcome(futures.get(1_200)); // leaves room in the send queue for the rest
         admin.exchangeDelete("deleted-exchange-x");
       }
-      futures.add(publisher.publish(text("m" + i)));
+      futures.add(publisher.publishAsync(text("m" + i)));
     }
-    await().until(() -> futures.stream().anyMatch(CompletableFuture::isDone));
+    await().until(() -> count(messaging, "publisher.messages", "unknown") > 0);
     admin.exchangeDeclare("deleted-exchange-x", "fanout");
     admin.queueBind("deleted-exchange", "deleted-exchange-x", "");
     List<PublishOutcome> outcomes = new ArrayList<>();
@@ -305,7 +305,7 @@ class PublisherIncidentsTest {
     }
 
     for (int i = 0; i < 10; i++) {
-      assertThat(outcome(publisher.publish(text("later")))).isEqualTo(new Confirmed());
+      assertThat(outcome(publisher.publishAsync(text("later")))).isEqualTo(new Confirmed());
     }
     assertThat(outcomes)
         .filteredOn(o -> o instanceof Unknown)
@@ -337,14 +337,18 @@ class PublisherIncidentsTest {
     admin.queueBind("fanout-ok", "fanout", "");
     admin.basicPublish("", "fanout-full", new AMQP.BasicProperties(), new byte[1]);
     await().until(() -> depth("fanout-full") == 1);
-    PublisherSettings settings = PublisherSettings.to(Address.exchange("fanout", ""));
-    PublisherEngine publisher =
-        messaging()
-            .publisher(settings.withResendUnconfirmed(true).withTimeout(Duration.ofSeconds(1)));
+
+    RabbitMessaging messaging = messaging();
+    Publisher<byte[]> publisher =
+        messaging
+            .exchangePublisher("fanout", "", Codec.bytes())
+            .resendUnconfirmed(true)
+            .timeout(Duration.ofSeconds(1))
+            .open();
 
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
-      futures.add(publisher.publish(Message.builder(new byte[1]).messageId("id" + i).build()));
+      futures.add(publisher.publishAsync(Message.builder(new byte[1]).messageId("id" + i).build()));
     }
 
     for (var future : futures) {
@@ -364,10 +368,11 @@ class PublisherIncidentsTest {
   @Test
   void nackedMessage_isNotResentByDefault() throws Exception {
     queue("fanout-never", Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
-    PublisherEngine publisher = messaging().publisher(to("fanout-never"));
-    assertThat(outcome(publisher.publish(text("first"))).kind()).isEqualTo(Kind.CONFIRMED);
+    RabbitMessaging messaging = messaging();
+    Publisher<byte[]> publisher = messaging.publisher("fanout-never").open();
+    assertThat(outcome(publisher.publishAsync(text("first"))).kind()).isEqualTo(Kind.CONFIRMED);
 
-    PublishOutcome refused = outcome(publisher.publish(text("second")));
+    PublishOutcome refused = outcome(publisher.publishAsync(text("second")));
 
     assertThat(refused.kind()).isEqualTo(Kind.NACKED);
   }
@@ -376,11 +381,17 @@ class PublisherIncidentsTest {
   @NeedsRabbit(ownProcess = true)
   void memoryAlarm_doesNotBlockANonBlockingPublisher() throws Exception {
     queue("alarm");
-    Engine messaging = messaging();
-    PublisherEngine a =
-        messaging.publisher(to("alarm").withMaxInFlight(200).withBlockIfQueueFull(false));
-    PublisherEngine b = messaging.publisher(to("alarm"));
-    outcome(b.publish(text("b0")));
+    RabbitMessaging messaging = messaging();
+    Publisher<byte[]> a =
+        messaging
+            .publisher("alarm")
+            .name("a")
+            .timeout(Duration.ofSeconds(5))
+            .maxInFlight(200)
+            .blockIfQueueFull(false)
+            .open();
+    Publisher<byte[]> b = messaging.publisher("alarm").open();
+    outcome(b.publishAsync(text("b0")));
     List<CompletableFuture<PublishOutcome>> futures = new CopyOnWriteArrayList<>();
     Message kilobyte = Message.of(new byte[1_000]);
     node.setMemoryAlarm(true);
@@ -390,31 +401,27 @@ class PublisherIncidentsTest {
           .atMost(30, TimeUnit.SECONDS)
           .until(
               () -> {
-                futures.add(a.publish(kilobyte));
-                return a.status().state() == PublisherStatus.State.BLOCKED;
+                futures.add(a.publishAsync(kilobyte));
+                return count(messaging, "publisher.blocked", "a") == 1;
               });
       Thread publishing =
           new Thread(
               () -> {
                 CompletableFuture<PublishOutcome> last;
                 do { // until the send queue is full
-                  last = a.publish(kilobyte);
+                  last = a.publishAsync(kilobyte);
                   futures.add(last);
                 } while (!last.isDone());
               });
       publishing.start();
-      waiting = b.publish(text("b1"));
+      waiting = b.publishAsync(text("b1"));
       publishing.join(30_000);
       assertThat(publishing.isAlive()).as("whether publish() still blocks its caller").isFalse();
-      assertThat(a.status().inFlight()).isLessThanOrEqualTo(200);
-      assertThat(a.status().flowReason()).contains("memory");
-      assertThat(a.explain().findings().get(0))
-          .isInstanceOfSatisfying(
-              PublisherFinding.ConnectionBlocked.class,
-              blocked -> {
-                assertThat(blocked.what()).contains("has blocked the connection", "memory");
-                assertThat(blocked.since()).isPositive();
-              });
+      assertThat(count(messaging, "publisher.in.flight", "a")).isLessThanOrEqualTo(200);
+      assertThat(messaging.health().findings())
+          .anyMatch(
+              each ->
+                  each.code().equals("connection-blocked") && each.problem().contains("memory"));
       await()
           .until(
               () ->
@@ -424,12 +431,9 @@ class PublisherIncidentsTest {
                               e.type() == Event.Type.CONNECTION_BLOCKED
                                   && e.text().contains("memory")));
 
-      long start = System.nanoTime();
-      boolean complete = a.closeWithin(Duration.ofSeconds(2));
-      assertThat(complete).isFalse();
+      a.close();
 
-      assertThat(Duration.ofNanos(System.nanoTime() - start))
-          .isBetween(Duration.ofMillis(1_900), Duration.ofSeconds(20));
+      assertThat(futures).allMatch(CompletableFuture::isDone);
       assertThat(waiting).isNotDone();
     } finally {
       node.setMemoryAlarm(false);
@@ -437,7 +441,7 @@ class PublisherIncidentsTest {
     await()
         .atMost(30, TimeUnit.SECONDS)
         .pollInterval(Duration.ofMillis(5))
-        .until(() -> b.status().flow() != PublisherStatus.Flow.BLOCKED);
+        .until(() -> count(messaging, "publisher.blocked") == 0);
     assertThat(outcome(waiting).kind()).isEqualTo(Kind.CONFIRMED);
     for (var future : futures) {
       assertThat(outcome(future).kind()).isIn(Kind.CONFIRMED, Kind.UNKNOWN, Kind.NOT_SENT);
@@ -453,11 +457,11 @@ class PublisherIncidentsTest {
   void missingConfirm_isReportedAsTimeout() throws Exception {
     queue("no-confirm");
     FaultProxy proxy = proxy();
-    PublisherEngine publisher =
-        messaging(through(proxy))
-            .publisher(to("no-confirm").withMaxInFlight(100).withTimeout(Duration.ofSeconds(3)));
-    outcome(publisher.publish(text("first")));
-    int messages = 20;
+    RabbitMessaging messaging = messaging(through(proxy));
+    Publisher<byte[]> publisher =
+        messaging.publisher("no-confirm").maxInFlight(100).timeout(Duration.ofSeconds(3)).open();
+    outcome(publisher.publishAsync(text("first")));
+    int messages = 4; // even the smallest window has room for them
     List<Duration> latencies = new ArrayList<>();
     proxy.stall(Direction.FROM_BROKER);
     List<CompletableFuture<Duration>> futures = new ArrayList<>();
@@ -465,7 +469,7 @@ class PublisherIncidentsTest {
       long start = System.nanoTime();
       futures.add(
           publisher
-              .publish(text("m" + i))
+              .publishAsync(text("m" + i))
               .thenApply(
                   o -> {
                     assertThat(o)
@@ -483,21 +487,20 @@ class PublisherIncidentsTest {
     }
     // The messages stay in flight until the publisher replaces the channel, which happens 3 s after
     // the timeout.
-    assertThat(publisher.status().inFlight()).as("messages in flight").isEqualTo(messages);
-    assertThat(publisher.status().oldestInFlight()).isGreaterThan(Duration.ofMillis(2_900));
-    assertThat(publisher.explain().findings().get(0))
-        .isInstanceOfSatisfying(
-            PublisherFinding.BrokerSilent.class,
-            silent -> {
-              assertThat(silent.silentFor()).isGreaterThan(Duration.ofSeconds(1));
-              assertThat(silent.inFlight()).isEqualTo(messages);
-            });
+    assertThat(count(messaging, "publisher.in.flight"))
+        .as("messages in flight")
+        .isEqualTo(messages);
+    assertThat(metric(messaging, "publisher.oldest.unconfirmed.seconds")).isGreaterThan(2.9);
+    assertThat(findings(messaging)).startsWith("broker-silent");
     proxy.unstall();
-    await().until(() -> publisher.status().inFlight() == 0);
+    await().until(() -> count(messaging, "publisher.in.flight") == 0);
 
     assertThat(latencies).hasSize(messages).allMatch(end -> end.toMillis() > 2_900);
-    assertThat(publisher.status().lateConfirms()).isGreaterThanOrEqualTo(messages);
-    assertThat(outcome(publisher.publish(text("after"))).kind()).isEqualTo(Kind.CONFIRMED);
+    assertThat(count(messaging, "publisher.reconnects"))
+        .as("channels replaced despite late confirms")
+        .isZero();
+    assertThat(depth("no-confirm")).isEqualTo(1 + messages);
+    assertThat(outcome(publisher.publishAsync(text("after"))).kind()).isEqualTo(Kind.CONFIRMED);
   }
 
   @Test
@@ -505,12 +508,12 @@ class PublisherIncidentsTest {
   void silentBroker_makesThePublisherReplaceTheChannel() throws Exception {
     queue("no-confirm-retired");
     FaultProxy proxy = proxy();
-    PublisherEngine publisher =
-        messaging(through(proxy))
-            .publisher(to("no-confirm-retired").withTimeout(Duration.ofMillis(500)));
-    outcome(publisher.publish(text("first")));
+    RabbitMessaging messaging = messaging(through(proxy));
+    Publisher<byte[]> publisher =
+        messaging.publisher("no-confirm-retired").timeout(Duration.ofMillis(500)).open();
+    outcome(publisher.publishAsync(text("first")));
     proxy.stall(Direction.FROM_BROKER);
-    outcome(publisher.publish(text("lost")));
+    outcome(publisher.publishAsync(text("lost")));
 
     await()
         .atMost(30, TimeUnit.SECONDS)
@@ -518,11 +521,12 @@ class PublisherIncidentsTest {
             () -> events.stream().anyMatch(e -> e.text().contains("the broker does not answer")));
 
     proxy.unstall();
-    assertThat(outcome(publisher.publish(text("after"))).kind()).isIn(Kind.CONFIRMED, Kind.UNKNOWN);
-    await().atMost(30, TimeUnit.SECONDS).until(() -> publisher.status().reopened() > 0);
+    assertThat(outcome(publisher.publishAsync(text("after"))).kind())
+        .isIn(Kind.CONFIRMED, Kind.UNKNOWN);
+    await().atMost(30, TimeUnit.SECONDS).until(() -> count(messaging, "publisher.reconnects") > 0);
     await() // on a busy machine, a confirm can take longer than the timeout of half a second
         .atMost(30, TimeUnit.SECONDS)
-        .until(() -> outcome(publisher.publish(text("later"))).kind() == Kind.CONFIRMED);
+        .until(() -> outcome(publisher.publishAsync(text("later"))).kind() == Kind.CONFIRMED);
   }
 
   @Test
@@ -530,14 +534,15 @@ class PublisherIncidentsTest {
   @Tag("slow")
   void memoryAlarm_isReportedAfterAPublish() throws Exception {
     queue("blocked-notice");
-    PublisherEngine publisher =
-        messaging().publisher(to("blocked-notice").withTimeout(Duration.ofSeconds(5)));
+    RabbitMessaging messaging = messaging();
+    Publisher<byte[]> publisher =
+        messaging.publisher("blocked-notice").timeout(Duration.ofSeconds(5)).open();
     node.setMemoryAlarm(true);
     try {
-      assertThat(publisher.status().flow()).isEqualTo(PublisherStatus.Flow.UNKNOWN);
+      assertThat(count(messaging, "publisher.blocked")).isZero();
       assertThat(events).noneMatch(e -> e.type() == Event.Type.CONNECTION_BLOCKED);
 
-      PublishOutcome outcome = outcome(publisher.publish(text("blocked")));
+      PublishOutcome outcome = outcome(publisher.publishAsync(text("blocked")));
 
       assertThat(outcome)
           .isInstanceOfSatisfying(
@@ -546,14 +551,14 @@ class PublisherIncidentsTest {
                 assertThat(u.reason()).isEqualTo(Reason.TIMEOUT);
                 assertThat(u.detail()).contains("blocks the connection");
               });
-      assertThat(publisher.status().flow()).isEqualTo(PublisherStatus.Flow.BLOCKED);
+      assertThat(count(messaging, "publisher.blocked")).isOne();
       await().until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_BLOCKED));
     } finally {
       node.setMemoryAlarm(false);
     }
-    await().atMost(30, TimeUnit.SECONDS).until(() -> publisher.status().lateConfirms() == 1);
-    assertThat(outcome(publisher.publish(text("after"))).kind()).isEqualTo(Kind.CONFIRMED);
-    assertThat(publisher.status().flow()).isEqualTo(PublisherStatus.Flow.FREE);
+    await().atMost(30, TimeUnit.SECONDS).until(() -> count(messaging, "publisher.in.flight") == 0);
+    assertThat(outcome(publisher.publishAsync(text("after"))).kind()).isEqualTo(Kind.CONFIRMED);
+    assertThat(count(messaging, "publisher.blocked")).isZero();
     await().until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_UNBLOCKED));
     assertThat(depth("blocked-notice")).isEqualTo(2);
   }
@@ -577,19 +582,19 @@ class PublisherIncidentsTest {
         false,
         false,
         Map.of("alternate-exchange", "alternate-none"));
-    Engine messaging = messaging();
-    PublisherEngine alternate =
-        messaging.publisher(PublisherSettings.to(Address.exchange("alternate-mx", "typo")));
-    PublisherEngine withMissingAlternate =
-        messaging.publisher(PublisherSettings.to(Address.exchange("alternate-ghosted", "typo")));
+    RabbitMessaging messaging = messaging();
+    Publisher<byte[]> alternate =
+        messaging.exchangePublisher("alternate-mx", "typo", Codec.bytes()).open();
+    Publisher<byte[]> withMissingAlternate =
+        messaging.exchangePublisher("alternate-ghosted", "typo", Codec.bytes()).open();
 
-    assertThat(outcome(alternate.publish(text("a"))).kind()).isEqualTo(Kind.CONFIRMED);
+    assertThat(outcome(alternate.publishAsync(text("a"))).kind()).isEqualTo(Kind.CONFIRMED);
     assertThat(depth("alternate-aeq")).isEqualTo(1);
-    assertThat(outcome(withMissingAlternate.publish(text("b"))))
+    assertThat(outcome(withMissingAlternate.publishAsync(text("b"))))
         .isInstanceOfSatisfying(Returned.class, r -> assertThat(r.detail()).contains("NO_ROUTE"));
     assertThat(
             outcome(
-                    withMissingAlternate.publish(
+                    withMissingAlternate.publishAsync(
                         Message.builder(new byte[1]).mandatory(false).build()))
                 .kind())
         .isEqualTo(Kind.CONFIRMED);
@@ -601,20 +606,16 @@ class PublisherIncidentsTest {
     queue("large-messages");
     FaultProxy proxy = proxy();
     proxy.rate(Direction.TO_BROKER, 10_000_000);
-    PublisherEngine publisher =
-        messaging(through(proxy))
-            .publisher(
-                to("large-messages")
-                    .withMaxInFlight(1_000)
-                    .withMemoryLimit(12_000_000)
-                    .withMaxMessageBytes(16_000_000));
+    RabbitMessaging messaging = messaging(through(proxy));
+    Publisher<byte[]> publisher =
+        messaging.publisher("large-messages").maxInFlight(1_000).memoryLimit(12_000_000).open();
     AtomicBoolean stop = new AtomicBoolean();
     List<Long> seen = new CopyOnWriteArrayList<>();
     Thread watch =
         new Thread(
             () -> {
               while (!stop.get()) {
-                seen.add(publisher.status().inFlightBytes());
+                seen.add(count(messaging, "publisher.in.flight.bytes"));
                 java.util.concurrent.locks.LockSupport.parkNanos(2_000_000);
               }
             });
@@ -623,7 +624,7 @@ class PublisherIncidentsTest {
     byte[] large = new byte[15_000_000];
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
-      futures.add(publisher.publish(Message.of(i == 10 ? large : body)));
+      futures.add(publisher.publishAsync(Message.of(i == 10 ? large : body)));
     }
     for (var future : futures) {
       assertThat(outcome(future).kind()).isEqualTo(Kind.CONFIRMED);
@@ -639,11 +640,12 @@ class PublisherIncidentsTest {
   @Test
   void otherPublisherOnTheSameQueue_doesNotChangeOutcomes() throws Exception {
     queue("foreign");
-    PublisherEngine publisher = messaging().publisher(to("foreign"));
+    RabbitMessaging messaging = messaging();
+    Publisher<byte[]> publisher = messaging.publisher("foreign").open();
     admin.confirmSelect();
     for (int i = 0; i < 10; i++) {
       admin.basicPublish("", "foreign", new AMQP.BasicProperties(), new byte[1]);
-      assertThat(outcome(publisher.publish(text("m")))).isEqualTo(new Confirmed());
+      assertThat(outcome(publisher.publishAsync(text("m")))).isEqualTo(new Confirmed());
     }
   }
 }

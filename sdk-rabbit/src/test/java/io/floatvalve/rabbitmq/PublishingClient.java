@@ -4,10 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome.Kind;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.Publisher;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -16,8 +13,7 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * A program that publishes until it receives something on its standard input. For each message, it
  * prints the outcome, the latency in milliseconds and the text. It also prints {@code confirmed N}
- * after each 500th confirm, and at the end {@code open N}, the number of messages without an
- * outcome.
+ * after each 500th confirm, and at the end {@code flushed true} if each message has an outcome.
  */
 final class PublishingClient {
   private PublishingClient() {}
@@ -25,16 +21,15 @@ final class PublishingClient {
   /** The arguments are the address of the broker and the name of the queue. */
   public static void main(String[] args) throws IOException {
     AtomicInteger confirmed = new AtomicInteger();
-    try (Engine messaging = Engine.forTests(RabbitBroker.connect(args[0]));
-        PublisherEngine publisher =
-            messaging.publisher(
-                PublisherSettings.to(Address.queue(args[1])).withTimeout(Duration.ofSeconds(2)))) {
+    try (RabbitMessaging messaging = RabbitMessaging.create(args[0]);
+        Publisher<byte[]> publisher =
+            messaging.publisher(args[1]).timeout(Duration.ofSeconds(2)).open()) {
       for (int i = 0; System.in.available() == 0; i++) {
         String text = "m-" + i;
         long start = System.nanoTime();
         var unused =
             publisher
-                .publish(Message.of(text.getBytes(UTF_8)))
+                .publishAsync(Message.of(text.getBytes(UTF_8)))
                 .thenAccept(
                     outcome -> {
                       long millis = (System.nanoTime() - start) / 1_000_000;
@@ -46,8 +41,7 @@ final class PublishingClient {
                     });
         LockSupport.parkNanos(500_000);
       }
-      long open = publisher.flush(Duration.ofSeconds(30));
-      System.out.println("open " + open);
+      System.out.println("flushed " + publisher.flush(Duration.ofSeconds(30)));
     }
   }
 }

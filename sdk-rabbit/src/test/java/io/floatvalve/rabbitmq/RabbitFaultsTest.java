@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,11 +9,7 @@ import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.PublishOutcome.Returned;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.publish.PublisherStatus;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.Publisher;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.BufferedReader;
@@ -49,16 +46,18 @@ class RabbitFaultsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final RabbitNode node = RabbitNode.shared();
-  private final RabbitUnderTest broker = new RabbitUnderTest(node);
+  private final PlainClient broker = new PlainClient(node);
   private final List<Event> events = new CopyOnWriteArrayList<>();
-  private final Engine messaging = Engine.create(RabbitBroker.connect(node.uri()), events::add);
+  private final RabbitMessaging messaging =
+      RabbitMessaging.builder().uri(node.uri()).onEvent(events::add).build();
   private long seenBlocked;
-  private Address queue;
+  private String queue;
   private final List<Load> loads = new ArrayList<>();
 
   @BeforeEach
   void createQueue() throws Exception {
-    queue = broker.newDestination();
+    queue = ConsumerFixture.newName("faults");
+    broker.withChannel(channel -> channel.queueDeclare(queue, true, false, false, null));
   }
 
   @AfterEach
@@ -69,7 +68,7 @@ class RabbitFaultsTest {
     messaging.close();
   }
 
-  private Load load(PublisherEngine publisher) {
+  private Load load(Publisher<byte[]> publisher) {
     Load load = new Load(publisher);
     loads.add(load);
     return load;
@@ -82,13 +81,14 @@ class RabbitFaultsTest {
     private final Thread thread;
     private volatile boolean stopped;
 
-    Load(PublisherEngine publisher) {
+    Load(Publisher<byte[]> publisher) {
       thread =
           new Thread(
               () -> {
                 for (int i = 0; !stopped; i++) {
                   String text = "m-" + i;
-                  var future = publisher.publish(Message.of(text.getBytes(StandardCharsets.UTF_8)));
+                  var future =
+                      publisher.publishAsync(Message.of(text.getBytes(StandardCharsets.UTF_8)));
                   futures.put(text, future);
                   var unused = future.thenAccept(outcomes::add);
                   LockSupport.parkNanos(500_000);
@@ -127,23 +127,22 @@ class RabbitFaultsTest {
 
   @Test
   void messagesToADeletedQueue_areReturned() throws Exception {
-    PublisherEngine publisher =
-        messaging.publisher(PublisherSettings.to(queue).withTimeout(Duration.ofSeconds(5)));
+    Publisher<byte[]> publisher = messaging.publisher(queue).timeout(Duration.ofSeconds(5)).open();
     Load load = load(publisher);
     load.awaitMoreOutcomes(Kind.CONFIRMED, 300);
 
-    broker.withChannel(channel -> channel.queueDelete(queue.name()));
+    broker.withChannel(channel -> channel.queueDelete(queue));
     load.awaitMoreOutcomes(Kind.RETURNED, 300);
-    broker.withChannel(channel -> channel.queueDeclare(queue.name(), true, false, false, null));
+    broker.withChannel(channel -> channel.queueDeclare(queue, true, false, false, null));
     load.awaitMoreOutcomes(Kind.CONFIRMED, 300);
     load.stop();
 
-    assertThat(publisher.flush(TIMEOUT)).isZero();
+    assertThat(publisher.flush(TIMEOUT)).isTrue();
     assertThat(load.outcomes)
         .filteredOn(outcome -> outcome instanceof Returned)
         .allMatch(outcome -> ((Returned) outcome).detail().startsWith("312"));
     assertThat(load.count(Kind.NOT_SENT)).isZero();
-    assertThat(publisher.status().reopened()).as("lost channels").isZero();
+    assertThat(count(messaging, "publisher.reconnects")).as("lost channels").isZero();
     List<String> stored = broker.stored(queue);
     assertThat(stored).doesNotHaveDuplicates();
     int last = load.futures.size() - 1;
@@ -153,8 +152,7 @@ class RabbitFaultsTest {
   @Tag("slow")
   @Test
   void publishing_continuesAfterAMemoryAlarm() throws Exception {
-    PublisherEngine publisher =
-        messaging.publisher(PublisherSettings.to(queue).withTimeout(Duration.ofSeconds(3)));
+    Publisher<byte[]> publisher = messaging.publisher(queue).timeout(Duration.ofSeconds(3)).open();
     Load load = load(publisher);
     load.awaitMoreOutcomes(Kind.CONFIRMED, 300);
 
@@ -173,13 +171,13 @@ class RabbitFaultsTest {
     load.awaitMoreOutcomes(Kind.CONFIRMED, 300);
     load.stop();
 
-    assertThat(publisher.flush(TIMEOUT)).isZero();
+    assertThat(publisher.flush(TIMEOUT)).isTrue();
     assertThat(load.outcomes)
         .anyMatch(
             outcome ->
                 outcome instanceof PublishOutcome.NotSent refused
                     && refused.reason() == PublishOutcome.Reason.CONNECTION_BLOCKED);
-    assertThat(publisher.status().reopened()).as("lost connections").isZero();
+    assertThat(count(messaging, "publisher.reconnects")).as("lost connections").isZero();
     load.assertOutcomesMatch(broker.stored(queue));
   }
 
@@ -197,28 +195,26 @@ class RabbitFaultsTest {
 
   @Test
   void close_waitsForAllConfirms() throws Exception {
-    int count = 5_000;
-    PublisherEngine publisher =
-        messaging.publisher(
-            PublisherSettings.to(queue).withMaxInFlight(count).withTimeout(TIMEOUT));
+    int count = 1_000; // as many as the send queue takes
+    Publisher<byte[]> publisher = messaging.publisher(queue).timeout(TIMEOUT).open();
     List<String> texts = new ArrayList<>();
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
-    CompletableFuture<Void> closing;
+    Thread closing = new Thread(publisher::close);
     node.pause();
     try {
       for (int i = 0; i < count; i++) {
         texts.add("m-" + i);
-        futures.add(publisher.publish(Message.of(texts.get(i).getBytes(StandardCharsets.UTF_8))));
+        futures.add(
+            publisher.publishAsync(Message.of(texts.get(i).getBytes(StandardCharsets.UTF_8))));
       }
-      await().atMost(TIMEOUT).until(() -> publisher.status().inFlight() == count);
-      closing = CompletableFuture.runAsync(publisher::close);
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> publisher.status().state() == PublisherStatus.State.CLOSING);
+      await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.in.flight") > 0);
+      closing.start();
+      await().atMost(TIMEOUT).until(() -> closing.getState() == Thread.State.TIMED_WAITING);
+      assertThat(futures).noneMatch(CompletableFuture::isDone);
     } finally {
       node.resume();
     }
-    closing.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    closing.join();
 
     assertThat(futures).allMatch(CompletableFuture::isDone);
     assertThat(futures).allMatch(outcome -> outcome.join().kind() == Kind.CONFIRMED);
@@ -235,7 +231,7 @@ class RabbitFaultsTest {
                 System.getProperty("java.class.path"),
                 PublishingClient.class.getName(),
                 node.uri(),
-                queue.name())
+                queue)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     try (BufferedReader output = client.inputReader(StandardCharsets.UTF_8);
@@ -257,7 +253,7 @@ class RabbitFaultsTest {
         lines.add(line);
       }
       assertThat(client.waitFor(30, TimeUnit.SECONDS)).isTrue();
-      assertThat(lines).contains("open 0");
+      assertThat(lines).contains("flushed true");
       assertOutcomesMatchTheQueue(lines);
     } finally {
       client.destroyForcibly();

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RabbitMessagingTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private final RabbitNode node = RabbitNode.shared();
-  private final RabbitUnderTest broker = new RabbitUnderTest(node);
+  private final PlainClient broker = new PlainClient(node);
 
   @Test
   void declaredQueue_deliversPublishedMessages() {

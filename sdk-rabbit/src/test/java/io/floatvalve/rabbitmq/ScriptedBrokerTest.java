@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,11 +12,7 @@ import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.PublishOutcome.Unknown;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.publish.PublisherStatus;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.Publisher;
 import io.floatvalve.testkit.ScriptedAmqpServer;
 import io.floatvalve.testkit.ScriptedAmqpServer.Publish;
 import io.floatvalve.testkit.ScriptedAmqpServer.Script;
@@ -44,11 +41,11 @@ class ScriptedBrokerTest {
 
   private final ScriptedAmqpServer server;
   private final List<Event> events = new CopyOnWriteArrayList<>();
-  private final Engine messaging;
+  private final RabbitMessaging messaging;
 
   ScriptedBrokerTest() throws IOException {
     server = ScriptedAmqpServer.start();
-    messaging = Engine.create(RabbitBroker.connect(server.uri()), events::add);
+    messaging = RabbitMessaging.builder().uri(server.uri()).onEvent(events::add).build();
   }
 
   @AfterEach
@@ -57,15 +54,11 @@ class ScriptedBrokerTest {
     server.close();
   }
 
-  private static PublisherSettings toQueue() {
-    return PublisherSettings.to(Address.queue("q")).withMaxInFlight(100);
-  }
-
   private static List<CompletableFuture<PublishOutcome>> publish(
-      PublisherEngine publisher, int count) {
+      Publisher<byte[]> publisher, int count) {
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      futures.add(publisher.publish(Message.of(new byte[] {(byte) i})));
+      futures.add(publisher.publishAsync(Message.of(new byte[] {(byte) i})));
     }
     return futures;
   }
@@ -77,7 +70,7 @@ class ScriptedBrokerTest {
   @Test
   void multipleAck_doesNotChangeEarlierNacks() throws Exception {
     server.script(Script.SILENCE);
-    PublisherEngine publisher = messaging.publisher(toQueue());
+    Publisher<byte[]> publisher = messaging.publisher("q").open();
     var futures = publish(publisher, 12);
     server.awaitPublishes(12, TIMEOUT);
     ServerChannel channel = server.awaitPublisher(TIMEOUT);
@@ -98,7 +91,7 @@ class ScriptedBrokerTest {
   @Test
   void multipleNack_doesNotChangeEarlierAcks() throws Exception {
     server.script(Script.SILENCE);
-    PublisherEngine publisher = messaging.publisher(toQueue());
+    Publisher<byte[]> publisher = messaging.publisher("q").open();
     var futures = publish(publisher, 6);
     server.awaitPublishes(6, TIMEOUT);
     ServerChannel channel = server.awaitPublisher(TIMEOUT);
@@ -119,7 +112,7 @@ class ScriptedBrokerTest {
   @Test
   void multipleAckOfTagZero_confirmsAllMessages() throws Exception {
     server.script(Script.SILENCE);
-    PublisherEngine publisher = messaging.publisher(toQueue());
+    Publisher<byte[]> publisher = messaging.publisher("q").open();
     var futures = publish(publisher, 5);
     server.awaitPublishes(5, TIMEOUT);
 
@@ -128,44 +121,46 @@ class ScriptedBrokerTest {
     for (var future : futures) {
       assertThat(outcome(future).kind()).isEqualTo(Kind.CONFIRMED);
     }
-    assertThat(publisher.status().answersForUnknownMessages()).isZero();
+    assertThat(count(messaging, "publisher.in.flight")).isZero();
   }
 
   @Test
   void acksInReverseOrder_areMatchedToTheirMessages() throws Exception {
     server.script(Script.SILENCE);
-    PublisherEngine publisher = messaging.publisher(toQueue());
-    var futures = publish(publisher, 50);
-    server.awaitPublishes(50, TIMEOUT);
+    Publisher<byte[]> publisher = messaging.publisher("q").open();
+    var futures = publish(publisher, 16);
+    server.awaitPublishes(16, TIMEOUT);
     ServerChannel channel = server.awaitPublisher(TIMEOUT);
 
-    IntStream.iterate(50, tag -> tag - 1).limit(50).forEach(tag -> channel.ack(tag, false));
+    IntStream.iterate(16, tag -> tag - 1).limit(16).forEach(tag -> channel.ack(tag, false));
 
-    for (int i = 0; i < 50; i++) {
+    for (int i = 0; i < 16; i++) {
       assertThat(outcome(futures.get(i))).isEqualTo(new Confirmed());
     }
   }
 
   @Test
-  void acksForUnknownTags_areCounted() throws Exception {
+  void acksForUnknownTags_confirmNoMessage() throws Exception {
     server.script(Script.SILENCE);
-    PublisherEngine publisher = messaging.publisher(toQueue());
+    Publisher<byte[]> publisher = messaging.publisher("q").open();
     var futures = publish(publisher, 1);
     server.awaitPublishes(1, TIMEOUT);
     ServerChannel channel = server.awaitPublisher(TIMEOUT);
 
     channel.ack(99, true);
-    channel.ack(1, false);
+    channel.nack(1, false);
     channel.ack(1, false);
 
-    assertThat(outcome(futures.get(0)).kind()).isEqualTo(Kind.CONFIRMED);
-    await().until(() -> publisher.status().answersForUnknownMessages() == 2);
+    assertThat(outcome(futures.get(0)).kind()).isEqualTo(Kind.NACKED);
+    server.script(Script.CONFIRM);
+    assertThat(outcome(publish(publisher, 1).get(0))).isEqualTo(new Confirmed());
+    assertThat(count(messaging, "publisher.messages", "confirmed")).isOne();
   }
 
   @Test
   void returnedMessageWithoutItsHeaders_doesNotChangeTheOutcome() throws Exception {
     server.script(Script.SILENCE);
-    PublisherEngine publisher = messaging.publisher(toQueue());
+    Publisher<byte[]> publisher = messaging.publisher("q").open();
     var futures = publish(publisher, 1);
     Publish publish = server.awaitPublishes(1, TIMEOUT).get(0);
     ServerChannel channel = server.awaitPublisher(TIMEOUT);
@@ -174,7 +169,7 @@ class ScriptedBrokerTest {
     channel.ack(1, false);
 
     assertThat(outcome(futures.get(0)).kind()).isEqualTo(Kind.CONFIRMED);
-    assertThat(publisher.status().returnsOfUnknownMessages()).isEqualTo(1);
+    assertThat(count(messaging, "publisher.messages", "returned")).isZero();
   }
 
   @Test
@@ -184,11 +179,11 @@ class ScriptedBrokerTest {
           channel.returnMessage(publish, 312, "NO_ROUTE");
           channel.ack(publish.sequence(), false);
         });
-    PublisherEngine publisher = messaging.publisher(toQueue());
+    Publisher<byte[]> publisher = messaging.publisher("q").open();
     Message message =
         Message.builder(new byte[] {1, 2}).messageId("mine").header("trace", "t1").key("k").build();
 
-    PublishOutcome outcome = outcome(publisher.publish(message));
+    PublishOutcome outcome = outcome(publisher.publishAsync(message));
 
     assertThat(outcome)
         .isEqualTo(new Returned(message, "312 NO_ROUTE: no queue 'q'"))
@@ -197,9 +192,9 @@ class ScriptedBrokerTest {
   }
 
   @Test
-  void missingAck_isReportedAsTimeout_andALateAckIsCounted() throws Exception {
+  void missingAck_isReportedAsTimeout_andALateAckFreesTheWindow() throws Exception {
     server.script(Script.SILENCE);
-    PublisherEngine publisher = messaging.publisher(toQueue().withTimeout(Duration.ofSeconds(3)));
+    Publisher<byte[]> publisher = messaging.publisher("q").timeout(Duration.ofSeconds(3)).open();
     var futures = publish(publisher, 3);
     server.awaitPublishes(3, TIMEOUT);
     for (var future : futures) {
@@ -208,15 +203,15 @@ class ScriptedBrokerTest {
 
     server.awaitPublisher(TIMEOUT).ack(3, true);
 
-    await().until(() -> publisher.status().lateConfirms() == 3);
-    assertThat(publisher.status().inFlight()).isZero();
+    await().until(() -> count(messaging, "publisher.in.flight") == 0);
+    assertThat(count(messaging, "publisher.reconnects")).isZero();
   }
 
   @Test
   void channelClosedByTheBroker_isReplaced() throws Exception {
     for (int code : new int[] {404, 406}) {
       server.script(Script.SILENCE).clear();
-      PublisherEngine publisher = messaging.publisher(toQueue());
+      Publisher<byte[]> publisher = messaging.publisher("q").name("p" + code).open();
       var futures = publish(publisher, 3);
       server.awaitPublishes(3, TIMEOUT);
 
@@ -232,17 +227,17 @@ class ScriptedBrokerTest {
                   assertThat(u.detail()).contains(code + "").contains("BY_THE_SCRIPT");
                 });
       }
-      await().until(() -> publisher.status().reopened() == 1);
-      assertThat(outcome(publisher.publish(Message.of(new byte[1]))).kind())
+      await().until(() -> count(messaging, "publisher.reconnects", "p" + code) == 1);
+      assertThat(outcome(publisher.publishAsync(Message.of(new byte[1]))).kind())
           .isEqualTo(Kind.CONFIRMED);
     }
-    assertThat(server.connections()).as("connections to the server").isEqualTo(1);
+    assertThat(server.connections()).as("one connection to publish, one to consume").isEqualTo(2);
   }
 
   @Test
   void connectionClosedByTheBroker_isReportedWithTheReason() throws Exception {
     server.script(Script.SILENCE);
-    PublisherEngine publisher = messaging.publisher(toQueue());
+    Publisher<byte[]> publisher = messaging.publisher("q").open();
     var futures = publish(publisher, 3);
     server.awaitPublishes(3, TIMEOUT);
 
@@ -258,8 +253,8 @@ class ScriptedBrokerTest {
                 assertThat(u.detail()).contains("denied for too many requests");
               });
     }
-    await().until(() -> publisher.status().reopened() == 1);
-    assertThat(outcome(publisher.publish(Message.of(new byte[1]))).kind())
+    await().until(() -> count(messaging, "publisher.reconnects") == 1);
+    assertThat(outcome(publisher.publishAsync(Message.of(new byte[1]))).kind())
         .isEqualTo(Kind.CONFIRMED);
   }
 
@@ -267,16 +262,16 @@ class ScriptedBrokerTest {
   @Tag("slow")
   void closeOfABlockedPublisher_returnsInTime() throws Exception {
     server.script(Script.SILENCE);
-    PublisherEngine publisher = messaging.publisher(toQueue());
+    Publisher<byte[]> publisher = messaging.publisher("q").open();
     var sent = publish(publisher, 1).get(0);
     server.awaitPublishes(1, TIMEOUT);
     server.blockConnections("low on memory");
-    await().until(() -> publisher.status().state() == PublisherStatus.State.BLOCKED);
+    await().until(() -> count(messaging, "publisher.blocked") == 1);
     server.stopReading();
-    var waiting = publisher.publish(Message.of(new byte[1]));
+    var waiting = publisher.publishAsync(Message.of(new byte[1]));
 
     long start = System.nanoTime();
-    boolean complete = publisher.closeWithin(Duration.ofSeconds(1));
+    boolean complete = messaging.close(Duration.ofSeconds(1));
     Duration took = Duration.ofNanos(System.nanoTime() - start);
 
     assertThat(complete).isFalse();
@@ -290,12 +285,12 @@ class ScriptedBrokerTest {
   @Test
   void blockedWrite_isAbandoned_andPublishingContinues() throws Exception {
     server.script(Script.SILENCE);
-    PublisherEngine publisher =
-        messaging.publisher(toQueue().withTimeout(Duration.ofSeconds(1)).withMaxInFlight(1_000));
+    Publisher<byte[]> publisher =
+        messaging.publisher("q").timeout(Duration.ofSeconds(1)).maxInFlight(1_000).open();
     server.stopReading(); // after the socket buffers are full, the write blocks
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
-    for (int i = 0; i < 100; i++) {
-      futures.add(publisher.publish(Message.of(new byte[200_000])));
+    for (int i = 0; i < 20; i++) {
+      futures.add(publisher.publishAsync(Message.of(new byte[1_000_000])));
     }
     assertThat(outcome(futures.get(0)).kind()).isEqualTo(Kind.UNKNOWN);
     for (var future : futures) {
@@ -307,7 +302,9 @@ class ScriptedBrokerTest {
 
     await()
         .atMost(TIMEOUT)
-        .until(() -> outcome(publisher.publish(Message.of(new byte[1]))).kind() == Kind.CONFIRMED);
-    await().atMost(TIMEOUT).until(() -> publisher.status().inFlight() == 0);
+        .until(
+            () ->
+                outcome(publisher.publishAsync(Message.of(new byte[1]))).kind() == Kind.CONFIRMED);
+    await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.in.flight") == 0);
   }
 }
