@@ -2,13 +2,13 @@ package io.floatvalve.pulsar;
 
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
-import io.floatvalve.testkit.contract.ConsumerBrokerUnderTest;
+import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.ConsumerContract;
 
 @NeedsPulsar(ownProcess = true)
 class PulsarConsumerContractTest extends ConsumerContract {
   @Override
-  protected ConsumerBrokerUnderTest broker() {
-    return new ConsumerPulsarUnderTest(PulsarNode.shared());
+  protected BrokerUnderTest broker() {
+    return PulsarUnderTest.forConsumers(PulsarNode.shared());
   }
 }

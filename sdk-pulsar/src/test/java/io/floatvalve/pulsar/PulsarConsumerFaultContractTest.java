@@ -2,7 +2,7 @@ package io.floatvalve.pulsar;
 
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
-import io.floatvalve.testkit.contract.ConsumerBrokerUnderTest;
+import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.ConsumerFaultContract;
 import org.junit.jupiter.api.Tag;
 
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("slow")
 class PulsarConsumerFaultContractTest extends ConsumerFaultContract {
   @Override
-  protected ConsumerBrokerUnderTest broker() {
-    return new ConsumerPulsarUnderTest(PulsarNode.sharedProcess());
+  protected BrokerUnderTest broker() {
+    return PulsarUnderTest.forConsumers(PulsarNode.sharedProcess());
   }
 }

@@ -2,7 +2,7 @@ package io.floatvalve.pulsar;
 
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
-import io.floatvalve.testkit.contract.PublisherBrokerUnderTest;
+import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.PublisherFaultContract;
 import org.junit.jupiter.api.Tag;
 
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("slow")
 class PulsarPublisherFaultContractTest extends PublisherFaultContract {
   @Override
-  protected PublisherBrokerUnderTest broker() {
-    return new PulsarUnderTest(PulsarNode.sharedProcess());
+  protected BrokerUnderTest broker() {
+    return PulsarUnderTest.forPublishers(PulsarNode.sharedProcess());
   }
 }

@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
-import io.floatvalve.testkit.contract.ConsumerBrokerUnderTest;
+import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.ConsumerContract;
 import org.junit.jupiter.api.Tag;
 
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 @NeedsRabbit
 class QuorumConsumerContractTest extends ConsumerContract {
   @Override
-  protected ConsumerBrokerUnderTest broker() {
-    return new ConsumerRabbitUnderTest(RabbitNode.shared(), "quorum");
+  protected BrokerUnderTest broker() {
+    return new RabbitUnderTest(RabbitNode.shared(), "quorum");
   }
 }

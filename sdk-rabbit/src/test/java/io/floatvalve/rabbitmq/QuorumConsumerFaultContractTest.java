@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
-import io.floatvalve.testkit.contract.ConsumerBrokerUnderTest;
+import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.ConsumerFaultContract;
 import org.junit.jupiter.api.Tag;
 
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 @NeedsRabbit(ownProcess = true)
 class QuorumConsumerFaultContractTest extends ConsumerFaultContract {
   @Override
-  protected ConsumerBrokerUnderTest broker() {
-    return new ConsumerRabbitUnderTest(RabbitNode.sharedProcess(), "quorum");
+  protected BrokerUnderTest broker() {
+    return new RabbitUnderTest(RabbitNode.sharedProcess(), "quorum");
   }
 }

@@ -2,13 +2,13 @@ package io.floatvalve.rabbitmq;
 
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
-import io.floatvalve.testkit.contract.ConsumerBrokerUnderTest;
+import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.ConsumerContract;
 
 @NeedsRabbit
 class RabbitConsumerContractTest extends ConsumerContract {
   @Override
-  protected ConsumerBrokerUnderTest broker() {
-    return new ConsumerRabbitUnderTest(RabbitNode.shared(), "classic");
+  protected BrokerUnderTest broker() {
+    return new RabbitUnderTest(RabbitNode.shared(), "classic");
   }
 }

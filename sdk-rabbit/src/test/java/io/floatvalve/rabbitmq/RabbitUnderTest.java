@@ -1,31 +1,45 @@
 package io.floatvalve.rabbitmq;
 
+import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
+import io.floatvalve.Event;
 import io.floatvalve.Message;
-import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.spi.Broker;
+import io.floatvalve.Messaging;
+import io.floatvalve.Publisher;
+import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
-import io.floatvalve.testkit.contract.PublisherBrokerUnderTest;
+import io.floatvalve.testkit.contract.BrokerUnderTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Date;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** Lets the contract tests run on RabbitMQ, with durable classic queues. */
-final class RabbitUnderTest implements PublisherBrokerUnderTest {
+/** Lets the contract tests run on RabbitMQ, with durable queues of one type. */
+final class RabbitUnderTest implements BrokerUnderTest {
   private static final AtomicLong NAMES = new AtomicLong();
 
   private final RabbitNode node;
+  private final String type;
+  private @Nullable Messaging publishing;
 
   RabbitUnderTest(RabbitNode node) {
+    this(node, "classic");
+  }
+
+  RabbitUnderTest(RabbitNode node, String type) {
     this.node = node;
+    this.type = type;
   }
 
   /** Commands on a new channel of RabbitMQ's client. */
@@ -48,22 +62,34 @@ final class RabbitUnderTest implements PublisherBrokerUnderTest {
   }
 
   @Override
-  public Broker connect(FaultProxy proxy) {
-    return RabbitBroker.connect(
-        ConnectionSettings.at(node.uri().replace(":" + node.port(), ":" + proxy.port()))
-            .withHeartbeat(Duration.ofSeconds(5)));
+  public Messaging connect(FaultProxy proxy, Timeouts timeouts, List<Consumer<Event>> listeners) {
+    RabbitMessaging.Builder builder =
+        new MessagingBuilder()
+            .timeouts(timeouts)
+            .uri(node.uri().replace(":" + node.port(), ":" + proxy.port()))
+            .connectionFactory(factory -> factory.setRequestedHeartbeat(5));
+    listeners.forEach(builder::onEvent);
+    return builder.build();
   }
 
   @Override
-  public Address newDestination() throws Exception {
+  public Publisher<byte[]> publisher(String queue) {
+    if (publishing == null) {
+      publishing = RabbitMessaging.create(node.uri());
+    }
+    return publishing.publisher(queue).open();
+  }
+
+  @Override
+  public String createDestination() throws Exception {
     String queue = "contract-" + ProcessHandle.current().pid() + "-" + NAMES.incrementAndGet();
-    withChannel(channel -> channel.queueDeclare(queue, true, false, false, null));
-    return Address.queue(queue);
+    withChannel(
+        channel -> channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", type)));
+    return queue;
   }
 
   @Override
-  public List<String> stored(Address destination) throws Exception {
-    String queue = Objects.requireNonNull(destination.name());
+  public List<String> stored(String queue) throws Exception {
     return withChannel(
         channel -> {
           List<String> texts = new ArrayList<>();
@@ -88,6 +114,60 @@ final class RabbitUnderTest implements PublisherBrokerUnderTest {
   }
 
   @Override
+  public long unacknowledged(String queue) throws Exception {
+    return withChannel(channel -> channel.messageCount(queue));
+  }
+
+  @Override
+  public List<DeadLetter> deadLetters(String queue) throws Exception {
+    return withChannel(channel -> letters(channel, queue));
+  }
+
+  private static List<DeadLetter> letters(Channel channel, String queue) throws IOException {
+    List<DeadLetter> letters = new ArrayList<>();
+    // The messages are not acknowledged, so they stay in the queue.
+    GetResponse next = channel.basicGet(queue, false);
+    while (next != null) {
+      letters.add(letter(next.getProps(), next.getBody()));
+      next = channel.basicGet(queue, false);
+    }
+    return letters;
+  }
+
+  private static DeadLetter letter(BasicProperties properties, byte[] body) {
+    Map<String, Object> headers = properties.getHeaders();
+    Map<String, Object> published = new HashMap<>(headers);
+    published.keySet().removeAll(CopyProperties.EXPLANATIONS);
+    return new DeadLetter(
+        MessageMapper.toMessage(properties.builder().headers(published).build(), body),
+        headers.get("x-floatvalve-attempts") instanceof Number attempts ? attempts.intValue() : 0,
+        String.valueOf(headers.get("x-floatvalve-reason")),
+        headers.get("x-floatvalve-failed-at") instanceof Date date
+            ? date.toInstant()
+            : Instant.parse(String.valueOf(headers.get("x-floatvalve-failed-at"))));
+  }
+
+  /**
+   * Returns false for a quorum queue, because RabbitMQ 3.10 can change the order of its messages:
+   * see docs/internals/rabbitmq.md.
+   */
+  @Override
+  public boolean redeliversInOrder() {
+    return !type.equals("quorum");
+  }
+
+  @Override
+  public int largestAckBatch() {
+    // With the low prefetch of the contract tests, at most 32 acknowledgements are sent together.
+    return 32;
+  }
+
+  @Override
+  public int maxMessageBytes() {
+    return 16 << 20;
+  }
+
+  @Override
   public void kill() {
     node.syncDeclarations(); // otherwise, a queue that was just declared can be lost
     node.kill();
@@ -96,5 +176,12 @@ final class RabbitUnderTest implements PublisherBrokerUnderTest {
   @Override
   public void restart() {
     node.restart();
+  }
+
+  @Override
+  public void close() {
+    if (publishing != null) {
+      publishing.close();
+    }
   }
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * A broker with queues in memory. The monitor of this object guards all queues, consumers and
  * messages. Code that holds the monitor must not call anything that needs another lock.
  */
-final class MemoryBroker implements Broker {
+class MemoryBroker implements Broker {
   private final Map<String, MemoryQueue> queues = new HashMap<>();
   private long lastId;
   private long delivered;

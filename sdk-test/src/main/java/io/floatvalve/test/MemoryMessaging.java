@@ -29,9 +29,13 @@ final class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging
    * @param timeout how long {@code awaitIdle} and {@code close} wait at most
    */
   MemoryMessaging(MemoryBroker broker, Duration timeout) {
-    super(broker, MessagingSettings.DEFAULTS.withCloseTimeout(timeout));
+    this(broker, MessagingSettings.DEFAULTS.withCloseTimeout(timeout));
+  }
+
+  MemoryMessaging(MemoryBroker broker, MessagingSettings settings) {
+    super(broker, settings);
     this.broker = broker;
-    this.timeout = timeout;
+    this.timeout = settings.closeTimeout();
   }
 
   @Override

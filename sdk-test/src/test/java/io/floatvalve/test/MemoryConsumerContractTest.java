@@ -1,11 +1,11 @@
 package io.floatvalve.test;
 
-import io.floatvalve.testkit.contract.ConsumerBrokerUnderTest;
+import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.ConsumerContract;
 
 class MemoryConsumerContractTest extends ConsumerContract {
   @Override
-  protected ConsumerBrokerUnderTest broker() {
+  protected BrokerUnderTest broker() {
     return new MemoryUnderTest();
   }
 }

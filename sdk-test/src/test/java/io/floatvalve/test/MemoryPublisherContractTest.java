@@ -1,11 +1,11 @@
 package io.floatvalve.test;
 
-import io.floatvalve.testkit.contract.PublisherBrokerUnderTest;
+import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.PublisherContract;
 
 class MemoryPublisherContractTest extends PublisherContract {
   @Override
-  protected PublisherBrokerUnderTest broker() {
+  protected BrokerUnderTest broker() {
     return new MemoryUnderTest();
   }
 }

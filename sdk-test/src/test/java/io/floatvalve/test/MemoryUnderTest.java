@@ -2,31 +2,34 @@ package io.floatvalve.test;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.floatvalve.Event;
 import io.floatvalve.Message;
-import io.floatvalve.internal.Engine;
-import io.floatvalve.internal.consume.ConsumerSettings;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.PublisherSettings;
-import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.spi.Broker;
-import io.floatvalve.internal.spi.PublishLink;
-import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.Messaging;
+import io.floatvalve.Publisher;
+import io.floatvalve.internal.MessagingSettings;
+import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.testkit.FaultProxy;
-import io.floatvalve.testkit.contract.ConsumerBrokerUnderTest;
-import io.floatvalve.testkit.contract.PublisherBrokerUnderTest;
+import io.floatvalve.testkit.contract.BrokerUnderTest;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /** Runs the contract tests on queues in memory, without a network. */
-final class MemoryUnderTest implements PublisherBrokerUnderTest, ConsumerBrokerUnderTest {
+final class MemoryUnderTest implements BrokerUnderTest {
   private static final AtomicInteger QUEUES = new AtomicInteger();
 
-  private final MemoryBroker broker = new MemoryBroker();
-  private final Engine publishing = Engine.forTests(connect());
+  /** Stays open when a {@code Messaging} is closed, as a real broker does. */
+  private final MemoryBroker broker =
+      new MemoryBroker() {
+        @Override
+        public void close(Duration timeout) {}
+      };
+
+  private final Messaging publishing = new MemoryMessaging(broker, MessagingSettings.DEFAULTS);
 
   @Override
   public FaultProxy openProxy() throws IOException {
@@ -34,65 +37,39 @@ final class MemoryUnderTest implements PublisherBrokerUnderTest, ConsumerBrokerU
   }
 
   @Override
-  public Broker connect(FaultProxy proxy) {
-    return connect();
-  }
-
-  private Broker connect() {
-    return new SharedBroker(broker);
-  }
-
-  /** Keeps the broker open when an engine is closed, so that the queues still exist. */
-  private record SharedBroker(MemoryBroker broker) implements Broker {
-    @Override
-    public String describe() {
-      return broker.describe();
+  public Messaging connect(FaultProxy proxy, Timeouts timeouts, List<Consumer<Event>> listeners) {
+    MessagingSettings settings = MessagingSettings.DEFAULTS.withTimeouts(timeouts);
+    for (Consumer<Event> each : listeners) {
+      settings = settings.plusListener(each);
     }
-
-    @Override
-    public PublishLink openPublish(PublishRequest request, PublishLink.Listener listener) {
-      return broker.openPublish(request, listener);
-    }
-
-    @Override
-    public ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
-      return broker.openReceive(request, listener);
-    }
-
-    @Override
-    public void close(Duration timeout) {}
+    return new MemoryMessaging(broker, settings);
   }
 
   @Override
-  public Address newDestination() {
-    return Address.queue("queue-" + QUEUES.incrementAndGet());
+  public String createDestination() {
+    return "queue-" + QUEUES.incrementAndGet();
   }
 
   @Override
-  public List<String> stored(Address queue) {
-    return broker.messages(queue.name()).stream()
+  public List<String> stored(String queue) {
+    return broker.messages(queue).stream()
         .map(message -> new String(message.payload(), UTF_8))
         .toList();
   }
 
   @Override
-  public PublisherEngine publisher(Address queue) {
-    return publishing.publisher(PublisherSettings.to(queue));
+  public Publisher<byte[]> publisher(String queue) {
+    return publishing.publisher(queue).open();
   }
 
   @Override
-  public ConsumerSettings from(Address queue) {
-    return ConsumerSettings.from(queue);
-  }
-
-  @Override
-  public long unacknowledged(Address queue) {
+  public long unacknowledged(String queue) {
     return stored(queue).size();
   }
 
   @Override
-  public List<DeadLetter> deadLetters(Address queue) {
-    return broker.messages(queue.name()).stream().map(MemoryUnderTest::letter).toList();
+  public List<DeadLetter> deadLetters(String queue) {
+    return broker.messages(queue).stream().map(MemoryUnderTest::letter).toList();
   }
 
   private static DeadLetter letter(Message message) {
@@ -120,6 +97,11 @@ final class MemoryUnderTest implements PublisherBrokerUnderTest, ConsumerBrokerU
   }
 
   @Override
+  public int maxMessageBytes() {
+    return 16 << 20;
+  }
+
+  @Override
   public void kill() {
     throw new UnsupportedOperationException("queues in memory have no broker process");
   }
@@ -132,6 +114,5 @@ final class MemoryUnderTest implements PublisherBrokerUnderTest, ConsumerBrokerU
   @Override
   public void close() {
     publishing.close();
-    broker.close(Duration.ZERO);
   }
 }

@@ -2,9 +2,9 @@ package io.floatvalve.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.Delivery;
 import io.floatvalve.Message;
-import io.floatvalve.internal.consume.ForTests.Delivery;
-import io.floatvalve.internal.consume.ForTests.MessageHandler;
+import io.floatvalve.MessageHandler;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -34,11 +34,11 @@ final class HandlerRecorder {
   private int returned; // guarded by this
 
   /** Returns a handler that records each call, and then calls the given handler. */
-  MessageHandler record(MessageHandler handler) {
+  MessageHandler<String> record(MessageHandler<String> handler) {
     return delivery -> {
       String text = recordStart(delivery);
       try {
-        return handler.handle(delivery);
+        handler.handle(delivery);
       } finally {
         recordReturn(text);
       }
@@ -46,8 +46,8 @@ final class HandlerRecorder {
   }
 
   /** Records that a handler starts. Returns the text of the message. */
-  synchronized String recordStart(Delivery delivery) {
-    String text = TestMessages.text(delivery);
+  synchronized String recordStart(Delivery<String> delivery) {
+    String text = delivery.value();
     calls.add(new Call(text, delivery.attempt(), delivery.redelivered(), System.nanoTime()));
     if (running.merge(TestMessages.key(text), 1, Integer::sum) > 1) {
       overlapping.add(text);

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
-import io.floatvalve.internal.publish.PublisherEngine;
+import io.floatvalve.Publisher;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,10 +67,10 @@ final class Load {
   }
 
   /** Publishes one message. */
-  CompletableFuture<PublishOutcome> publish(PublisherEngine publisher, String text) {
+  CompletableFuture<PublishOutcome> publish(Publisher<byte[]> publisher, String text) {
     Sent sent = new Sent(text);
     all.add(sent);
-    CompletableFuture<PublishOutcome> future = publisher.publish(message(text));
+    CompletableFuture<PublishOutcome> future = publisher.publishAsync(message(text));
     var unused =
         future.thenAccept(
             result -> {
@@ -82,7 +82,7 @@ final class Load {
 
   /** Publishes messages with this name, numbered from 0, such as {@code a-0} and {@code a-1}. */
   List<CompletableFuture<PublishOutcome>> publish(
-      PublisherEngine publisher, String name, int count) {
+      Publisher<byte[]> publisher, String name, int count) {
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       futures.add(publish(publisher, name + "-" + i));
@@ -91,7 +91,7 @@ final class Load {
   }
 
   /** Starts threads that publish until {@link #stop} is called. */
-  void start(PublisherEngine publisher, int threadCount) {
+  void start(Publisher<byte[]> publisher, int threadCount) {
     for (int t = 0; t < threadCount; t++) {
       String name = "t" + t;
       Thread thread =

@@ -1,7 +1,6 @@
 package io.floatvalve.testkit.contract;
 
 import io.floatvalve.Message;
-import io.floatvalve.internal.consume.ForTests.Delivery;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,11 +15,6 @@ import java.util.stream.Collectors;
  */
 final class TestMessages {
   private TestMessages() {}
-
-  /** Returns the payload as text. */
-  static String text(Delivery delivery) {
-    return new String(delivery.message().payload(), StandardCharsets.UTF_8);
-  }
 
   /** Returns the key in the text of a message: {@code a} for {@code a-17}. */
   static String key(String text) {

@@ -1,58 +1,74 @@
 package io.floatvalve.testkit.contract;
 
+import io.floatvalve.Event;
 import io.floatvalve.Message;
-import io.floatvalve.internal.consume.ConsumerSettings;
-import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.spi.Broker;
+import io.floatvalve.Messaging;
+import io.floatvalve.Publisher;
+import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.testkit.FaultProxy;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
- * A real broker for the tests of consumers. Only one thread at a time uses it. If a method throws,
- * the test fails.
+ * A real broker for the contracts. Only one thread at a time uses it. If a method throws, the test
+ * fails.
  */
-public interface ConsumerBrokerUnderTest extends AutoCloseable {
+public interface BrokerUnderTest extends AutoCloseable {
+  /** The subscription of all consumers. */
+  String SUBSCRIPTION = "s";
+
   /** Opens a proxy that forwards to the broker. The test closes it. */
   FaultProxy openProxy() throws IOException;
 
   /**
-   * Connects the adapter through a proxy. The adapter must detect within 15 seconds that the
-   * network has stopped working. The test closes the result.
+   * Connects the adapter through a proxy. For the tests of consumers, it must detect within 15
+   * seconds that the network has stopped working. The test closes the result.
    */
-  Broker connect(FaultProxy proxy);
+  Messaging connect(FaultProxy proxy, Timeouts timeouts, List<Consumer<Event>> listeners);
 
   /**
    * Creates a queue or topic with a new name. It delivers messages in order. The messages survive a
    * restart of the broker.
    */
-  Address newDestination() throws Exception;
+  String createDestination() throws Exception;
 
   /**
    * Opens a publisher that does not use the proxy and does not combine messages into batches. The
    * test closes it.
    */
-  PublisherEngine publisher(Address destination) throws Exception;
+  Publisher<byte[]> publisher(String destination) throws Exception;
 
   /**
-   * Returns default settings for consuming all messages of a queue or topic. Several consumers can
-   * share the messages.
+   * Returns the payloads of all messages in a queue or topic as text, in the order in which they
+   * were stored. Called once, after all publishers have finished.
    */
-  ConsumerSettings from(Address destination);
+  List<String> stored(String destination) throws Exception;
+
+  /**
+   * Returns whether the client library reconnects automatically and resends unconfirmed messages.
+   * If so, a lost connection does not make an outcome unknown, and the broker must drop duplicates.
+   */
+  boolean resendsByItself();
+
+  /** Returns a message that the adapter refuses without sending it. */
+  Message invalid();
+
+  /** Returns the limit for the size of a payload. */
+  int maxMessageBytes();
 
   /**
    * Returns how many messages in a queue or subscription are not acknowledged. Called after all
    * consumers were closed.
    */
-  long unacknowledged(Address destination) throws Exception;
+  long unacknowledged(String destination) throws Exception;
 
   /**
    * Returns the dead letters of a queue or topic in the order in which they were stored. Does not
    * remove them.
    */
-  List<DeadLetter> deadLetters(Address destination) throws Exception;
+  List<DeadLetter> deadLetters(String destination) throws Exception;
 
   /**
    * Returns how many acknowledgements the adapter collects before it sends them together. The

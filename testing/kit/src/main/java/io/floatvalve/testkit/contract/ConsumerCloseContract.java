@@ -1,0 +1,251 @@
+package io.floatvalve.testkit.contract;
+
+import static io.floatvalve.testkit.contract.Waits.GRACE;
+import static io.floatvalve.testkit.contract.Waits.awaitOpen;
+import static io.floatvalve.testkit.contract.Waits.eventually;
+import static io.floatvalve.testkit.contract.Waits.outcome;
+import static io.floatvalve.testkit.contract.Waits.poll;
+import static io.floatvalve.testkit.contract.Waits.timeOf;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.floatvalve.Delivery;
+import io.floatvalve.Message;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.Messaging;
+import io.floatvalve.MessagingException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Closing a consumer ends in time and loses no message. */
+interface ConsumerCloseContract {
+
+  @Test
+  default void ackAfterClose_isIgnored_andTheMessageIsRedelivered(Fixture fixture)
+      throws Exception {
+    fixture.consumerCloseTimeout(Duration.ZERO);
+    fixture.publish("m", 3);
+    Queue<Delivery<String>> open = new ConcurrentLinkedQueue<>();
+    MessageConsumer consumer =
+        fixture
+            .consumer()
+            .startNonBlocking(
+                delivery -> {
+                  open.add(delivery);
+                  return new CompletableFuture<>();
+                });
+    fixture.waitUntil(() -> open.size() == 3);
+
+    consumer.close();
+
+    assertThat(open)
+        .allSatisfy(
+            delivery -> {
+              assertThat(delivery.ack()).isFalse();
+              assertThat(delivery.retry()).isFalse();
+            });
+    assertThat(fixture.consumeRemaining(3)).containsExactly("m-0", "m-1", "m-2");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Ordering.class)
+  default void close_waitsForHandlers_andRequeuesWaitingMessages(Ordering ordering, Fixture fixture)
+      throws Exception {
+    List<Message> messages = TestMessages.alternatingKeys(8, 60);
+    fixture.publish(messages);
+    HandlerRecorder handlers = new HandlerRecorder();
+    MessageConsumer consumer =
+        fixture
+            .consumer(ordering)
+            .concurrency(4)
+            .start(
+                handlers.record(
+                    delivery -> {
+                      TimeUnit.MILLISECONDS.sleep(5);
+                    }));
+    fixture.waitUntil(() -> handlers.returned() >= 40);
+
+    consumer.close();
+
+    int begun = handlers.started();
+    assertThat(handlers.running()).isZero();
+    fixture.awaitUnacknowledged(480 - begun);
+    List<String> remaining = fixture.consumeRemaining(480 - begun);
+    assertThat(handlers.started())
+        .as("number of handler calls, which must not increase after close()")
+        .isEqualTo(begun);
+    List<String> all = new ArrayList<>(handlers.texts());
+    all.addAll(remaining);
+    assertThat(all).containsExactlyInAnyOrderElementsOf(TestMessages.texts(messages));
+    List<String> inOrder =
+        messages.stream().map(each -> new String(each.payload(), StandardCharsets.UTF_8)).toList();
+    if (ordering == Ordering.TOTAL && fixture.broker.redeliversInOrder()) {
+      assertThat(all).containsExactlyElementsOf(inOrder);
+    }
+    // A consumer without ordering may requeue messages in any order.
+    if (ordering != Ordering.NONE && fixture.broker.redeliversInOrder()) {
+      assertThat(remaining)
+          .as("order of the remaining messages")
+          .containsExactlyElementsOf(
+              inOrder.stream().filter(Set.copyOf(remaining)::contains).toList());
+    }
+  }
+
+  @Test
+  default void close_requeuesAMessageThatWaitsForItsRetry(Fixture fixture) throws Exception {
+    fixture.publish("m", 3);
+    MessageConsumer consumer =
+        fixture
+            .consumer()
+            .ordered()
+            .retryDelays(Duration.ofHours(1))
+            .start(delivery -> delivery.retry());
+    fixture.waitUntil(() -> fixture.consumerMetrics().retried() == 1);
+
+    assertThat(timeOf(consumer::close)).isLessThan(GRACE);
+
+    assertThat(fixture.consumeRemaining(3)).containsExactly("m-0", "m-1", "m-2");
+  }
+
+  @Test
+  default void closeCalledByAHandler_doesNotWaitForThatHandler(Fixture fixture) throws Exception {
+    fixture.publish("m", 10);
+    CompletableFuture<MessageConsumer> self = new CompletableFuture<>();
+    CompletableFuture<Duration> took = new CompletableFuture<>();
+    self.complete(
+        fixture
+            .consumer()
+            .concurrency(1)
+            .start(
+                delivery -> {
+                  delivery.ack();
+                  took.complete(timeOf(self.join()::close));
+                }));
+
+    assertThat(outcome(took)).isLessThan(GRACE);
+
+    fixture.awaitUnacknowledged(9);
+  }
+
+  @Test
+  default void close_doesNotWaitForeverForABlockedHandler(Fixture fixture) throws Exception {
+    fixture.publish("m", 50);
+    HandlerRecorder handlers = new HandlerRecorder();
+    CountDownLatch release = fixture.latch();
+    AtomicBoolean interrupted = new AtomicBoolean();
+    Duration timeout = Duration.ofSeconds(1);
+    fixture.consumerCloseTimeout(timeout);
+    MessageConsumer consumer =
+        fixture
+            .consumer()
+            .concurrency(2)
+            .start(
+                handlers.record(
+                    delivery -> {
+                      try {
+                        awaitOpen(release);
+                      } catch (InterruptedException e) {
+                        interrupted.set(true);
+                      }
+                    }));
+    fixture.waitUntil(() -> handlers.running() == 2);
+
+    Duration took = timeOf(consumer::close);
+
+    assertThat(took).isBetween(Duration.ofMillis(990), timeout.plus(GRACE));
+    fixture.assertNoneOpen("consumer");
+    fixture.awaitUnacknowledged(50);
+    assertThat(interrupted).isFalse();
+    release.countDown();
+    fixture.waitUntil(() -> handlers.returned() == 2);
+    assertThat(handlers.started()).isEqualTo(2);
+    consumer.close();
+    assertThat(fixture.consumeRemaining(50))
+        .containsExactlyInAnyOrderElementsOf(TestMessages.texts("m", 50));
+  }
+
+  @Test
+  default void restartedApplication_handlesTheRetriesOfItsLastRun(Fixture fixture)
+      throws Exception {
+    fixture.publish("m", 1);
+    Duration delay = Duration.ofSeconds(1);
+    fixture.consumer().retryDelays(delay).maxAttempts(1_000).start(Delivery::retry);
+    fixture.waitUntil(() -> fixture.consumerMetrics().retried() > 0);
+
+    fixture.restartApplication();
+
+    Delivery<String> retry = poll(fixture.consumer().retryDelays(delay).pull());
+    assertThat(retry.value()).isEqualTo("m-0");
+    assertThat(retry.attempt()).isGreaterThan(1);
+  }
+
+  @Test
+  default void close_sendsAllAcknowledgements(Fixture fixture) throws Exception {
+    fixture.publish("m", 500);
+    MessageConsumer consumer = fixture.consumer().start(delivery -> {});
+    fixture.awaitAcknowledged(500);
+
+    consumer.close();
+
+    fixture.awaitUnacknowledged(0);
+  }
+
+  @Test
+  default void closeOfMessaging_closesConsumersAndEndsThreads(Fixture fixture) throws Exception {
+    fixture.publish("m", 100);
+    Set<Thread> before = Thread.getAllStackTraces().keySet();
+    Messaging messaging = fixture.messaging();
+    fixture
+        .consumer()
+        .retryDelays(Duration.ofMillis(300))
+        .start(
+            delivery -> {
+              if (delivery.value().equals("m-7")) {
+                delivery.deadLetter("bad");
+              } else if (delivery.value().equals("m-8") && delivery.attempt() == 1) {
+                delivery.retry();
+              }
+            });
+    fixture.awaitAcknowledged(99);
+    fixture.awaitDeadLettered(1);
+    fixture.consumer().pull();
+
+    messaging.close();
+
+    fixture.assertNoneOpen("consumer");
+    eventually(
+        () -> assertThat(newThreads(before)).as("threads that still run after close()").isEmpty());
+    assertThatExceptionOfType(MessagingException.class)
+        .isThrownBy(() -> fixture.consumer().start(delivery -> {}))
+        .withMessageContaining("closed");
+    messaging.close();
+  }
+
+  /**
+   * Returns the names of threads that are not in {@code before}. Ignores those of test libraries.
+   */
+  private static List<String> newThreads(Set<Thread> before) {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> thread.isAlive() && !before.contains(thread))
+        .map(Thread::getName)
+        .filter(
+            name ->
+                !name.startsWith("awaitility")
+                    && !name.startsWith("ForkJoinPool.commonPool")
+                    && !name.startsWith("CompletableFutureDelayScheduler")
+                    && !name.startsWith("globalEventExecutor"))
+        .toList();
+  }
+}

@@ -1,0 +1,74 @@
+package io.floatvalve.testkit.contract;
+
+import static io.floatvalve.testkit.contract.Waits.LIMIT;
+import static io.floatvalve.testkit.contract.Waits.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.Event;
+import io.floatvalve.Latency;
+import io.floatvalve.MessageConsumer;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** What a consumer reports in metrics, latencies and events. */
+interface MonitoringContract {
+
+  @Test
+  default void metricsAndLatency_showTheHandledMessages(Fixture fixture) throws Exception {
+    fixture.publish("m", 40);
+    Semaphore permits = new Semaphore(0);
+    MessageConsumer consumer =
+        fixture
+            .consumer()
+            .concurrency(2)
+            .prefetch(10)
+            .start(
+                delivery -> {
+                  assertThat(permits.tryAcquire(LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+                });
+
+    fixture.waitUntil(
+        () ->
+            fixture.consumerMetrics().inHandlers() == 2
+                && fixture.consumerMetrics().waiting() >= 4);
+    ConsumerMetrics busy = fixture.consumerMetrics();
+    assertThat(busy.disconnected()).isFalse();
+    assertThat(busy.received()).isEqualTo(2);
+    assertThat(busy.waitingBytes()).isBetween(4L * 3, 40L * 4);
+    assertThat(busy.unacknowledgedBytes()).isBetween(2L * 3, 2L * 4);
+    assertThat(busy.oldestUnacknowledgedSeconds()).isPositive();
+    assertThat(busy.acknowledged()).isZero();
+    permits.release(40);
+
+    fixture.awaitAcknowledged(40);
+    eventually(
+        () -> {
+          Latency latency = consumer.latency();
+          assertThat(latency.histogram(Latency.Stage.PREFETCH).getTotalCount()).isEqualTo(40);
+          assertThat(latency.histogram(Latency.Stage.HANDLER).getTotalCount()).isEqualTo(40);
+        });
+    fixture.waitUntil(() -> fixture.consumerMetrics().waiting() == 0);
+    assertThat(fixture.consumerMetrics().reconnects()).isZero();
+    assertThat(fixture.events(Event.Type.CONNECTION_LOST)).isEmpty();
+    fixture.closeAndAssertAllAcknowledged(consumer);
+  }
+
+  @Test
+  default void twoListeners_bothReceiveEvents(Fixture fixture) throws Exception {
+    Queue<Event> first = new ConcurrentLinkedQueue<>();
+    Queue<Event> second = new ConcurrentLinkedQueue<>();
+    fixture.onEvent(first::add);
+    fixture.onEvent(second::add);
+    fixture.publish("m", 1);
+
+    fixture.consumer().start(delivery -> delivery.deadLetter("bad"));
+
+    eventually(
+        () ->
+            assertThat(second).extracting(Event::type).containsOnlyOnce(Event.Type.DEAD_LETTERED));
+    eventually(() -> assertThat(first).containsExactlyElementsOf(second));
+  }
+}
