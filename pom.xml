@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<project child.project.url.inherit.append.path="false" xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.floatvalve</groupId>
   <artifactId>floatvalve</artifactId>
@@ -7,7 +7,6 @@
   <packaging>pom</packaging>
   <name>Floatvalve</name>
   <description>A client SDK for RabbitMQ and Apache Pulsar: one typed outcome for every publish, consumers that take only what they can finish.</description>
-  <url>https://github.com/floatvalve/floatvalve</url>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -18,13 +17,8 @@
   <developers>
     <developer>
       <name>The Floatvalve maintainers</name>
-      <url>https://github.com/floatvalve</url>
     </developer>
   </developers>
-  <scm child.scm.connection.inherit.append.path="false" child.scm.url.inherit.append.path="false">
-    <connection>scm:git:https://github.com/floatvalve/floatvalve.git</connection>
-    <url>https://github.com/floatvalve/floatvalve</url>
-  </scm>
 
   <modules>
     <module>sdk-bom</module>

@@ -9,7 +9,6 @@
   <packaging>pom</packaging>
   <name>Floatvalve BOM</name>
   <description>The versions of all Floatvalve artifacts.</description>
-  <url>https://github.com/floatvalve/floatvalve</url>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -20,13 +19,8 @@
   <developers>
     <developer>
       <name>The Floatvalve maintainers</name>
-      <url>https://github.com/floatvalve</url>
     </developer>
   </developers>
-  <scm>
-    <connection>scm:git:https://github.com/floatvalve/floatvalve.git</connection>
-    <url>https://github.com/floatvalve/floatvalve</url>
-  </scm>
   <dependencyManagement>
     <dependencies>
       <dependency>
