@@ -66,7 +66,7 @@ final class Demo {
   static void run(Callable<DemoBroker> start) {
     boolean complete = false;
     try {
-      Path file = Path.of("target/quick/orders.txt");
+      Path file = Path.of("target/launcher/orders.txt");
       Files.write(file, IntStream.rangeClosed(1, LINES).mapToObj(Demo::line).toList());
       try (DemoBroker broker = start.call()) {
         System.out.println("Broker: " + broker.description());
@@ -77,7 +77,7 @@ final class Demo {
       LoggerFactory.getLogger(Demo.class).error("The demo failed", e);
       String reason = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
       System.err.println("The demo failed: " + reason);
-      System.err.println("The log has details: target/quick/log");
+      System.err.println("The log has details: target/launcher/log");
     }
     System.exit(complete ? 0 : 1);
   }

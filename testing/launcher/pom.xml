@@ -9,7 +9,7 @@
     <version>0.2.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>floatvalve-testing-quick</artifactId>
+  <artifactId>floatvalve-testing-launcher</artifactId>
   <dependencies>
     <dependency>
       <groupId>com.rabbitmq</groupId>
