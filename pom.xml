@@ -31,6 +31,7 @@
     <module>sdk-pulsar</module>
     <module>sdk-spring</module>
     <module>testing/published</module>
+    <module>testing/compatibility</module>
     <module>testing/load</module>
     <module>testing/benchmarks</module>
     <module>testing/demo</module>

@@ -1,0 +1,61 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.floatvalve</groupId>
+    <artifactId>floatvalve</artifactId>
+    <version>0.2.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>floatvalve-testing-compatibility</artifactId>
+  <name>Floatvalve compatibility</name>
+  <description>Tests that the current code reads what the release has stored.</description>
+  <properties>
+    <module.name>io.floatvalve.compatibility</module.name>
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <upgrade.required>false</upgrade.required>
+  </properties>
+  <dependencies>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-rabbitmq</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-pulsar</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-testing-kit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.assertj</groupId>
+      <artifactId>assertj-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- The script "upgrade" must not succeed without its test. -->
+          <failIfNoSpecifiedTests>${upgrade.required}</failIfNoSpecifiedTests>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>
