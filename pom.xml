@@ -93,6 +93,8 @@
     <test.forks>1</test.forks>
     <!-- Tests with the tag "slow" run only on the build server, those with "long" only by hand. -->
     <test.excluded>slow,long</test.excluded>
+    <!-- The time after which a test without @Timeout fails. -->
+    <test.timeout>5m</test.timeout>
     <!-- With a fixed order, a slow test class never runs last by chance. -->
     <test.order>alphabetical</test.order>
   </properties>
@@ -304,6 +306,14 @@
             <runOrder>${test.order}</runOrder>
             <excludedGroups>${test.excluded}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
+            <!-- In its own thread, a test fails in time even if it ignores the interrupt. -->
+            <properties>
+              <configurationParameters>
+                junit.jupiter.execution.timeout.default = ${test.timeout}
+                junit.jupiter.execution.timeout.thread.mode.default = SEPARATE_THREAD
+                junit.jupiter.execution.timeout.mode = disabled_on_debug
+              </configurationParameters>
+            </properties>
             <!-- Stops a test JVM that hangs. -->
             <forkedProcessTimeoutInSeconds>1500</forkedProcessTimeoutInSeconds>
             <systemPropertyVariables>

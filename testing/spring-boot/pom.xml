@@ -17,6 +17,7 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <test.excluded>slow</test.excluded>
+    <test.timeout>5m</test.timeout>
   </properties>
   <dependencies>
     <dependency>
@@ -75,6 +76,15 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <excludedGroups>${test.excluded}</excludedGroups>
+          <forkedProcessTimeoutInSeconds>1500</forkedProcessTimeoutInSeconds>
+          <!-- In its own thread, a test fails in time even if it ignores the interrupt. -->
+          <properties>
+            <configurationParameters>
+              junit.jupiter.execution.timeout.default = ${test.timeout}
+              junit.jupiter.execution.timeout.thread.mode.default = SEPARATE_THREAD
+              junit.jupiter.execution.timeout.mode = disabled_on_debug
+            </configurationParameters>
+          </properties>
         </configuration>
       </plugin>
     </plugins>

@@ -19,7 +19,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -28,7 +27,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * model. Some of the answers are repeated, have an unknown sequence number, or come from a closed
  * channel.
  */
-@Timeout(value = 60, unit = TimeUnit.MINUTES)
 final class RandomAnswersTest {
   private static final int MAX_IN_FLIGHT = 40;
   private static final long MAX_BYTES = 1_000;
