@@ -74,7 +74,8 @@ public interface ConsumerBuilder<T> {
 
   /**
    * Sets the executor that runs the handlers, for example on virtual threads. Default: Floatvalve's
-   * own threads.
+   * own threads. Consumers that share an executor with a task queue take turns. Handlers always
+   * have the context class loader of the thread that started the consumer.
    */
   ConsumerBuilder<T> executor(Executor executor);
 
@@ -87,13 +88,17 @@ public interface ConsumerBuilder<T> {
 
   /**
    * Starts a consumer with an asynchronous handler. The message is acknowledged when the returned
-   * stage completes, and retried if the stage fails.
+   * stage completes, and retried if the stage fails. A stage that yields a {@link
+   * PublishOutcome.Unconfirmed}, or a collection with one, counts as failed. So a handler can
+   * return the future of {@code publishAsync}.
    */
   MessageConsumer startNonBlocking(Function<Delivery<T>, ? extends CompletionStage<?>> handler);
 
   /**
    * Starts a consumer whose handler receives several messages at once. The handler is called when
-   * {@code maxMessages} have arrived, or {@code maxWait} after the first of them.
+   * {@code maxMessages} have arrived, or {@code maxWait} after the first of them, or when the
+   * prefetch or the memory limit lets no more arrive. With {@link #orderedBy}, a batch can have
+   * several messages of a key, in their order.
    */
   MessageConsumer startBatch(int maxMessages, Duration maxWait, BatchHandler<T> handler);
 

@@ -9,14 +9,15 @@ import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
+import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.publish.Publishers;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.util.Bounds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
@@ -26,10 +27,14 @@ import org.jspecify.annotations.Nullable;
  * RabbitMQ and Pulsar add builders, and declare queues and topics.
  */
 public abstract class BrokerMessaging implements Messaging {
-  private static final Duration LONGEST_WAIT = Duration.ofDays(365);
   private static final Set<String> DOWN = Set.of("not-connected", "broker-silent");
 
-  private final Engine engine;
+  private final Broker broker;
+  private final EventLog log;
+  private final StartupWait startup = new StartupWait();
+  private final Publishers publishers;
+  private final Consumers consumers;
+  private final Shutdown shutdown;
   private final EngineMetrics metrics;
   private final @Nullable Interceptor interceptor;
   private final Duration closeTimeout;
@@ -39,23 +44,27 @@ public abstract class BrokerMessaging implements Messaging {
 
   /** Creates an object without publishers and consumers. */
   protected BrokerMessaging(Broker broker, MessagingSettings settings) {
-    this.engine = new Engine(broker, settings);
-    this.metrics = new EngineMetrics(engine.publishers(), engine.consumers());
+    this.broker = broker;
+    this.log = new EventLog(settings.listeners());
+    this.publishers = new Publishers(broker, log, startup, settings.timeouts());
+    this.consumers = new Consumers(broker, log, startup, settings.timeouts());
+    this.shutdown = new Shutdown(broker, publishers, consumers, log);
+    this.metrics = new EngineMetrics(publishers, consumers);
     this.interceptor = Interceptors.compose(settings.interceptors());
     this.closeTimeout = settings.closeTimeout();
   }
 
   protected final Publishers publishers() {
-    return engine.publishers();
+    return publishers;
   }
 
   protected final Consumers consumers() {
-    return engine.consumers();
+    return consumers;
   }
 
   /** Returns the object that limits how long a declaration waits for an unreachable broker. */
   protected final StartupWait startupWait() {
-    return engine.startupWait();
+    return startup;
   }
 
   /** Returns all interceptors combined into one, or null if there are none. */
@@ -65,13 +74,14 @@ public abstract class BrokerMessaging implements Messaging {
 
   /** Adds the broker's own statistics to {@link #health} and {@link #explain}. */
   protected final void useStatisticsReader(BrokerStatisticsReader statisticsReader) {
-    engine.setStatisticsReader(statisticsReader);
+    publishers.setStatisticsReader(statisticsReader);
+    consumers.setStatisticsReader(statisticsReader);
   }
 
   /** Writes an event to the log and passes it to the listener. Never blocks. */
   protected final void report(
       Event.Type type, String source, String text, @Nullable Throwable cause) {
-    engine.report(Events.of(type, source, text, cause));
+    log.accept(Events.of(type, source, text, cause));
   }
 
   /**
@@ -94,18 +104,18 @@ public abstract class BrokerMessaging implements Messaging {
 
   @Override
   public final boolean pause(Duration timeout) {
-    return engine.consumers().pause(bounded(timeout));
+    return consumers.pause(Bounds.waitOf(timeout));
   }
 
   @Override
   public final void resume() {
-    engine.consumers().resume();
+    consumers.resume();
   }
 
   @Override
   public final Health health() {
     List<Health.Finding> findings = new ArrayList<>(problems.values());
-    engine.explain().parts().forEach(part -> findings.addAll(part.healthFindings()));
+    explanation().parts().forEach(part -> findings.addAll(part.healthFindings()));
     return new Health(status(findings), findings);
   }
 
@@ -125,9 +135,15 @@ public abstract class BrokerMessaging implements Messaging {
         : findings.isEmpty() ? Health.Status.UP : Health.Status.DEGRADED;
   }
 
+  private Explanation explanation() {
+    List<Explanation> all = new ArrayList<>(publishers.explain());
+    all.addAll(consumers.explain());
+    return Explanation.together(broker.describe(), all);
+  }
+
   @Override
   public final String explain() {
-    StringBuilder text = new StringBuilder(engine.explain().text());
+    StringBuilder text = new StringBuilder(explanation().text());
     for (Health.Finding each : problems.values()) {
       text.append(Printable.text(each.source()))
           .append(":\n  PROBLEM: ")
@@ -146,14 +162,7 @@ public abstract class BrokerMessaging implements Messaging {
 
   @Override
   public boolean close(Duration timeout) {
-    return engine.closeWithin(bounded(timeout));
-  }
-
-  /** Shortens very long timeouts, which would overflow when they are converted to nanoseconds. */
-  private static Duration bounded(Duration timeout) {
-    return Objects.requireNonNull(timeout, "timeout").compareTo(LONGEST_WAIT) > 0
-        ? LONGEST_WAIT
-        : timeout;
+    return shutdown.closeWithin(Bounds.waitOf(timeout));
   }
 
   @Override

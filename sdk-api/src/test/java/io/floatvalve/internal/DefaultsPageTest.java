@@ -2,7 +2,7 @@ package io.floatvalve.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.floatvalve.internal.consume.ConsumerSettings;
+import io.floatvalve.internal.consume.ConsumerDefaults;
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.publish.PublisherSettings;
 import io.floatvalve.internal.spi.Address;
@@ -33,13 +33,13 @@ final class DefaultsPageTest {
 
   @Test
   void documentedDefaultsOfConsumers_matchTheCode() throws IOException {
-    ConsumerSettings settings = ConsumerSettings.from(QUEUE);
+    ConsumerDefaults settings = ConsumerDefaults.read();
 
     Map<String, String> defaults = defaults("Consumer");
     assertThat(defaults)
         .containsEntry("concurrency", number(settings.concurrency()))
-        .containsEntry("memoryLimit", number(settings.prefetchPolicy().maxBytes() >> 20) + " MiB")
-        .containsEntry("maxAttempts", number(settings.withDeadLetter(QUEUE).maxAttempts()));
+        .containsEntry("memoryLimit", number(settings.memoryLimit() >> 20) + " MiB")
+        .containsEntry("maxAttempts", number(settings.maxAttempts()));
     assertThat(defaults.get("retryDelays").split(", "))
         .extracting(DefaultsPageTest::duration)
         .isEqualTo(settings.retryDelays());

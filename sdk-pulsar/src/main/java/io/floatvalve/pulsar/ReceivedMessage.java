@@ -5,6 +5,7 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import org.apache.pulsar.client.api.MessageId;
+import org.apache.pulsar.client.api.MessageIdAdv;
 import org.jspecify.annotations.Nullable;
 
 /** A message from the receive queue of a Pulsar consumer. */
@@ -98,6 +99,11 @@ final class ReceivedMessage implements ReceiveLink.Received {
   @Override
   public @Nullable String key() {
     return MessageMapper.key(message);
+  }
+
+  @Override
+  public int partitionIndex() {
+    return message.getMessageId() instanceof MessageIdAdv id ? id.getPartitionIndex() : -1;
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.floatvalve.Codec;
 import io.floatvalve.Interceptor;
 import io.floatvalve.internal.consume.AbstractConsumerBuilder;
 import io.floatvalve.internal.consume.Consumers;
+import io.floatvalve.internal.consume.Decoder;
 import io.floatvalve.internal.spi.Address;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -59,9 +60,9 @@ final class TopicConsumerBuilder<T> extends AbstractConsumerBuilder<T, PulsarCon
   }
 
   @Override
-  protected T decode(io.floatvalve.Delivery<?> received) throws Exception {
+  protected Decoder<T> decoder() {
     return codec instanceof SchemaCodec<T> c
-        ? c.decode(received.message().payload(), received.unwrap(Message.class))
-        : super.decode(received);
+        ? received -> c.decode(received.message().payload(), received.unwrap(Message.class))
+        : super.decoder();
   }
 }

@@ -12,10 +12,8 @@ import io.floatvalve.MessageConsumer;
 import io.floatvalve.MessageHandler;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.RateLimit;
-import io.floatvalve.internal.flow.PrefetchPolicy;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Ordering;
-import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -33,12 +31,28 @@ import org.jspecify.annotations.Nullable;
 public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
     implements ConsumerBuilder<T> {
   private static final int DEFAULT_ATTEMPTS = 5;
+  private static final int DEFAULT_PULLED = 100;
+  private static final int MAX_DELAYS = 16;
 
   private final Consumers consumers;
   private final Address address;
   private final Codec<T> codec;
   private final @Nullable Interceptor interceptor;
-  private ConsumerSettings settings;
+  private String name;
+  private @Nullable String subscription;
+  private @Nullable Function<Message, @Nullable String> keyOf;
+  private int concurrency = 16;
+  private int maxAdaptivePrefetch = 1_000;
+  private long memoryLimit = 32L << 20;
+  private List<Duration> retryDelays =
+      List.of(
+          Duration.ofSeconds(1),
+          Duration.ofSeconds(10),
+          Duration.ofMinutes(1),
+          Duration.ofMinutes(5));
+  private @Nullable Address deadLetter;
+  private List<RateLimit> rateLimits = List.of();
+  private @Nullable Executor executor;
   private boolean ordered;
   private boolean discardFailed;
   private int maxAttempts; // 0 if not set
@@ -55,13 +69,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
     this.address = address;
     this.codec = Objects.requireNonNull(codec, "codec");
     this.interceptor = interceptor;
-    Timeouts timeouts = consumers.timeouts();
-    this.settings =
-        ConsumerSettings.from(address)
-            .withOpenTimeout(timeouts.open())
-            .withCloseTimeout(timeouts.consumerClose())
-            .withHandlerWarning(timeouts.handlerWarning())
-            .withStallWarning(timeouts.stallWarning());
+    this.name = address.name();
   }
 
   /** Returns the broker-specific settings, or null. */
@@ -71,13 +79,12 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
 
   /** Sets the maximum of the adaptive prefetch, in messages. Default: 1,000. */
   protected final void maxAdaptivePrefetch(int messages) {
-    PrefetchPolicy policy = settings.prefetchPolicy();
-    settings = settings.withPrefetchPolicy(policy.withBounds(policy.min(), messages));
+    maxAdaptivePrefetch = messages;
   }
 
   /** Sets the destination of dead letters, such as an exchange. */
   protected final B deadLetterTo(Address destination) {
-    settings = settings.withDeadLetter(Objects.requireNonNull(destination, "destination"));
+    deadLetter = Objects.requireNonNull(destination, "destination");
     return self();
   }
 
@@ -88,19 +95,22 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
 
   @Override
   public B name(String name) {
-    settings = settings.withName(Objects.requireNonNull(name, "name"));
+    this.name = Objects.requireNonNull(name, "name");
     return self();
   }
 
   @Override
   public B subscription(String subscription) {
-    settings = settings.withGroup(Objects.requireNonNull(subscription, "subscription"));
+    if (Objects.requireNonNull(subscription, "subscription").isEmpty()) {
+      throw new IllegalArgumentException("the name of the subscription must not be empty");
+    }
+    this.subscription = subscription;
     return self();
   }
 
   @Override
   public B concurrency(int handlers) {
-    settings = settings.withConcurrency(within("concurrency", handlers, 1, 10_000));
+    concurrency = within("concurrency", handlers, 1, 10_000);
     return self();
   }
 
@@ -112,32 +122,34 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
 
   @Override
   public B memoryLimit(long bytes) {
-    settings =
-        settings.withPrefetchPolicy(
-            settings.prefetchPolicy().withMaxBytes(within("memoryLimit", bytes, 1, 1L << 40)));
+    memoryLimit = within("memoryLimit", bytes, 1, 1L << 40);
     return self();
   }
 
   @Override
   public B ordered() {
     ordered = true;
-    settings = settings.withOrdering(Ordering.TOTAL);
     return self();
   }
 
   @Override
   public B orderedBy(Function<Message, @Nullable String> key) {
-    Objects.requireNonNull(key, "key");
-    settings =
-        settings
-            .withOrdering(Ordering.BY_KEY)
-            .withKeyOf(message -> Objects.requireNonNullElse(key.apply(message), ""));
+    keyOf = Objects.requireNonNull(key, "key");
     return self();
   }
 
   @Override
   public B retryDelays(Duration... delays) {
-    settings = settings.withRetryDelays(listOf("delays", delays));
+    List<Duration> all = listOf("delays", delays);
+    if (all.isEmpty() || all.size() > MAX_DELAYS) {
+      throw new IllegalArgumentException(
+          "retryDelays must contain 1 to " + MAX_DELAYS + " delays, but has " + all.size());
+    }
+    Duration before = Duration.ZERO;
+    for (Duration each : all) {
+      before = within("retryDelays", each, before, Duration.ofDays(1));
+    }
+    retryDelays = all;
     return self();
   }
 
@@ -164,13 +176,13 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
 
   @Override
   public B rateLimit(RateLimit... limits) {
-    settings = settings.withRateLimits(listOf("limits", limits));
+    rateLimits = listOf("limits", limits);
     return self();
   }
 
   @Override
   public B executor(Executor executor) {
-    settings = settings.withExecutor(Objects.requireNonNull(executor, "executor"));
+    this.executor = Objects.requireNonNull(executor, "executor");
     return self();
   }
 
@@ -181,54 +193,84 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
     return List.of(elements);
   }
 
-  private ConsumerSettings validatedSettings() {
-    if (ordered && settings.keyOf() != null) {
-      throw new IllegalStateException(name() + ": set ordered() or orderedBy(...), not both");
+  private void refuseIf(boolean wrong, String problem) {
+    if (wrong) {
+      throw new IllegalStateException("consumer '" + name + "': " + problem);
     }
-    boolean hasLastAttempt = settings.deadLetter() != null || discardFailed;
-    if (settings.deadLetter() != null && discardFailed) {
-      throw new IllegalStateException(name() + ": set a dead letter or discardFailed(), not both");
-    }
-    Address deadLetter = settings.deadLetter();
-    if (deadLetter != null && deadLetter.equals(address)) {
-      throw new IllegalStateException(name() + ": a queue cannot be its own dead letter");
-    }
-    if (maxAttempts != 0 && !hasLastAttempt) {
-      throw new IllegalStateException(
-          name()
-              + ": maxAttempts needs deadLetter(...) or discardFailed(). Without them, a message is"
-              + " retried until it succeeds");
-    }
-    ConsumerSettings validated =
-        settings
-            .withMaxAttempts(discardFailed && maxAttempts == 0 ? DEFAULT_ATTEMPTS : maxAttempts)
-            .withNative(nativeSettings());
-    return prefetch == 0 ? validated : validated.withPrefetch(prefetch);
   }
 
-  private String name() {
-    return "consumer '" + settings.name() + "'";
+  private boolean hasLastAttempt() {
+    return deadLetter != null || discardFailed;
+  }
+
+  private void checkCombination() {
+    refuseIf(ordered && keyOf != null, "set ordered() or orderedBy(...), not both");
+    refuseIf(deadLetter != null && discardFailed, "set a dead letter or discardFailed(), not both");
+    refuseIf(Objects.equals(address, deadLetter), "a queue cannot be its own dead letter");
+    refuseIf(
+        maxAttempts != 0 && !hasLastAttempt(),
+        "maxAttempts needs deadLetter(...) or discardFailed(). Without them, a message is"
+            + " retried until it succeeds");
+  }
+
+  /** Returns the settings of a consumer whose handler receives one message in each call. */
+  ConsumerSettings settings() {
+    return settings(handlers(), 1, Duration.ZERO);
+  }
+
+  private ConsumerSettings settings(int calls, int batchSize, Duration batchWait) {
+    checkCombination();
+    int attempts = maxAttempts == 0 ? DEFAULT_ATTEMPTS : maxAttempts;
+    return new ConsumerSettings(
+        name,
+        List.of(address),
+        subscription,
+        ordered ? Ordering.TOTAL : keyOf == null ? Ordering.NONE : Ordering.BY_KEY,
+        keyOf,
+        calls,
+        batchSize,
+        batchWait,
+        prefetch,
+        prefetch == 0 ? maxAdaptivePrefetch : Math.max(1, prefetch - handlers()),
+        memoryLimit,
+        executor,
+        hasLastAttempt() ? attempts : Integer.MAX_VALUE,
+        retryDelays,
+        deadLetter,
+        rateLimits,
+        consumers.timeouts(),
+        nativeSettings());
+  }
+
+  private int handlers() {
+    return ordered ? 1 : withinPrefetch(concurrency);
+  }
+
+  private int withinPrefetch(int messages) {
+    return prefetch == 0 ? messages : Math.min(messages, prefetch);
+  }
+
+  /** Returns the decoder. An adapter can override this to decode the client library's message. */
+  protected Decoder<T> decoder() {
+    Codec<T> chosen = codec;
+    return received -> chosen.decode(received.message());
+  }
+
+  private HandlerChain<T> chain() {
+    return new HandlerChain<>(address.name(), decoder(), interceptor);
   }
 
   @Override
   public MessageConsumer start(MessageHandler<T> handler) {
     Objects.requireNonNull(handler, "handler");
-    return start(
-        validatedSettings(),
-        delivery -> {
-          handler.handle(delivery);
-          return null;
-        });
+    return consumers.start(settings(), chain().blocking(handler));
   }
 
   @Override
   public MessageConsumer startNonBlocking(
       Function<Delivery<T>, ? extends CompletionStage<?>> handler) {
     Objects.requireNonNull(handler, "handler");
-    return start(
-        validatedSettings(),
-        delivery ->
-            Objects.requireNonNull(handler.apply(delivery), "the handler must return a stage"));
+    return consumers.start(settings(), chain().nonBlocking(handler));
   }
 
   @Override
@@ -236,80 +278,15 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
     Objects.requireNonNull(handler, "handler");
     within("maxMessages", maxMessages, 1, 10_000);
     within("maxWait", maxWait, Duration.ZERO, Duration.ofHours(1));
-    ConsumerSettings validated = validatedSettings();
-    if (validated.ordering() == Ordering.TOTAL) {
-      throw new IllegalStateException(
-          name() + ": ordered() handles one message at a time. For batches, use orderedBy(...)");
-    }
-    int size = prefetch == 0 ? maxMessages : Math.min(maxMessages, prefetch);
-    Executor executor = validated.executor();
-    Batches<T> batches =
-        new Batches<>(
-            size,
-            maxWait,
-            handler,
-            validated.concurrency(),
-            executor == null ? consumers.handlerThreads() : executor,
-            consumers.timer());
-    return start(validated.withBatches(size), batches::add);
-  }
-
-  /**
-   * Handles a decoded message. An asynchronous handler returns a stage that completes when the
-   * message was handled. Other handlers return null.
-   */
-  private interface TypedHandler<T> {
-    @Nullable CompletionStage<?> handle(Delivery<T> delivery) throws Exception;
-  }
-
-  private MessageConsumer start(ConsumerSettings validated, TypedHandler<T> handler) {
-    Interceptor around = interceptor;
-    String source = address.name();
-    return new RunningConsumer(
-        consumers.start(
-            validated,
-            received -> {
-              Delivery<T> delivery = decodeDelivery(received);
-              if (delivery == null) {
-                return null;
-              }
-              if (around == null) {
-                return handler.handle(delivery);
-              }
-              return around.handle(
-                  source,
-                  delivery,
-                  () -> {
-                    CompletionStage<?> stage = handler.handle(delivery);
-                    return stage == null ? Dispatcher.DONE : stage;
-                  });
-            }));
-  }
-
-  /**
-   * Decodes a message. An adapter can override this to decode the client library's message object.
-   */
-  protected T decode(Delivery<?> received) throws Exception {
-    return codec.decode(received.message());
-  }
-
-  /**
-   * Returns null if the message cannot be decoded. The message is then dead-lettered or retried.
-   */
-  @SuppressWarnings("unchecked") // the value comes from the codec
-  private @Nullable Delivery<T> decodeDelivery(InboundDelivery received) {
-    try {
-      received.value = decode(received);
-      return (Delivery<T>) (Delivery<?>) received;
-    } catch (Throwable e) { // the code of the application can throw anything
-      received.decide(Decision.unreadable(e));
-      return null;
-    }
+    ConsumerSettings settings = settings(handlers(), withinPrefetch(maxMessages), maxWait);
+    refuseIf(ordered, "ordered() handles one message at a time. For batches, use orderedBy(...)");
+    return consumers.start(settings, chain().batches(handler));
   }
 
   @Override
   public PullConsumer<T> pull() {
-    PullQueue queue = consumers.startPull(validatedSettings());
-    return new RunningPullConsumer<>(queue.engine(), queue, this::decodeDelivery);
+    PullQueue queue =
+        consumers.startPull(settings(prefetch == 0 ? DEFAULT_PULLED : prefetch, 1, Duration.ZERO));
+    return new RunningPullConsumer<>(queue.engine(), queue, chain()::decode);
   }
 }

@@ -120,14 +120,14 @@ final class ChannelRecovery {
                 settings.ordering(),
                 engine.maxInHandlers(),
                 engine.prefetch().current(),
-                settings.prefetchPolicy().max(),
-                settings.prefetchPolicy().maxBytes(),
+                settings.maxPrefetch(),
+                settings.memoryLimit(),
                 settings.retryDelays(),
                 settings.deadLetter(),
                 next.generation,
                 newest,
                 settings.nativeSettings(),
-                settings.openTimeout()),
+                settings.timeouts().open()),
             next);
     newest = link;
     next.setLink(link);
@@ -149,7 +149,7 @@ final class ChannelRecovery {
     }
     if (closedMeanwhile) {
       next.markLost();
-      next.link().close(settings.closeTimeout());
+      next.link().close(settings.timeouts().consumerClose());
       return;
     }
     String note = next.link().traits().note();
@@ -249,8 +249,8 @@ final class ChannelRecovery {
     engine.lock.lock();
     try {
       InboundDelivery d = engine.unsettled().oldest();
-      while (d != null && d.stage != Stage.FAILED && d.stage != Stage.DELAYED) {
-        d = d.next;
+      while (d != null && d.stage() != Stage.FAILED && d.stage() != Stage.DELAYED) {
+        d = d.next();
       }
       if (d == null
           || engine.isClosing()
@@ -262,7 +262,7 @@ final class ChannelRecovery {
     }
     // This must be the first step: if no thread can be started, `execute` throws an error, and the
     // channel is kept.
-    threads.execute(() -> channel.link().close(settings.closeTimeout()));
+    threads.execute(() -> channel.link().close(settings.timeouts().consumerClose()));
     channel.markLost();
     replaceLostChannel(channel);
   }

@@ -30,7 +30,7 @@ final class ConsumerCloser {
    * @param awaitHandlers whether to wait for running handlers
    * @return how many messages the broker may redeliver
    */
-  long drain(Duration timeout, boolean awaitHandlers) {
+  private long drain(Duration timeout, boolean awaitHandlers) {
     long deadline = System.nanoTime() + timeout.toNanos();
     engine.stopReceiving();
     ConsumerChannel channel = engine.channel();
@@ -62,7 +62,7 @@ final class ConsumerCloser {
     return newest == null ? 0 : newest.flush(Duration.ZERO);
   }
 
-  private static Duration timeLeft(long deadline) {
+  static Duration timeLeft(long deadline) {
     return Duration.ofNanos(Math.max(0, deadline - System.nanoTime()));
   }
 
@@ -73,10 +73,10 @@ final class ConsumerCloser {
     try {
       channel = engine.channel();
       engine.selector().close();
-      for (InboundDelivery d = unsettled.oldest(); d != null; d = d.next) {
+      for (InboundDelivery d = unsettled.oldest(); d != null; d = d.next()) {
         // If a message is being published as a retry or dead letter, tryDecide returns false, and
         // the message is not requeued.
-        boolean inHandler = d.stage == Stage.HANDLING || d.stage == Stage.SETTLED_IN_HANDLER;
+        boolean inHandler = d.stage() == Stage.HANDLING || d.stage() == Stage.SETTLED_IN_HANDLER;
         if (!inHandler && d.tryDecide()) {
           waiting.add(d);
         }
@@ -114,9 +114,9 @@ final class ConsumerCloser {
     return drain(timeout, !engine.isPullConsumer()) == 0;
   }
 
-  /** Closes the consumer within the {@code closeTimeout} of its settings. */
+  /** Closes the consumer within the default time. */
   void close() {
-    closeWithin(engine.settings().closeTimeout());
+    closeWithin(engine.settings().timeouts().consumerClose());
   }
 
   void closeWithin(Duration timeout) {

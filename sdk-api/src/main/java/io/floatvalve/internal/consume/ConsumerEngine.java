@@ -5,6 +5,7 @@ import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.latency.LatencySnapshot;
+import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.Ordering;
@@ -47,6 +48,9 @@ final class ConsumerEngine {
     /** Caller must hold the lock. */
     int runningHandlers();
 
+    /** Returns how many messages the running handlers have. Caller must hold the lock. */
+    int inHandlers();
+
     /**
      * Returns the total running time of all handlers since the start. Caller must hold the lock.
      */
@@ -75,7 +79,7 @@ final class ConsumerEngine {
   private final int maxInHandlers;
   private final boolean pulls;
   private final ConsumerTimer timer;
-  private final @Nullable ConsumerRateLimits rateLimits;
+  private final RateLimits rateLimits;
   private final PrefetchController prefetch;
   private final MessageSelector selector;
   private final HandlerWaits handlers;
@@ -94,7 +98,6 @@ final class ConsumerEngine {
       Consumers consumers,
       Broker broker,
       ConsumerSettings settings,
-      int maxInHandlers,
       boolean pulls,
       ConsumerTimer timer,
       Executor recoveryThreads,
@@ -103,13 +106,10 @@ final class ConsumerEngine {
     this.consumers = consumers;
     this.broker = broker;
     this.settings = settings;
-    this.maxInHandlers = maxInHandlers;
+    this.maxInHandlers = settings.maxInHandlers();
     this.pulls = pulls;
     this.timer = timer;
-    this.rateLimits =
-        settings.rateLimits().isEmpty()
-            ? null
-            : new ConsumerRateLimits(settings.rateLimits(), settings.addresses().get(0).name());
+    this.rateLimits = new RateLimits(settings.rateLimits());
     this.prefetch = new PrefetchController(this, settings, maxInHandlers);
     this.selector = new MessageSelector(this, timer, unsettled, keys);
     this.handlers = new HandlerWaits(this, unsettled);
@@ -117,7 +117,7 @@ final class ConsumerEngine {
     this.failures = new FailureHandler(this, settings, timer);
     this.statistics = new ConsumerStatistics(this, settings, now);
     this.watch = new ConsumerWatch(this, settings, timer, statistics, now);
-    this.slowHandlers = new SlowHandlers(this, settings.handlerWarning());
+    this.slowHandlers = new SlowHandlers(this, settings.timeouts().handlerWarning());
     this.recovery = new ChannelRecovery(this, broker, settings, timer, recoveryThreads, startup);
     this.closer = new ConsumerCloser(this, unsettled);
   }
@@ -143,7 +143,7 @@ final class ConsumerEngine {
     return pulls;
   }
 
-  @Nullable ConsumerRateLimits rateLimits() {
+  RateLimits rateLimits() {
     return rateLimits;
   }
 

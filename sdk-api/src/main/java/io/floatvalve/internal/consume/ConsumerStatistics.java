@@ -145,8 +145,8 @@ final class ConsumerStatistics {
     try {
       UnsettledDeliveries unsettled = engine.unsettled();
       InboundDelivery oldest = unsettled.oldest();
-      while (oldest != null && oldest.stage == Stage.SETTLED_IN_HANDLER) {
-        oldest = oldest.next;
+      while (oldest != null && oldest.stage() == Stage.SETTLED_IN_HANDLER) {
+        oldest = oldest.next();
       }
       long settled = 0;
       for (Outcome each : Outcome.values()) {

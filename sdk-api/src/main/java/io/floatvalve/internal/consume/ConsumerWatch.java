@@ -113,7 +113,8 @@ final class ConsumerWatch {
       LatencySnapshot latencies = same ? newest.latencies : recentLatencies();
       samples.add(now, new Sample(now, status, arrived, broken, latencies));
     }
-    return stall.durationToReport(now, settings.stallWarning().toNanos(), timer.longestPause(now));
+    return stall.durationToReport(
+        now, settings.timeouts().stallWarning().toNanos(), timer.longestPause(now));
   }
 
   private LatencySnapshot recentLatencies() {
@@ -186,10 +187,10 @@ final class ConsumerWatch {
         new Limits(
             engine.maxInHandlers(),
             pulls,
-            settings.prefetchPolicy().max(),
-            settings.prefetchPolicy().maxBytes(),
+            settings.maxPrefetch(),
+            settings.memoryLimit(),
             settings.ordering(),
-            settings.handlerWarning(),
+            settings.timeouts().handlerWarning(),
             Duration.ZERO,
             observation == null || channel == null ? "" : channel.link().traits().note());
     String consumerName = observation == null || channel == null ? "" : channel.link().name();
@@ -270,8 +271,8 @@ final class ConsumerWatch {
     assert engine.lock.isHeldByCurrentThread();
     int count = 0;
     InboundDelivery oldest = null;
-    for (InboundDelivery d = engine.unsettled().oldest(); d != null; d = d.next) {
-      if (d.stage == Stage.HANDLING && now - d.startedNanos >= limit.toNanos()) {
+    for (InboundDelivery d = engine.unsettled().oldest(); d != null; d = d.next()) {
+      if (d.stage() == Stage.HANDLING && now - d.startedNanos() >= limit.toNanos()) {
         count++;
         if (oldest == null) {
           oldest = d;
@@ -281,13 +282,13 @@ final class ConsumerWatch {
     if (oldest == null) {
       return Overdue.NONE;
     }
-    Thread thread = oldest.thread;
+    Thread thread = oldest.thread();
     return new Overdue(
         count,
         limit,
         oldest.received.describe(),
         oldest.key == null ? "" : oldest.key.name(),
-        Duration.ofNanos(now - oldest.startedNanos),
+        Duration.ofNanos(now - oldest.startedNanos()),
         thread == null ? "" : thread.getName());
   }
 

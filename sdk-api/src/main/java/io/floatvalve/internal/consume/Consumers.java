@@ -1,8 +1,8 @@
 package io.floatvalve.internal.consume;
 
+import static io.floatvalve.internal.consume.ConsumerCloser.timeLeft;
+
 import io.floatvalve.Event;
-import io.floatvalve.internal.consume.ForTests.PullConsumer;
-import io.floatvalve.internal.consume.ForTests.SettlementConsumer;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.Explanation;
@@ -10,7 +10,6 @@ import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
-import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
@@ -19,7 +18,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -86,50 +84,31 @@ public final class Consumers {
     events.accept(Events.of(type, source, text, cause));
   }
 
-  /** Opens a consumer for tests. */
-  public io.floatvalve.internal.consume.ForTests.Consumer open(ConsumerSettings settings) {
-    return new SettlementConsumer(this, open(settings, concurrency(settings), false));
-  }
-
-  /** Opens a pull consumer for tests. */
-  public PullConsumer openPull(ConsumerSettings settings) {
-    return new SettlementConsumer(this, startPull(settings).engine());
-  }
-
-  ConsumerEngine start(ConsumerSettings settings, Dispatcher.Handler handler) {
-    ConsumerEngine engine = open(settings, concurrency(settings), false);
-    startDispatcher(engine, handler);
-    return engine;
-  }
-
-  private static int concurrency(ConsumerSettings settings) {
-    return settings.ordering() == Ordering.TOTAL ? 1 : settings.concurrency();
-  }
-
-  void startDispatcher(ConsumerEngine engine, Dispatcher.Handler handler) {
-    Executor executor = engine.settings().executor();
+  RunningConsumer start(ConsumerSettings settings, Dispatcher.Handler handler) {
+    ConsumerEngine engine = open(settings, false);
     engine.start(
-        new Dispatcher(engine, executor == null ? handlerThreads : executor, timer, handler));
+        new Dispatcher(
+            engine, new HandlerThreads(handlerThreads, settings.executor()), timer, handler));
+    return new RunningConsumer(engine);
   }
 
   PullQueue startPull(ConsumerSettings settings) {
-    ConsumerEngine engine = open(settings, settings.maxUnsettled(), true);
+    ConsumerEngine engine = open(settings, true);
     PullQueue queue = new PullQueue(engine);
     engine.start(queue);
     return queue;
   }
 
-  private ConsumerEngine open(ConsumerSettings settings, int maxInHandlers, boolean pulls) {
+  private ConsumerEngine open(ConsumerSettings settings, boolean pulls) {
     if (closed) {
       throw closed();
     }
     ConsumerEngine engine =
-        new ConsumerEngine(
-            this, broker, settings, maxInHandlers, pulls, timer, recoveryThreads, startup);
+        new ConsumerEngine(this, broker, settings, pulls, timer, recoveryThreads, startup);
     engine.open();
     consumers.add(engine);
     if (closed) {
-      engine.closer().closeWithin(settings.closeTimeout());
+      engine.closer().closeWithin(settings.timeouts().consumerClose());
       throw closed();
     }
     if (paused) {
@@ -144,14 +123,6 @@ public final class Consumers {
 
   Timeouts timeouts() {
     return timeouts;
-  }
-
-  ConsumerTimer timer() {
-    return timer;
-  }
-
-  Executor handlerThreads() {
-    return handlerThreads;
   }
 
   void unregister(ConsumerEngine engine) {
@@ -221,17 +192,16 @@ public final class Consumers {
    * handlers. All consumers do this at the same time. Messages can still be acknowledged until
    * {@link #closeWithin}.
    *
-   * @param timeout the maximum time; null for the {@code closeTimeout} of each consumer
+   * @param timeout the maximum time for all consumers together
    * @return false if messages are still unacknowledged
    */
-  public boolean drain(@Nullable Duration timeout) {
+  public boolean drain(Duration timeout) {
     closed = true;
+    long deadline = System.nanoTime() + timeout.toNanos();
     AtomicBoolean complete = new AtomicBoolean(true);
     forEach(
         engine -> {
-          if (!engine
-              .closer()
-              .drainOnce(timeout == null ? engine.settings().closeTimeout() : timeout)) {
+          if (!engine.closer().drainOnce(timeLeft(deadline))) {
             complete.set(false);
           }
         });
@@ -241,15 +211,12 @@ public final class Consumers {
   /**
    * Closes all consumers at the same time, and ends the threads. Further calls have no effect.
    *
-   * @param timeout the maximum time; null for the {@code closeTimeout} of each consumer
+   * @param timeout the maximum time for all consumers together
    */
-  public void closeWithin(@Nullable Duration timeout) {
+  public void closeWithin(Duration timeout) {
     closed = true;
-    forEach(
-        engine ->
-            engine
-                .closer()
-                .closeWithin(timeout == null ? engine.settings().closeTimeout() : timeout));
+    long deadline = System.nanoTime() + timeout.toNanos();
+    forEach(engine -> engine.closer().closeWithin(timeLeft(deadline)));
     timer.close();
     recoveryThreads.close();
     handlerThreads.close();

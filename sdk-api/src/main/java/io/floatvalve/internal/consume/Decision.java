@@ -23,7 +23,17 @@ record Decision(Kind kind, @Nullable Duration delay, String reason, @Nullable Th
     /**
      * The message cannot be decoded. Dead-letter it, or retry it if there is no dead letter queue.
      */
-    UNREADABLE
+    UNREADABLE,
+    /** Let the message wait behind an earlier one of its key. The attempt does not count. */
+    POSTPONE
+  }
+
+  static final Decision POSTPONED =
+      new Decision(Kind.POSTPONE, null, "an earlier message with its key failed", null);
+
+  /** Returns whether the handler may receive the message again. */
+  boolean comesAgain() {
+    return kind != Kind.DEAD_LETTER && kind != Kind.DISCARD;
   }
 
   static Decision failed(Throwable cause) {

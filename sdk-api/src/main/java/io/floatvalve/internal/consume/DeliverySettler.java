@@ -3,7 +3,9 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Outcome;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +32,7 @@ final class DeliverySettler {
     Outcome outcome = sendAck(d);
     engine.lock.lock();
     try {
-      if (d.inHandler) {
+      if (d.inHandler()) {
         unsettled.countOutcomeInHandler(d, outcome);
       } else {
         recordPullLatency(d);
@@ -68,10 +70,10 @@ final class DeliverySettler {
     boolean immediately;
     engine.lock.lock();
     try {
-      if (d.stage == null || d.stage == Stage.SETTLED_IN_HANDLER) {
+      if (d.stage() == null || d.stage() == Stage.SETTLED_IN_HANDLER) {
         return false;
       }
-      immediately = !d.inHandler;
+      immediately = !d.inHandler();
       if (immediately) {
         recordPullLatency(d);
       } else {
@@ -86,9 +88,30 @@ final class DeliverySettler {
     return true;
   }
 
+  /**
+   * Acknowledges the messages of a call that has ended, except those that have a decision. A
+   * message is postponed if an earlier one with its key comes again.
+   */
+  void acknowledgeUndecided(List<InboundDelivery> messages) {
+    Set<KeyOrder.Key> stopped = null;
+    for (int i = 0; i < messages.size(); i++) {
+      InboundDelivery d = messages.get(i);
+      if (stopped != null && stopped.contains(d.key)) {
+        if (d.tryDecide() || d.comesAgain()) {
+          d.decision = Decision.POSTPONED;
+        }
+      } else if (d.tryDecide()) {
+        d.outcome = sendAck(d);
+      } else if (d.key != null && d.comesAgain()) {
+        stopped = stopped == null ? new HashSet<>() : stopped;
+        stopped.add(d.key);
+      }
+    }
+  }
+
   private void recordPullLatency(InboundDelivery d) {
     if (engine.isPullConsumer()) {
-      engine.latencyRecorder().recordHandled(d.received, d.startedNanos, System.nanoTime());
+      engine.latencyRecorder().recordHandled(d.received, d.startedNanos(), System.nanoTime());
     }
   }
 
@@ -97,15 +120,14 @@ final class DeliverySettler {
    * d.decision} is set, the caller must afterwards pass it to the {@link FailureHandler}.
    */
   void handlerDone(InboundDelivery d, long now) {
-    d.inHandler = false;
-    d.thread = null;
-    long nanos = now - d.startedNanos;
+    unsettled.leaveHandler(d);
+    long nanos = now - d.startedNanos();
     engine.prefetch().recordHandlerTime(nanos);
-    engine.latencyRecorder().recordHandled(d.received, d.startedNanos, now);
+    engine.latencyRecorder().recordHandled(d.received, d.startedNanos(), now);
     Outcome outcome = d.outcome;
     if (outcome != null) {
       remove(d, outcome);
-    } else if (d.stage == Stage.SETTLED_IN_HANDLER) {
+    } else if (d.stage() == Stage.SETTLED_IN_HANDLER) {
       remove(d, Outcome.LOST); // does not count LOST, because the real outcome was already counted
     }
     if (engine.isStopped()) {
@@ -121,19 +143,11 @@ final class DeliverySettler {
     unsettled.remove(d, outcome);
     InboundDelivery next = keys.release(d);
     if (next != null) {
-      makeReady(next);
+      unsettled.addReady(next);
     }
-    List<InboundDelivery> redeliveries = d.redeliveries;
-    if (redeliveries != null) {
-      d.redeliveries = null;
-      redeliveries.forEach(this::makeReady);
+    for (InboundDelivery each : d.removeRedeliveries()) {
+      unsettled.addReady(each);
     }
-  }
-
-  /** Lets a handler receive a message that was waiting for an earlier message. */
-  private void makeReady(InboundDelivery d) {
-    unsettled.changeStage(d, Stage.WAITING);
-    unsettled.addReady(d);
   }
 
   /**
@@ -144,7 +158,7 @@ final class DeliverySettler {
     engine.lock.lock();
     try {
       unsettled.changeStage(d, Stage.FAILED);
-      return d.stage != null;
+      return d.stage() != null;
     } finally {
       engine.lock.unlock();
     }
@@ -170,16 +184,20 @@ final class DeliverySettler {
    * Creates the delivery for the next attempt. Returns null if the channel was lost, or if the
    * consumer closes and requeues the message.
    */
-  @Nullable InboundDelivery prepareRetry(InboundDelivery d) {
+  @Nullable InboundDelivery prepareRetry(InboundDelivery d, boolean attemptCounts) {
     engine.lock.lock();
     try {
-      if (d.stage == null) {
+      if (d.stage() == null) {
         return null;
       }
       if (!engine.isClosing()) {
-        InboundDelivery next = new InboundDelivery(d);
+        InboundDelivery next = new InboundDelivery(d, attemptCounts);
         unsettled.replace(d, next, Stage.DELAYED);
-        keys.markKeyAsFailing(next, unsettled);
+        if (attemptCounts) {
+          keys.markKeyAsFailing(next, unsettled);
+        } else if (keys.putBack(next) != null) {
+          unsettled.addReady(next);
+        }
         return next;
       }
       remove(d, Outcome.REQUEUED);
@@ -200,10 +218,10 @@ final class DeliverySettler {
     engine.failures().clear();
     InboundDelivery next;
     for (InboundDelivery d = unsettled.oldest(); d != null; d = next) {
-      next = d.next;
+      next = d.next();
       d.tryDecide();
-      d.redeliveries = null;
-      if (d.inHandler) {
+      var unused = d.removeRedeliveries();
+      if (d.inHandler()) {
         unsettled.countOutcomeInHandler(d, Outcome.LOST);
       } else {
         remove(d, Outcome.LOST);

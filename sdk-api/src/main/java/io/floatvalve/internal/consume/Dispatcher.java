@@ -2,11 +2,9 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.Event;
 import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
-import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -16,18 +14,18 @@ import org.jspecify.annotations.Nullable;
  * the executor that handle one message after the other until none is waiting.
  */
 final class Dispatcher implements ConsumerEngine.Receiver {
-  /** Decodes a message and calls the handler of the application. */
+  /** Decodes messages and calls the handler of the application. */
   interface Handler {
     /**
-     * Handles a message. Afterwards, the message is acknowledged. If this method throws an
-     * exception, the message is retried.
+     * Handles one message, or one batch. Afterwards, the messages are acknowledged. If this method
+     * throws an exception, they are retried.
      *
-     * @return null if the message was handled, otherwise a stage that completes when it was handled
+     * @return {@link #DONE}, or a stage that completes when the messages were handled
      */
-    @Nullable CompletionStage<?> handle(InboundDelivery delivery) throws Exception;
+    CompletionStage<?> handle(List<InboundDelivery> messages) throws Exception;
   }
 
-  /** Means that the message was handled, like a null result of {@link Handler#handle}. */
+  /** Means that the message was handled. */
   static final CompletionStage<?> DONE = CompletableFuture.completedStage(null);
 
   /*
@@ -52,18 +50,10 @@ final class Dispatcher implements ConsumerEngine.Receiver {
 
   private final ConsumerEngine engine;
   private final int concurrency;
-  private final Executor executor;
+  private final HandlerThreads threads;
   private final ConsumerTimer timer;
   private final Handler handler;
   private final AtomicInteger polling = new AtomicInteger(IDLE);
-
-  /**
-   * The {@link System#nanoTime} since which a worker has been waiting for the executor; 0 if no
-   * worker is waiting.
-   */
-  private volatile long submittedNanos;
-
-  private volatile @Nullable Throwable rejection; // the exception of the executor
 
   /** The message that the polling worker is handling, or null. */
   private final AtomicReference<@Nullable InboundDelivery> handledByPoller =
@@ -71,13 +61,14 @@ final class Dispatcher implements ConsumerEngine.Receiver {
 
   // Guarded by the engine's lock.
   private int runningHandlers;
+  private int inHandlers; // messages
   private long busyNanos; // total running time of all handlers until busySince
   private long busySince = System.nanoTime();
 
-  Dispatcher(ConsumerEngine engine, Executor executor, ConsumerTimer timer, Handler handler) {
+  Dispatcher(ConsumerEngine engine, HandlerThreads threads, ConsumerTimer timer, Handler handler) {
     this.engine = engine;
-    this.concurrency = engine.maxInHandlers();
-    this.executor = executor;
+    this.concurrency = engine.settings().concurrency();
+    this.threads = threads;
     this.timer = timer;
     this.handler = handler;
   }
@@ -99,16 +90,7 @@ final class Dispatcher implements ConsumerEngine.Receiver {
   }
 
   private void startWorker() {
-    if (submittedNanos == 0) {
-      // `| 1` prevents 0, which would mean that no worker is waiting.
-      submittedNanos = System.nanoTime() | 1;
-    }
-    try {
-      executor.execute(this::runWorker);
-    } catch (Throwable e) { // such as an OutOfMemoryError or a RejectedExecutionException
-      rejection = e;
-      wakeLater();
-    }
+    threads.start(this::runWorker, this::wakeLater);
   }
 
   private void wakeLater() {
@@ -117,10 +99,7 @@ final class Dispatcher implements ConsumerEngine.Receiver {
   }
 
   private void runWorker() {
-    submittedNanos = 0;
-    if (rejection != null) {
-      rejection = null;
-    }
+
     try {
       pollAndHandle();
     } catch (Throwable e) { // such as an OutOfMemoryError or a bug in an adapter
@@ -131,24 +110,22 @@ final class Dispatcher implements ConsumerEngine.Receiver {
 
   @Override
   public NotStarted notStarted(long now) {
-    long since = submittedNanos;
-    if (since == 0) {
-      return NotStarted.NONE;
-    }
-    Throwable rejected = rejection;
-    return new NotStarted(
-        Duration.ofNanos(Math.max(0, now - since)),
-        rejected == null ? "" : rejected.getClass().getName());
+    return threads.notStarted(now);
   }
 
   @Override
   public void replaceBusyPoller(long now) {
     InboundDelivery d = handledByPoller.get();
     if (d != null
-        && now - d.startedNanos > MAX_UNPOLLED_NANOS
+        && now - d.startedNanos() > MAX_UNPOLLED_NANOS
         && handledByPoller.compareAndSet(d, null)) {
       startWorker();
     }
+  }
+
+  @Override
+  public int inHandlers() {
+    return inHandlers;
   }
 
   @Override
@@ -160,7 +137,7 @@ final class Dispatcher implements ConsumerEngine.Receiver {
   public long busyNanos(long now) {
     long nanos = now - busySince;
     if (nanos > 0) { // negative if another thread had the lock after `now` was read
-      busyNanos += nanos * runningHandlers;
+      busyNanos += nanos * runningHandlers * engine.maxInHandlers() / concurrency;
       busySince = now;
     }
     return busyNanos;
@@ -170,9 +147,11 @@ final class Dispatcher implements ConsumerEngine.Receiver {
   private void pollAndHandle() {
     boolean polls = true;
     long now = System.nanoTime();
-    InboundDelivery done = null;
+    long started = now;
+    List<InboundDelivery> done = null;
     while (true) {
-      InboundDelivery next;
+      boolean turnOver = threads.isTurnOver(started, now);
+      List<InboundDelivery> next;
       boolean more;
       boolean wakeAnother = false;
       engine.lock.lock();
@@ -180,14 +159,14 @@ final class Dispatcher implements ConsumerEngine.Receiver {
         if (done != null) {
           handlerDone(done, now);
         }
-        next = runningHandlers < concurrency ? nextMessage(now) : null;
+        next = runningHandlers < concurrency && !turnOver ? nextCall(now) : null;
         more = next != null && runningHandlers < concurrency;
         wakeAnother = more && !polls && engine.selector().hasMore();
       } finally {
         engine.lock.unlock();
       }
-      if (done != null && done.decision != null) {
-        handleFailure(done, done.decision);
+      if (done != null) {
+        executeDecisions(done);
       }
       done = null;
       if (wakeAnother) {
@@ -195,6 +174,10 @@ final class Dispatcher implements ConsumerEngine.Receiver {
       }
       if (engine.prefetch().isChanged()) {
         engine.prefetch().updateChannel();
+      }
+      if (turnOver) {
+        passTurn(polls);
+        return;
       }
       if (next == null) {
         if (!polls || polling.compareAndSet(POLLING, IDLE)) {
@@ -206,13 +189,13 @@ final class Dispatcher implements ConsumerEngine.Receiver {
       }
       boolean keepsPolling = polls && isHandlerFast();
       if (keepsPolling) {
-        handledByPoller.lazySet(next);
+        handledByPoller.lazySet(next.get(0));
       } else if (polls) {
         startNextPollerIfNeeded(more);
         polls = false;
       }
       boolean completed = call(next);
-      if (keepsPolling && !handledByPoller.compareAndSet(next, null)) {
+      if (keepsPolling && !handledByPoller.compareAndSet(next.get(0), null)) {
         polls = false; // the timer has started another polling worker
       }
       now = System.nanoTime();
@@ -220,27 +203,37 @@ final class Dispatcher implements ConsumerEngine.Receiver {
     }
   }
 
-  private @Nullable InboundDelivery nextMessage(long now) {
+  private void passTurn(boolean polls) {
+    if (polls) {
+      startWorker();
+    } else {
+      wake();
+    }
+  }
+
+  private @Nullable List<InboundDelivery> nextCall(long now) {
     long unused = busyNanos(now);
     runningHandlers++; // before calling `next`, which may release the lock
-    InboundDelivery next = null;
+    List<InboundDelivery> next = null;
     try {
       next = engine.selector().next(now);
     } finally {
       if (next == null) {
         runningHandlers--;
+      } else {
+        inHandlers += next.size();
       }
-    }
-    if (next != null) {
-      next.thread = Thread.currentThread();
     }
     return next;
   }
 
-  private void handlerDone(InboundDelivery d, long now) {
+  private void handlerDone(List<InboundDelivery> messages, long now) {
     long unused = busyNanos(now);
     runningHandlers--;
-    engine.settler().handlerDone(d, now);
+    inHandlers -= messages.size();
+    for (int i = 0; i < messages.size(); i++) {
+      engine.settler().handlerDone(messages.get(i), now);
+    }
   }
 
   private boolean isHandlerFast() {
@@ -256,32 +249,27 @@ final class Dispatcher implements ConsumerEngine.Receiver {
   }
 
   /** Calls the handler. Returns false if the handler has returned a stage that completes later. */
-  private boolean call(InboundDelivery d) {
-    Throwable failure = d.keyFailure;
+  private boolean call(List<InboundDelivery> messages) {
+    Throwable failure = null;
     try {
-      if (failure == null) {
-        CompletionStage<?> stage = handler.handle(d);
-        if (stage != null && stage != DONE) {
-          settleWhenStageCompletes(stage, d);
-          return false;
-        }
+      CompletionStage<?> stage = handler.handle(messages);
+      if (stage != DONE) {
+        settleWhenStageCompletes(stage, messages);
+        return false;
       }
     } catch (Throwable e) { // the code of the application can throw anything
       failure = e;
     } finally {
-      boolean unused = Thread.interrupted(); // the next handler must not be interrupted
+      threads.resetThread();
     }
-    settleAfterHandler(d, failure);
+    settleAfterHandler(messages, failure);
     return true;
   }
 
-  private void settleWhenStageCompletes(CompletionStage<?> stage, InboundDelivery d) {
+  private void settleWhenStageCompletes(CompletionStage<?> stage, List<InboundDelivery> messages) {
     engine.lock.lock();
     try {
-      // A batch handler may already have set `d.thread` to another thread.
-      if (d.thread == Thread.currentThread()) {
-        d.thread = null;
-      }
+      messages.forEach(engine.unsettled()::leaveThread);
     } finally {
       engine.lock.unlock();
     }
@@ -290,50 +278,46 @@ final class Dispatcher implements ConsumerEngine.Receiver {
     var unused =
         stage.handle(
             (value, failure) -> {
-              stageCompleted(d, failure == null ? null : unwrapped(failure));
+              stageCompleted(messages, failure);
               return null;
             });
   }
 
-  /** Returns the original exception of a failed stage. */
-  private static Throwable unwrapped(Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : null;
-    return cause == null ? failure : cause;
-  }
-
   /** Called on any thread when the stage that a handler returned has completed. */
-  private void stageCompleted(InboundDelivery d, @Nullable Throwable failure) {
-    settleAfterHandler(d, failure);
+  private void stageCompleted(List<InboundDelivery> messages, @Nullable Throwable failure) {
+    settleAfterHandler(messages, failure);
     engine.lock.lock();
     try {
-      handlerDone(d, System.nanoTime());
+      handlerDone(messages, System.nanoTime());
     } finally {
       engine.lock.unlock();
     }
-    if (d.decision == null) {
-      wake();
-    } else {
-      handleFailure(d, d.decision);
+    executeDecisions(messages);
+    wake();
+  }
+
+  private void settleAfterHandler(List<InboundDelivery> messages, @Nullable Throwable failure) {
+    if (failure != null) {
+      messages.forEach(each -> each.fail(failure));
+    }
+    engine.settler().acknowledgeUndecided(messages);
+  }
+
+  /** Postponed messages return to the front of their key's line, so the last one must go first. */
+  private void executeDecisions(List<InboundDelivery> messages) {
+    for (int i = messages.size() - 1; i >= 0; i--) {
+      executeDecision(messages.get(i), true);
+    }
+    for (int i = 0; i < messages.size(); i++) {
+      executeDecision(messages.get(i), false);
     }
   }
 
-  /**
-   * Acknowledges a message, or marks it for a retry if the handler has failed. Does nothing if the
-   * handler has already called a method such as {@code ack} or {@code retry}.
-   */
-  private void settleAfterHandler(InboundDelivery d, @Nullable Throwable failure) {
-    if (failure == null) {
-      if (d.tryDecide()) {
-        d.outcome = engine.settler().sendAck(d);
-      }
-    } else if (d.tryDecide()) {
-      d.decision = Decision.failed(failure);
-    } else {
-      engine.failures().reportFailureOfSettledMessage(d, failure);
+  private void executeDecision(InboundDelivery d, boolean postponed) {
+    Decision decision = d.decision;
+    if (decision == null || postponed != (decision.kind() == Decision.Kind.POSTPONE)) {
+      return;
     }
-  }
-
-  private void handleFailure(InboundDelivery d, Decision decision) {
     try {
       engine.failures().execute(d, decision);
     } catch (Throwable e) { // such as an OutOfMemoryError

@@ -2,7 +2,6 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Outcome;
-import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
 import io.floatvalve.internal.health.TextFormat;
@@ -84,6 +83,7 @@ final class FailureHandler {
           retryOrGiveUp(d, decision);
         }
       }
+      case POSTPONE -> engine.settler().prepareRetry(d, false);
       case DISCARD -> discard(d, decision, decision.reason());
     }
   }
@@ -263,7 +263,7 @@ final class FailureHandler {
   }
 
   private void retryLocally(InboundDelivery d, long delayNanos) {
-    InboundDelivery next = engine.settler().prepareRetry(d);
+    InboundDelivery next = engine.settler().prepareRetry(d, true);
     if (next != null) {
       addWaiting(new Waiting(System.nanoTime() + delayNanos, next, null, 1));
     }
@@ -272,21 +272,11 @@ final class FailureHandler {
   private void addWaiting(Waiting entry) {
     engine.lock.lock();
     try {
-      if (entry.delivery.stage == null) {
+      if (entry.delivery.stage() == null) {
         return; // the channel was lost, or the message was requeued
       }
       waiting.add(entry);
       updateNextRetry();
-    } finally {
-      engine.lock.unlock();
-    }
-  }
-
-  /** Returns how many failed messages wait in this process. */
-  int waiting() {
-    engine.lock.lock();
-    try {
-      return waiting.size();
     } finally {
       engine.lock.unlock();
     }
@@ -329,11 +319,10 @@ final class FailureHandler {
           first != null && now - first.dueNanos >= 0;
           first = waiting.peek()) {
         waiting.remove();
-        if (first.delivery.stage == null) {
+        if (first.delivery.stage() == null) {
           continue; // the channel was lost, or the message was requeued
         }
         if (first.copy == null) {
-          engine.unsettled().changeStage(first.delivery, Stage.WAITING);
           engine.unsettled().addReady(first.delivery);
           ready = true;
         } else {

@@ -2,6 +2,8 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 
@@ -14,8 +16,8 @@ final class HandlerWaits {
   private final UnsettledDeliveries unsettled;
   private final Condition changed;
 
-  /** The number of running handlers for which no thread waits. Guarded by the engine's lock. */
-  private int ignored;
+  /** The messages of handlers for which no thread waits. Guarded by the engine's lock. */
+  private final Set<InboundDelivery> ignored = new HashSet<>();
 
   HandlerWaits(ConsumerEngine engine, UnsettledDeliveries unsettled) {
     this.engine = engine;
@@ -54,8 +56,8 @@ final class HandlerWaits {
     try {
       while (true) {
         ConsumerEngine.Receiver current = engine.receiver();
-        boolean done = current == null || current.runningHandlers() <= ignoredHandlers(false);
-        if (done && (!untilAcknowledged || unsettled.unacknowledged() <= ignoredHandlers(true))) {
+        boolean done = current == null || current.inHandlers() <= ignored.size();
+        if (done && (!untilAcknowledged || unsettled.unacknowledged() <= ignoredUnacknowledged())) {
           return true;
         }
         long nanos = deadline - System.nanoTime();
@@ -94,36 +96,29 @@ final class HandlerWaits {
   private boolean setCallerIgnored(boolean ignore) {
     engine.lock.lock();
     try {
-      int before = ignored;
-      for (InboundDelivery d = unsettled.oldest(); d != null; d = d.next) {
-        if (d.inHandler && d.thread == Thread.currentThread() && d.ignored != ignore) {
-          d.ignored = ignore;
-          ignored += ignore ? 1 : -1;
+      boolean any = false;
+      for (InboundDelivery d = unsettled.oldest(); d != null; d = d.next()) {
+        if (d.inHandler() && d.thread() == Thread.currentThread()) {
+          any |= ignore ? ignored.add(d) : ignored.remove(d);
         }
       }
       changed.signalAll();
-      return ignored != before;
+      return any;
     } finally {
       engine.lock.unlock();
     }
   }
 
-  private int ignoredHandlers(boolean unacknowledged) {
-    int count = 0;
-    for (InboundDelivery d = unsettled.oldest(); d != null && ignored > 0; d = d.next) {
-      if (d.ignored && !(unacknowledged && d.stage == Stage.SETTLED_IN_HANDLER)) {
-        count++;
-      }
-    }
-    return count;
+  private long ignoredUnacknowledged() {
+    return ignored.stream().filter(d -> d.stage() != Stage.SETTLED_IN_HANDLER).count();
   }
 
   boolean isCalledByHandler() {
     engine.lock.lock();
     try {
       InboundDelivery d = unsettled.oldest();
-      while (d != null && !(d.inHandler && d.thread == Thread.currentThread())) {
-        d = d.next;
+      while (d != null && !(d.inHandler() && d.thread() == Thread.currentThread())) {
+        d = d.next();
       }
       return d != null;
     } finally {

@@ -9,10 +9,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** One attempt to handle a received message. The next attempt is another object. */
-final class InboundDelivery implements Delivery<Object> {
+final class InboundDelivery extends UnsettledDeliveries.Entry implements Delivery<Object> {
   private static final int OPEN = 0;
   private static final int DECIDED = 1;
 
@@ -41,29 +42,22 @@ final class InboundDelivery implements Delivery<Object> {
 
   @Nullable Object value; // the decoded message; set before the handler is called
 
-  // Guarded by the engine's lock.
-  UnsettledDeliveries.@Nullable Stage stage; // null if it is not in UnsettledDeliveries
-  @Nullable InboundDelivery previous;
-  @Nullable InboundDelivery next;
+  // Written by KeyOrder, under the engine's lock.
   KeyOrder.@Nullable Key key;
   boolean ownsKey;
-  boolean orderChecked; // whether MessageSelector.checkOrder was called
-  boolean inHandler;
-  boolean ignored; // true if HandlerWaits does not wait for the handler
-  long startedNanos; // the time at which the handler was called, or 0
-  long warnedNanos; // how long the handler had been running at the last warning
-  @Nullable Thread thread; // the thread that runs the handler
+
+  // Written by MessageSelector, under the engine's lock.
+  boolean orderChecked;
   @Nullable Throwable keyFailure; // the exception of the key function
-  // Other deliveries of the same message, which must wait until this delivery was handled.
-  @Nullable List<InboundDelivery> redeliveries;
 
-  /**
-   * {@code ACKNOWLEDGED} or {@code LOST} if the engine has tried to acknowledge the message after
-   * the handler has returned; otherwise null.
-   */
+  boolean inBatch; // written by OpenBatch, under the engine's lock
+
+  /** Other deliveries of the same message, which wait until this delivery was handled. */
+  private @Nullable List<InboundDelivery> redeliveries;
+
+  // Written by DeliverySettler, and applied when the handler has returned.
   UnsettledDeliveries.@Nullable Outcome outcome;
-
-  @Nullable Decision decision;
+  volatile @Nullable Decision decision;
 
   InboundDelivery(
       ConsumerEngine engine, ConsumerChannel channel, Received received, int size, long now) {
@@ -76,13 +70,13 @@ final class InboundDelivery implements Delivery<Object> {
   }
 
   /** Creates the delivery for the next attempt of the same message. Caller must hold the lock. */
-  InboundDelivery(InboundDelivery last) {
+  InboundDelivery(InboundDelivery last, boolean attemptCounts) {
     this.engine = last.engine;
     this.channel = last.channel;
     this.received = last.received;
     this.size = last.size;
     this.receivedNanos = last.receivedNanos;
-    this.localAttempts = last.localAttempts + 1;
+    this.localAttempts = last.localAttempts + (attemptCounts ? 1 : 0);
     this.key = last.key;
     this.ownsKey = last.ownsKey;
     last.ownsKey = false;
@@ -105,13 +99,25 @@ final class InboundDelivery implements Delivery<Object> {
     return state == OPEN;
   }
 
-  void setHandlerThread(Thread runner) {
-    engine.lock.lock();
-    try {
-      thread = runner;
-    } finally {
-      engine.lock.unlock();
+  /** Returns whether it is decided that the handler may receive this message again. */
+  boolean comesAgain() {
+    Decision made = decision;
+    return made != null && made.comesAgain();
+  }
+
+  /** Counts this attempt as failed, unless the message is settled already. */
+  void fail(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : null;
+    Throwable original = cause == null ? failure : cause;
+    if (!decide(Decision.failed(original))) {
+      engine.failures().reportFailureOfSettledMessage(this, original);
     }
+  }
+
+  List<InboundDelivery> removeRedeliveries() {
+    List<InboundDelivery> removed = redeliveries;
+    redeliveries = null;
+    return removed == null ? List.of() : removed;
   }
 
   void addRedelivery(InboundDelivery redelivery) {

@@ -4,6 +4,7 @@ import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,9 @@ final class KeyOrder {
 
     /** Whether the current message has failed and waits for its next attempt. */
     boolean failing;
+
+    /** How many messages may be handled now. Several only if they are in the same batch. */
+    private int owners;
 
     private Key(String name) {
       this.name = name;
@@ -42,7 +46,7 @@ final class KeyOrder {
     if (key == null) {
       key = new Key(name);
       keys.put(name, key);
-      d.ownsKey = true;
+      own(key, d);
     } else {
       key.waiting.add(d);
     }
@@ -59,12 +63,15 @@ final class KeyOrder {
       return null;
     }
     d.ownsKey = false;
+    if (--key.owners > 0) {
+      return null;
+    }
     key.failing = false;
     InboundDelivery next = key.waiting.poll();
     if (next == null) {
       keys.remove(key.name);
     } else {
-      next.ownsKey = true;
+      own(key, next);
     }
     return next;
   }
@@ -80,6 +87,28 @@ final class KeyOrder {
       key.failing = true;
       key.waiting.forEach(each -> unsettled.changeStage(each, Stage.DELAYED));
     }
+  }
+
+  private static void own(Key key, InboundDelivery d) {
+    d.ownsKey = true;
+    key.owners++;
+  }
+
+  /**
+   * Returns the first message that waits for a key, which may now join the batch that has the key.
+   */
+  @Nullable InboundDelivery share(Key key) {
+    InboundDelivery next = key.waiting.poll();
+    if (next != null) {
+      own(key, next);
+    }
+    return next;
+  }
+
+  /** Undoes {@link #share}. Returns the message if no earlier one has its key; otherwise null. */
+  @Nullable InboundDelivery putBack(InboundDelivery d) {
+    Objects.requireNonNull(d.key).waiting.addFirst(d);
+    return release(d);
   }
 
   boolean isAnyBusy() {

@@ -2,9 +2,12 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
+import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
+import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -19,11 +22,14 @@ final class MessageSelector {
   private final ConsumerSettings settings;
   private final ConsumerTimer timer;
   private final PrefetchController prefetch;
-  private final @Nullable ConsumerRateLimits rateLimits;
+  private final RateLimits rateLimits;
+  private final OpenBatch batch;
   private final UnsettledDeliveries unsettled;
   private final KeyOrder keys;
-  private @Nullable InboundDelivery waitingMessage; // polled, but a limit does not allow it yet
-  private long waitsUntilNanos; // 0 if the message waits for memory
+  private @Nullable InboundDelivery waitingMessage; // polled, but it waits for memory
+  private long wakeNanos = System.nanoTime(); // the time of the last scheduled wake-up
+  private boolean atLimit; // whether a limit has prevented the last attempt to poll
+  private @Nullable InboundDelivery offered; // follows a message of its key into the open batch
   private boolean keyFunctionRuns; // a thread runs the key function without holding the lock
   private boolean wakeAfterKeyFunction; // another thread has asked for a message meanwhile
 
@@ -34,11 +40,12 @@ final class MessageSelector {
     this.timer = timer;
     this.prefetch = engine.prefetch();
     this.rateLimits = engine.rateLimits();
+    this.batch = new OpenBatch(settings.batchSize(), settings.batchWait());
     this.unsettled = unsettled;
     this.keys = keys;
   }
 
-  /** Returns how many polled messages wait because of the memory limit or a rate limit: 0 or 1. */
+  /** Returns how many polled messages wait because of the memory limit: 0 or 1. */
   int waitingCount() {
     return waitingMessage == null ? 0 : 1;
   }
@@ -49,7 +56,9 @@ final class MessageSelector {
    */
   void clear() {
     waitingMessage = null;
-    waitsUntilNanos = 0;
+    var unused = batch.removeAll();
+    offered = null;
+    unsettled.clearReady();
     keys.clearWaiting();
   }
 
@@ -65,36 +74,130 @@ final class MessageSelector {
   }
 
   /**
-   * Returns the next message that may be handled now, or null. Caller must hold the lock. The lock
-   * is released while the key function of the application runs.
+   * Returns the messages for the next call of the handler, or null. The lock is released while the
+   * key function of the application runs.
    */
-  @Nullable InboundDelivery next(long now) {
-    while (!engine.isStopped()) {
-      InboundDelivery next = unsettled.pollReady();
-      if (next != null && !next.orderChecked && keyFunctionRuns) {
-        unsettled.addReady(next);
-        wakeAfterKeyFunction = true;
-        return null;
+  @Nullable List<InboundDelivery> next(long now) {
+    assert engine.lock.isHeldByCurrentThread();
+    if (settings.batchSize() > 1) {
+      return nextBatch(now);
+    }
+    InboundDelivery next = nextStartable(now);
+    if (next == null) {
+      return null;
+    }
+    start(next, now);
+    return List.of(next);
+  }
+
+  private void start(InboundDelivery d, long now) {
+    unsettled.start(d, engine.isPullConsumer() ? null : Thread.currentThread(), now);
+    engine.latencyRecorder().recordStart(d.received, now);
+  }
+
+  private @Nullable List<InboundDelivery> nextBatch(long now) {
+    for (InboundDelivery d = nextStartable(now); d != null; d = nextStartable(now)) {
+      batch.add(d);
+      offerToBatch(d.key);
+    }
+    if (batch.messages().isEmpty() || engine.isStopped()) {
+      return null;
+    }
+    if (!batch.isFull() && now - batch.dueNanos() < 0 && canMoreJoin()) {
+      wakeAt(batch.dueNanos(), now);
+      return null;
+    }
+    withdrawOffer();
+    List<InboundDelivery> messages = batch.removeAll();
+    messages.forEach(each -> start(each, now));
+    return messages;
+  }
+
+  /** If the open batch has this key, makes the next message with the key the next one to join. */
+  private void offerToBatch(KeyOrder.@Nullable Key key) {
+    InboundDelivery next =
+        key != null && !batch.isFull() && !isOffered() && batch.has(key) ? keys.share(key) : null;
+    if (next != null) {
+      unsettled.changeStage(next, Stage.WAITING);
+      offered = next;
+    }
+  }
+
+  private boolean isOffered() {
+    return offered != null;
+  }
+
+  /** A rate limit has kept the offered message from joining, so it waits for its key again. */
+  private void withdrawOffer() {
+    if (offered != null) {
+      var unused = keys.putBack(offered);
+      offered = null;
+    }
+  }
+
+  private boolean canMoreJoin() {
+    return isOffered()
+        || unsettled.ready() > 0
+        || (!atLimit && prefetch.canMoreArrive(unsettled.unacknowledged()));
+  }
+
+  private @Nullable InboundDelivery nextStartable(long now) {
+    while (!engine.isStopped() && !batch.isFull()) {
+      InboundDelivery next = offered;
+      if (next != null) {
+        offered = isAdmitted(next, now) ? null : next;
+        return offered == null ? next : null;
       }
+      next = unsettled.pollReady();
       if (next == null) {
         next = receive(now);
       }
       if (next == null) {
         return null;
       }
-      if (next.orderChecked || checkOrder(next)) {
-        if (engine.isStopped()) { // may have changed while the key function was running
-          unsettled.addReady(next);
-          return null;
-        }
-        unsettled.changeStage(next, Stage.HANDLING);
-        next.inHandler = !engine.isPullConsumer();
-        next.startedNanos = now;
-        engine.latencyRecorder().recordStart(next.received, now);
+      if (!next.orderChecked && keyFunctionRuns) {
+        wakeAfterKeyFunction = true;
+      } else if (!next.orderChecked && !checkOrder(next)) {
+        offerToBatch(next.key);
+        continue;
+      } else if (!engine.isStopped() && !batch.isFull() && isAdmitted(next, now)) {
+        // Other threads may have stopped the consumer or filled the batch during the key function.
         return next;
       }
+      unsettled.keepReady(next);
+      return null;
     }
     return null;
+  }
+
+  /**
+   * Rate limits apply at the start, because messages that waited for a key can become ready
+   * together.
+   */
+  private boolean isAdmitted(InboundDelivery d, long now) {
+    if (rateLimits.isEmpty()) {
+      return true;
+    }
+    String partition = rateLimits.dependOnPartition() ? partitionOf(d) : "";
+    long wait = rateLimits.nanosUntilAdmitted(d, d.size, partition, now);
+    if (wait > 0) {
+      wakeAt(now + wait, now);
+    }
+    return wait == 0;
+  }
+
+  /** Names the partition as publishers do, which may share the rate limit. */
+  private String partitionOf(InboundDelivery d) {
+    String name = settings.addresses().get(0).name() + '#' + d.received.partitionIndex();
+    prefetch.countPartition(name);
+    return name;
+  }
+
+  private void wakeAt(long nanos, long now) {
+    if (nanos - wakeNanos < 0 || System.nanoTime() - wakeNanos >= 0) {
+      wakeNanos = nanos;
+      timer.runAfter(engine::wake, nanos - now);
+    }
   }
 
   /**
@@ -102,7 +205,7 @@ final class MessageSelector {
    */
   boolean hasMore() {
     ConsumerChannel channel = engine.channel();
-    return unsettled.hasReady()
+    return unsettled.ready() > 0
         || waitingMessage != null
         || (channel != null && !channel.isLost() && channel.link().waiting() > 0);
   }
@@ -112,34 +215,22 @@ final class MessageSelector {
     if (channel == null || channel.isLost()) {
       return null;
     }
+    atLimit = false;
     if (keyFunctionRuns) {
       wakeAfterKeyFunction = true;
       return null;
     }
-    long memoryLimit = settings.prefetchPolicy().maxBytes();
-    if (!prefetch.hasRoom(unsettled.count(Stage.WAITING))
-        || unsettled.failed() >= MAX_FAILED
-        || unsettled.bytes() >= memoryLimit
-        || unsettled.failedBytes() >= memoryLimit
-        || (settings.ordering() == Ordering.TOTAL && keys.isAnyBusy())) {
+    long memoryLimit = settings.memoryLimit();
+    atLimit =
+        !prefetch.hasRoom(unsettled.count(Stage.WAITING) - batch.messages().size())
+            || unsettled.failed() >= MAX_FAILED
+            || unsettled.bytes() >= memoryLimit
+            || unsettled.failedBytes() >= memoryLimit;
+    if (atLimit || (settings.ordering() == Ordering.TOTAL && keys.isAnyBusy())) {
       return null;
     }
-    InboundDelivery next = waitingMessage;
+    InboundDelivery next = waitingMessage == null ? receiveFrom(channel, now) : waitingMessage;
     if (next == null) {
-      next = receiveFrom(channel, now);
-      if (next == null) {
-        return null;
-      }
-      if (rateLimits != null) {
-        long wait = rateLimits.reserve(next.size);
-        if (wait > 0) {
-          waitingMessage = next;
-          waitsUntilNanos = now + wait;
-          timer.runAfter(engine::wake, wait);
-          return null;
-        }
-      }
-    } else if (waitsUntilNanos != 0 && now - waitsUntilNanos < 0) {
       return null;
     }
     if (unsettled.count(Stage.WAITING) + unsettled.count(Stage.HANDLING) > 0
@@ -147,11 +238,10 @@ final class MessageSelector {
       // The message waits until enough other messages are settled. A message that is larger than
       // the limit waits until no other message is left.
       waitingMessage = next;
-      waitsUntilNanos = 0;
+      atLimit = true;
       return null;
     }
     waitingMessage = null;
-    waitsUntilNanos = 0;
     unsettled.add(next, Stage.WAITING);
     return next;
   }
@@ -175,25 +265,17 @@ final class MessageSelector {
   /** Returns true if a message may be handled now. Otherwise it waits for an earlier message. */
   private boolean checkOrder(InboundDelivery d) {
     if (settings.ordering() == Ordering.NONE) {
-      if (d.redelivered() && waitsForOtherDelivery(d)) {
-        return false;
-      }
-      d.orderChecked = true;
-      return true;
+      return !d.redelivered() || !waitsForOtherDelivery(d);
     }
     String key = "";
-    if (settings.ordering() == Ordering.BY_KEY) {
-      Function<Message, @Nullable String> function = settings.keyOf();
-      key = function == null ? d.received.key() : callKeyFunction(d, function);
-      if (d.stage == null) {
+    Function<Message, @Nullable String> function = settings.keyOf();
+    if (function != null) {
+      key = Objects.requireNonNullElse(callKeyFunction(d, function), "");
+      if (d.stage() == null) {
         return false; // the channel was lost while the key function was running
       }
       if (d.keyFailure != null) {
-        return true; // the Dispatcher then reports keyFailure and does not call the handler
-      }
-      if (key == null) {
-        d.orderChecked = true;
-        return true;
+        return true; // the HandlerChain then reports keyFailure and does not call the handler
       }
     }
     d.orderChecked = true;
@@ -239,8 +321,8 @@ final class MessageSelector {
    */
   private boolean waitsForOtherDelivery(InboundDelivery d) {
     Object id = null;
-    for (InboundDelivery each = unsettled.oldest(); each != null; each = each.next) {
-      if (each == d || !each.inHandler) {
+    for (InboundDelivery each = unsettled.oldest(); each != null; each = each.next()) {
+      if (each == d || !(each.inHandler() || each.inBatch)) {
         continue;
       }
       if (id == null) {

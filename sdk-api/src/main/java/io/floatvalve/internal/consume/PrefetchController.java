@@ -4,9 +4,12 @@ import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.flow.HandlerTime;
 import io.floatvalve.internal.flow.PrefetchAlgorithm;
+import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Observation;
 import io.floatvalve.internal.spi.ReceiveLink.Traits;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +34,7 @@ final class PrefetchController {
   // Guarded by the engine's lock.
   private final PrefetchAlgorithm algorithm;
   private final HandlerTime handlerTime;
+  private final Set<String> partitions = new HashSet<>();
   private int minWaiting = Integer.MAX_VALUE;
   private boolean foundNoMessage;
   private boolean foundNoMessageSinceLastCall;
@@ -89,10 +93,23 @@ final class PrefetchController {
    * second. Caller must hold the lock.
    */
   private int withinRateLimits() {
-    ConsumerRateLimits limits = engine.rateLimits();
-    return limits == null
+    RateLimits limits = engine.rateLimits();
+    double seconds = 0.5 * Math.max(1, partitions.size());
+    return limits.isEmpty()
         ? algorithm.prefetch()
-        : algorithm.prefetch(limits.messagesPerHalfSecond(), limits.bytesPerHalfSecond());
+        : algorithm.prefetch(
+            (int) Math.max(1, limits.messagesPerSecond() * seconds),
+            (long) Math.max(1, limits.bytesPerSecond() * seconds));
+  }
+
+  /** Records a partition that has a rate limit of its own. */
+  void countPartition(String name) {
+    partitions.add(name);
+  }
+
+  /** Returns whether the broker may send another message without an acknowledgement. */
+  boolean canMoreArrive(int unacknowledged) {
+    return !oneAtATime && (settings.prefetch() == 0 || unacknowledged < settings.prefetch());
   }
 
   /**
@@ -129,7 +146,7 @@ final class PrefetchController {
     int before = algorithm.prefetch();
     // Do not raise the prefetch if many messages already wait in this process for an earlier
     // message with the same key.
-    if (before < settings.prefetchPolicy().max()
+    if (before < settings.maxPrefetch()
         && 2 * unsettled.count(Stage.WAITING) < before
         && algorithm.handlerFoundNoMessage(
                 System.nanoTime(),
@@ -268,7 +285,7 @@ final class PrefetchController {
     engine.lock.lock();
     try {
       long received = engine.unsettled().received();
-      if (received != receivedAtProgress || receiver.runningHandlers() < handlers) {
+      if (received != receivedAtProgress || receiver.runningHandlers() < settings.concurrency()) {
         receivedAtProgress = received;
         progressNanos = now;
       }

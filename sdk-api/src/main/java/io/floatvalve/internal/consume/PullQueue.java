@@ -3,6 +3,7 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -53,13 +54,9 @@ final class PullQueue implements ConsumerEngine.Receiver {
     }
   }
 
-  boolean hasWaitingCaller() {
-    return !waitingThreads.isEmpty();
-  }
-
   private @Nullable InboundDelivery pollNow() {
     long now = System.nanoTime();
-    InboundDelivery next = null;
+    List<InboundDelivery> next = null;
     engine.lock.lock();
     try {
       if (engine.unsettled().count(Stage.HANDLING) < engine.maxInHandlers()) {
@@ -73,7 +70,7 @@ final class PullQueue implements ConsumerEngine.Receiver {
     if (engine.prefetch().isChanged()) {
       engine.prefetch().updateChannel();
     }
-    return next;
+    return next == null ? null : next.get(0);
   }
 
   @Override
@@ -83,6 +80,11 @@ final class PullQueue implements ConsumerEngine.Receiver {
 
   @Override
   public void replaceBusyPoller(long now) {}
+
+  @Override
+  public int inHandlers() {
+    return 0;
+  }
 
   @Override
   public int runningHandlers() {

@@ -3,8 +3,8 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.Latency;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.internal.latency.LatencyView;
+import io.floatvalve.internal.util.Bounds;
 import java.time.Duration;
-import java.util.Objects;
 
 /** Implements the public API of a consumer. */
 sealed class RunningConsumer implements MessageConsumer permits RunningPullConsumer {
@@ -16,9 +16,9 @@ sealed class RunningConsumer implements MessageConsumer permits RunningPullConsu
 
   @Override
   public boolean pause(Duration timeout) {
-    Objects.requireNonNull(timeout, "timeout");
+    Duration wait = Bounds.waitOf(timeout);
     engine.pause();
-    return engine.handlers().await(timeout);
+    return engine.handlers().await(wait);
   }
 
   @Override

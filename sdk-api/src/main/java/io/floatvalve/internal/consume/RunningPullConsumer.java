@@ -2,8 +2,8 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.PullConsumer;
+import io.floatvalve.internal.util.Bounds;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +23,7 @@ final class RunningPullConsumer<T> extends RunningConsumer implements PullConsum
 
   @Override
   public @Nullable Delivery<T> poll(Duration timeout) throws InterruptedException {
-    long deadline = System.nanoTime() + Objects.requireNonNull(timeout, "timeout").toNanos();
+    long deadline = System.nanoTime() + Bounds.waitOf(timeout).toNanos();
     while (true) {
       long left = Math.max(0, deadline - System.nanoTime());
       InboundDelivery received = queue.poll(Duration.ofNanos(left));

@@ -10,6 +10,7 @@ import java.util.List;
 final class SlowHandlers {
   private final ConsumerEngine engine;
   private final long warningNanos;
+  private long checkedNanos = System.nanoTime();
 
   SlowHandlers(ConsumerEngine engine, Duration handlerWarning) {
     this.engine = engine;
@@ -24,21 +25,25 @@ final class SlowHandlers {
     List<String> slow = new ArrayList<>(0);
     engine.lock.lock();
     try {
-      for (InboundDelivery d = engine.unsettled().oldest(); d != null; d = d.next) {
-        long age = now - d.startedNanos;
-        if (d.inHandler && age >= Math.max(warningNanos, 2 * d.warnedNanos)) {
-          d.warnedNanos = age;
+      for (InboundDelivery d = engine.unsettled().oldest(); d != null; d = d.next()) {
+        long age = now - d.startedNanos();
+        if (d.inHandler() && warningStep(age) > warningStep(checkedNanos - d.startedNanos())) {
           slow.add(describe(d, age));
         }
       }
     } finally {
       engine.lock.unlock();
     }
+    checkedNanos = now;
     slow.forEach(text -> engine.report(Event.Type.HANDLER_SLOW, text, null));
   }
 
+  private long warningStep(long age) {
+    return Long.highestOneBit(Math.max(0, age) / warningNanos);
+  }
+
   private static String describe(InboundDelivery d, long age) {
-    Thread thread = d.thread;
+    Thread thread = d.thread();
     return d.received.describe()
         + " has been in its handler for "
         + TextFormat.time(Duration.ofNanos(age))

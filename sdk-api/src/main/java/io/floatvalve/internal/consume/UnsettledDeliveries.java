@@ -39,6 +39,40 @@ final class UnsettledDeliveries {
     LOST
   }
 
+  /** The state of a delivery that only {@link UnsettledDeliveries} changes. */
+  abstract static class Entry {
+    private @Nullable Stage stage;
+    private @Nullable InboundDelivery previous;
+    private @Nullable InboundDelivery next;
+    private boolean inHandler;
+    private long startedNanos;
+    private @Nullable Thread thread;
+
+    /** Returns null if the delivery is settled. */
+    final @Nullable Stage stage() {
+      return stage;
+    }
+
+    /** Returns the delivery that was polled after this one. */
+    final @Nullable InboundDelivery next() {
+      return next;
+    }
+
+    final boolean inHandler() {
+      return inHandler;
+    }
+
+    /** Returns the time at which the application received the message. */
+    final long startedNanos() {
+      return startedNanos;
+    }
+
+    /** Returns the thread that runs the handler; null after a non-blocking handler has returned. */
+    final @Nullable Thread thread() {
+      return thread;
+    }
+  }
+
   /*
    * A linked list whose links are fields of the deliveries, so adding and removing allocates
    * nothing. A delivery is in the list if its stage is not null.
@@ -54,48 +88,53 @@ final class UnsettledDeliveries {
   private long retriedLocally;
 
   void add(InboundDelivery d, Stage stage) {
-    d.stage = stage;
-    d.previous = last;
-    if (last == null) {
-      first = d;
-    } else {
-      last.next = d;
-    }
-    last = d;
+    entry(d).stage = stage;
+    link(last, d);
+    link(d, null);
     adjustCounts(d, stage, 1);
     received++;
   }
 
+  /**
+   * Records that the application receives a message. {@code thread} is null for a pull consumer.
+   */
+  void start(InboundDelivery d, @Nullable Thread thread, long now) {
+    changeStage(d, Stage.HANDLING);
+    entry(d).inHandler = thread != null;
+    entry(d).thread = thread;
+    entry(d).startedNanos = now;
+  }
+
+  /** Records that a handler has returned a stage that completes later. */
+  void leaveThread(InboundDelivery d) {
+    entry(d).thread = null;
+  }
+
+  void leaveHandler(InboundDelivery d) {
+    leaveThread(d);
+    entry(d).inHandler = false;
+  }
+
   void changeStage(InboundDelivery d, Stage to) {
-    if (d.stage != null) {
-      adjustCounts(d, d.stage, -1);
+    if (d.stage() != null) {
+      adjustCounts(d, d.stage(), -1);
       adjustCounts(d, to, 1);
-      d.stage = to;
+      entry(d).stage = to;
     }
   }
 
   /** Replaces the delivery of a failed attempt with the delivery for the next attempt. */
   void replace(InboundDelivery d, InboundDelivery replacement, Stage stage) {
-    if (d.stage == null) {
+    if (d.stage() == null) {
       return;
     }
-    adjustCounts(d, d.stage, -1);
+    adjustCounts(d, d.stage(), -1);
     adjustCounts(replacement, stage, 1);
-    replacement.stage = stage;
-    replacement.previous = d.previous;
-    replacement.next = d.next;
-    if (d.previous == null) {
-      first = replacement;
-    } else {
-      d.previous.next = replacement;
-    }
-    if (d.next == null) {
-      last = replacement;
-    } else {
-      d.next.previous = replacement;
-    }
+    entry(replacement).stage = stage;
+    link(entry(d).previous, replacement);
+    link(replacement, entry(d).next);
     unlink(d);
-    retriedLocally++;
+    retriedLocally += replacement.attempt() - d.attempt();
   }
 
   /**
@@ -103,7 +142,7 @@ final class UnsettledDeliveries {
    * list.
    */
   void countOutcomeInHandler(InboundDelivery d, Outcome outcome) {
-    if (d.stage != null && d.stage != Stage.SETTLED_IN_HANDLER) {
+    if (d.stage() != null && d.stage() != Stage.SETTLED_IN_HANDLER) {
       changeStage(d, Stage.SETTLED_IN_HANDLER);
       outcomes[outcome.ordinal()]++;
     }
@@ -114,46 +153,66 @@ final class UnsettledDeliveries {
    * nothing if the delivery is not in the list.
    */
   void remove(InboundDelivery d, Outcome outcome) {
-    if (d.stage == null) {
+    if (d.stage() == null) {
       return;
     }
-    if (d.stage != Stage.SETTLED_IN_HANDLER) {
+    if (d.stage() != Stage.SETTLED_IN_HANDLER) {
       outcomes[outcome.ordinal()]++;
     }
-    adjustCounts(d, d.stage, -1);
-    if (d.previous == null) {
-      first = d.next;
-    } else {
-      d.previous.next = d.next;
-    }
-    if (d.next == null) {
-      last = d.previous;
-    } else {
-      d.next.previous = d.previous;
-    }
+    adjustCounts(d, d.stage(), -1);
+    link(entry(d).previous, entry(d).next);
     unlink(d);
   }
 
+  /** Gives access to the private fields of the superclass. */
+  private static Entry entry(InboundDelivery d) {
+    return d;
+  }
+
+  private void link(@Nullable InboundDelivery before, @Nullable InboundDelivery after) {
+    if (before == null) {
+      first = after;
+    } else {
+      entry(before).next = after;
+    }
+    if (after == null) {
+      last = before;
+    } else {
+      entry(after).previous = before;
+    }
+  }
+
   private static void unlink(InboundDelivery d) {
-    d.stage = null;
-    d.previous = null;
-    d.next = null;
+    entry(d).stage = null;
+    entry(d).previous = null;
+    entry(d).next = null;
   }
 
   /** Must be called when a delivery no longer has to wait. {@link #pollReady} then returns it. */
   void addReady(InboundDelivery d) {
+    changeStage(d, Stage.WAITING);
     ready.add(d);
   }
 
-  boolean hasReady() {
-    return !ready.isEmpty();
+  /** Undoes {@link #pollReady}. */
+  void keepReady(InboundDelivery d) {
+    ready.addFirst(d);
+  }
+
+  /** Returns how many deliveries wait only for a handler or a rate limit. */
+  int ready() {
+    return ready.size();
+  }
+
+  void clearReady() {
+    ready.clear();
   }
 
   /** Returns the next delivery that was passed to {@link #addReady}, or null. */
   @Nullable InboundDelivery pollReady() {
     InboundDelivery next = ready.poll();
     // Skip messages that were requeued meanwhile, or whose channel was lost.
-    while (next != null && next.stage == null) {
+    while (next != null && next.stage() == null) {
       next = ready.poll();
     }
     return next;

@@ -293,6 +293,11 @@ public interface ReceiveLink {
     /** Returns the key of the message, or null. The key is never empty. */
     @Nullable String key();
 
+    /** Returns the partition of the Pulsar topic, from 0; -1 if there are no partitions. */
+    default int partitionIndex() {
+      return -1;
+    }
+
     /** Returns the size of the payload in bytes. Called once, before all other methods. */
     int size();
 

@@ -36,4 +36,15 @@ public final class Bounds {
   private static String outside(String name, Object value, Object min, Object max) {
     return name + " must be from " + min + " to " + max + ", was " + value;
   }
+
+  /**
+   * Limits the time of a wait to the range from 0 to 100 years, in which nanoseconds cannot
+   * overflow.
+   */
+  public static Duration waitOf(Duration timeout) {
+    Duration longest = Duration.ofDays(36_500);
+    return Objects.requireNonNull(timeout, "timeout").isNegative()
+        ? Duration.ZERO
+        : timeout.compareTo(longest) > 0 ? longest : timeout;
+  }
 }

@@ -43,7 +43,7 @@ final class UnsettledDeliveriesTest {
         }
         case 3 -> {
           if (any != null) {
-            InboundDelivery again = new InboundDelivery(any);
+            InboundDelivery again = new InboundDelivery(any, true);
             deliveries.replace(any, again, Stage.WAITING);
             model.set(model.indexOf(any), again);
             removed.add(any);
@@ -54,7 +54,7 @@ final class UnsettledDeliveriesTest {
           if (any != null) {
             Outcome outcome = any(Outcome.class, random);
             // If the handler has settled the message itself, the outcome is already counted.
-            boolean counted = any.stage != Stage.SETTLED_IN_HANDLER;
+            boolean counted = any.stage() != Stage.SETTLED_IN_HANDLER;
             deliveries.remove(any, outcome);
             model.remove(any);
             removed.add(any);
@@ -79,12 +79,12 @@ final class UnsettledDeliveriesTest {
       assertThat(deliveries.bytes() + deliveries.failedBytes())
           .isEqualTo(
               model.stream()
-                  .filter(t -> t.stage != Stage.SETTLED_IN_HANDLER)
+                  .filter(t -> t.stage() != Stage.SETTLED_IN_HANDLER)
                   .mapToLong(t -> t.size)
                   .sum());
       for (Stage each : Stage.values()) {
         assertThat(deliveries.count(each))
-            .isEqualTo((int) model.stream().filter(t -> t.stage == each).count());
+            .isEqualTo((int) model.stream().filter(t -> t.stage() == each).count());
       }
     }
     assertThat(deliveries.received()).isEqualTo(received);
@@ -101,7 +101,7 @@ final class UnsettledDeliveriesTest {
 
   private static List<InboundDelivery> listed(UnsettledDeliveries deliveries) {
     List<InboundDelivery> all = new ArrayList<>();
-    for (@Nullable InboundDelivery each = deliveries.oldest(); each != null; each = each.next) {
+    for (@Nullable InboundDelivery each = deliveries.oldest(); each != null; each = each.next()) {
       all.add(each);
     }
     return all;

@@ -1,0 +1,90 @@
+package io.floatvalve.internal;
+
+import io.floatvalve.internal.consume.Consumers;
+import io.floatvalve.internal.publish.Publishers;
+import io.floatvalve.internal.spi.Broker;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Closes a {@code Messaging}: waits for running handlers, then closes publishers, consumers and
+ * connections, in this order. So a handler can publish until it returns.
+ */
+final class Shutdown {
+  private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
+
+  /** Each later step gets at least this time, even if the handlers have used up the timeout. */
+  private static final long MIN_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  private final Broker broker;
+  private final Publishers publishers;
+  private final Consumers consumers;
+  private final EventLog log;
+  private final AtomicBoolean closing = new AtomicBoolean();
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private volatile boolean complete;
+
+  Shutdown(Broker broker, Publishers publishers, Consumers consumers, EventLog log) {
+    this.broker = broker;
+    this.publishers = publishers;
+    this.consumers = consumers;
+    this.log = log;
+  }
+
+  /**
+   * Returns false if received messages are still unacknowledged, or published messages have no
+   * outcome. A second call waits for the first, unless it comes from a handler or callback, for
+   * which the first call waits.
+   */
+  boolean closeWithin(Duration timeout) {
+    boolean interrupted = Thread.interrupted(); // an interrupt does not stop closing
+    try {
+      if (!closing.getAndSet(true)) {
+        complete = closeAll(timeout);
+      } else if (!consumers.isCalledByHandler() && !publishers.isInCallback()) {
+        awaitClosed(timeout);
+      }
+      return complete;
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private boolean closeAll(Duration timeout) {
+    Runnable waitForHandlersAgain = consumers.ignoreHandlersOfCaller();
+    Runnable waitForCallbacksAgain = publishers.excludeCallerFromFlush();
+    try {
+      long deadline = System.nanoTime() + timeout.toNanos();
+      boolean handled = consumers.drain(timeout);
+      boolean published = publishers.closeWithin(timeUntil(deadline));
+      consumers.closeWithin(timeUntil(deadline));
+      broker.close(timeUntil(deadline));
+      log.close();
+      return handled && published;
+    } finally {
+      waitForCallbacksAgain.run();
+      waitForHandlersAgain.run();
+      closed.countDown();
+    }
+  }
+
+  private static Duration timeUntil(long deadline) {
+    return Duration.ofNanos(Math.max(MIN_STEP_NANOS, deadline - System.nanoTime()));
+  }
+
+  private void awaitClosed(Duration timeout) {
+    try {
+      if (!closed.await(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+        LOG.warn("The connections to {} are still closing after {}", broker.describe(), timeout);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

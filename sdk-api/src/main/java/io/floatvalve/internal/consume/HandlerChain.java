@@ -1,0 +1,120 @@
+package io.floatvalve.internal.consume;
+
+import io.floatvalve.BatchHandler;
+import io.floatvalve.Delivery;
+import io.floatvalve.Interceptor;
+import io.floatvalve.MessageHandler;
+import io.floatvalve.PublishException;
+import io.floatvalve.PublishOutcome;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The way of a message to the application's handler: the decoder, then the interceptors. */
+final class HandlerChain<T> {
+  private final String source;
+  private final Decoder<T> decoder;
+  private final @Nullable Interceptor interceptor;
+
+  HandlerChain(String source, Decoder<T> decoder, @Nullable Interceptor interceptor) {
+    this.source = source;
+    this.decoder = decoder;
+    this.interceptor = interceptor;
+  }
+
+  private interface LastStep<T> {
+    CompletionStage<?> handle(Delivery<T> delivery) throws Exception;
+  }
+
+  Dispatcher.Handler blocking(MessageHandler<T> handler) {
+    return single(
+        delivery -> {
+          handler.handle(delivery);
+          return Dispatcher.DONE;
+        });
+  }
+
+  Dispatcher.Handler nonBlocking(Function<Delivery<T>, ? extends CompletionStage<?>> handler) {
+    return single(
+        delivery ->
+            failIfUnconfirmed(
+                Objects.requireNonNull(
+                    handler.apply(delivery), "the handler must return a stage")));
+  }
+
+  Dispatcher.Handler batches(BatchHandler<T> handler) {
+    return messages -> new BatchCall<>(this, handler).run(messages);
+  }
+
+  private Dispatcher.Handler single(LastStep<T> last) {
+    return messages -> {
+      Delivery<T> delivery = decode(messages.get(0));
+      return delivery == null ? Dispatcher.DONE : intercept(delivery, () -> last.handle(delivery));
+    };
+  }
+
+  CompletionStage<?> intercept(Delivery<T> delivery, Callable<CompletionStage<?>> next)
+      throws Exception {
+    return interceptor == null
+        ? next.call()
+        : Objects.requireNonNullElse(interceptor.handle(source, delivery, next), Dispatcher.DONE);
+  }
+
+  /** Returns null if the message cannot be decoded or has no key. The attempt has then failed. */
+  @SuppressWarnings("unchecked") // the value comes from the decoder
+  @Nullable Delivery<T> decode(InboundDelivery received) {
+    Throwable keyFailure = received.keyFailure;
+    if (keyFailure != null) {
+      received.decide(Decision.failed(keyFailure));
+      return null;
+    }
+    try {
+      received.value = decoder.decode(received);
+      return (Delivery<T>) (Delivery<?>) received;
+    } catch (Throwable e) { // the code of the application can throw anything
+      received.decide(Decision.unreadable(e));
+      return null;
+    }
+  }
+
+  /** The future of {@code publishAsync} completes normally even if the message was not stored. */
+  private static CompletionStage<?> failIfUnconfirmed(CompletionStage<?> stage) {
+    CompletableFuture<@Nullable Object> checked = new CompletableFuture<>();
+    // Not thenApply: it calls getMessage() of the exception, which may throw.
+    var unused =
+        stage.handle(
+            (value, failure) -> {
+              Throwable problem = failure == null ? unconfirmedIn(value) : failure;
+              return problem == null
+                  ? checked.complete(value)
+                  : checked.completeExceptionally(problem);
+            });
+    return checked;
+  }
+
+  private static @Nullable Throwable unconfirmedIn(@Nullable Object value) {
+    if (value instanceof PublishOutcome.Unconfirmed one) {
+      return new PublishException(List.of(one));
+    }
+    if (!(value instanceof Collection<?> several)) {
+      return null;
+    }
+    List<PublishOutcome.Unconfirmed> unconfirmed = new ArrayList<>();
+    try {
+      for (Object each : several) {
+        if (each instanceof PublishOutcome.Unconfirmed one) {
+          unconfirmed.add(one);
+        }
+      }
+    } catch (Throwable e) {
+      // The collection is the application's own, such as a lazy list whose session has ended.
+    }
+    return unconfirmed.isEmpty() ? null : new PublishException(unconfirmed);
+  }
+}

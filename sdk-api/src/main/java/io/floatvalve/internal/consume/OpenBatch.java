@@ -1,0 +1,56 @@
+package io.floatvalve.internal.consume;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The messages for the next call of a batch handler. They count as waiting until the call starts,
+ * so a pause does not wait for them, and closing requeues them. Guarded by the engine's lock.
+ */
+final class OpenBatch {
+  private final int maxMessages;
+  private final long maxWaitNanos;
+  private final Set<KeyOrder.Key> keys = new HashSet<>();
+  private List<InboundDelivery> messages = new ArrayList<>();
+
+  OpenBatch(int maxMessages, Duration maxWait) {
+    this.maxMessages = maxMessages;
+    this.maxWaitNanos = maxWait.toNanos();
+  }
+
+  void add(InboundDelivery d) {
+    messages.add(d);
+    d.inBatch = true;
+    if (d.key != null) {
+      keys.add(d.key);
+    }
+  }
+
+  boolean has(KeyOrder.Key key) {
+    return keys.contains(key);
+  }
+
+  List<InboundDelivery> messages() {
+    return messages;
+  }
+
+  boolean isFull() {
+    return messages.size() >= maxMessages;
+  }
+
+  /** Returns the time at which the first message has waited long enough. */
+  long dueNanos() {
+    return messages.get(0).receivedNanos + maxWaitNanos;
+  }
+
+  List<InboundDelivery> removeAll() {
+    List<InboundDelivery> all = messages;
+    messages = new ArrayList<>();
+    keys.clear();
+    all.forEach(each -> each.inBatch = false);
+    return all;
+  }
+}
