@@ -26,6 +26,7 @@ final class ConfirmHandler
     implements ConfirmListener, ReturnListener, AmqpConnection.ConnectionListener {
   private static final Logger LOG = LoggerFactory.getLogger(ConfirmHandler.class);
   private static final int SEQUENCE_BITS = 40;
+  private static final long CHANNEL_MARKS = (1L << (Long.SIZE - SEQUENCE_BITS)) - 1;
 
   private enum State {
     OPEN,
@@ -41,8 +42,7 @@ final class ConfirmHandler
   /**
    * Creates a handler.
    *
-   * @param generation the number of the channel, from 1 to 2^24 - 1; unique among publishing
-   *     channels
+   * @param generation the number of the channel, at least 1; unique among publishing channels
    */
   ConfirmHandler(PublishLink.Listener listener, long generation) {
     this.listener = listener;
@@ -54,7 +54,15 @@ final class ConfirmHandler
    * result identifies a returned message.
    */
   static long sendId(long generation, long sequence) {
-    return generation << SEQUENCE_BITS | sequence;
+    return channelMark(generation) << SEQUENCE_BITS | sequence;
+  }
+
+  /**
+   * Shortens the number of a channel to 24 bits, never to 0. Marks may repeat, because the broker
+   * returns a message only on the channel that sent it.
+   */
+  private static long channelMark(long generation) {
+    return (generation - 1) % CHANNEL_MARKS + 1;
   }
 
   /** Stops calling the listener. A call that is already running continues. */
@@ -102,7 +110,7 @@ final class ConfirmHandler
     try {
       Map<String, Object> headers = properties.getHeaders();
       long sendId = headers == null ? 0 : sendId(headers.get(MessageMapper.SEND_ID));
-      if (sendId >>> SEQUENCE_BITS != generation) {
+      if (sendId >>> SEQUENCE_BITS != channelMark(generation)) {
         listener.unknownMessageReturned(
             code
                 + " "
@@ -124,7 +132,7 @@ final class ConfirmHandler
   private static long sendId(@Nullable Object header) {
     return header instanceof byte[] bytes && bytes.length >= Long.BYTES
         ? ByteBuffer.wrap(bytes).getLong()
-        : 0; // no channel has this number, because generations begin at 1
+        : 0; // no channel has this mark
   }
 
   @Override

@@ -11,6 +11,8 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfirmHandlerTest {
   private final RecordingListener recorded = new RecordingListener();
@@ -43,15 +45,20 @@ class ConfirmHandlerTest {
             "returned 1 312 NO_ROUTE 'e' 'key'", "returned " + last + " 312 NO_ROUTE 'e' 'key'");
   }
 
-  @Test
-  void returnedMessage_isReported_withTheMaximumChannelNumber() {
-    long generation = (1 << 24) - 1;
+  @ParameterizedTest
+  @ValueSource(longs = {(1 << 24) - 1, 1 << 24, (1 << 24) + 1, Long.MAX_VALUE})
+  void returnedMessage_isReported_withAnyChannelNumber(long generation) {
     ConfirmHandler highest = new ConfirmHandler(recorded, generation);
 
     highest.handleReturn(
         312, "x", "", "", propertiesWithSendId(ConfirmHandler.sendId(generation, 5)), new byte[0]);
 
-    assertThat(recorded.events).singleElement().asString().startsWith("returned 5 ");
+    highest.handleReturn(312, "x", "", "", new BasicProperties(), new byte[0]);
+
+    assertThat(recorded.events)
+        .satisfiesExactly(
+            first -> assertThat(first).startsWith("returned 5 "),
+            second -> assertThat(second).startsWith("unknown message returned"));
   }
 
   @Test

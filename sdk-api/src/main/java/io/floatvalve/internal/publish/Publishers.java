@@ -35,7 +35,6 @@ public final class Publishers {
   private static final Logger LOG = LoggerFactory.getLogger(Publishers.class);
   private static final AtomicLong GENERATIONS = new AtomicLong();
   private static final int MAX_OPENERS = 32;
-  private static final long MAX_GENERATION = 1 << 24;
   static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
@@ -337,12 +336,7 @@ public final class Publishers {
   }
 
   long nextGeneration() {
-    long generation = GENERATIONS.incrementAndGet();
-    if (generation >= MAX_GENERATION) {
-      throw new IllegalStateException(
-          "this process has opened " + MAX_GENERATION + " channels, which is the maximum");
-    }
-    return generation;
+    return GENERATIONS.incrementAndGet();
   }
 
   void unregister(PublisherEngine publisher) {

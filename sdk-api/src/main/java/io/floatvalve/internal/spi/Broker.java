@@ -54,8 +54,8 @@ public interface Broker {
    * The settings of a channel for publishing.
    *
    * @param address the default destination of messages
-   * @param generation a number that identifies the publishing channel in this process, from 1 to
-   *     2^24 - 1. It is not the AMQP channel number
+   * @param generation a number that identifies the publishing channel in this process, at least 1.
+   *     It is not the AMQP channel number
    * @param nativeSettings the adapter's own settings, or null
    * @param timeout the maximum time to open the channel
    */
