@@ -85,10 +85,12 @@ final class RandomHeadersTest {
   @Test
   @Timeout(20)
   void headersNestedTooDeep_areReadAsStrings() {
-    StringBuilder types = new StringBuilder("int 1:7");
-    for (int depth = 0; depth < 100_000 && types.length() < 1_000_000; depth++) {
-      types.insert(0, "list " + types.length() + ":");
+    // Built backwards, because inserting at the front copies the whole text each time.
+    StringBuilder types = new StringBuilder("int 1:7").reverse();
+    while (types.length() < 1_000_000) {
+      types.append(new StringBuilder("list " + types.length() + ":").reverse());
     }
+    types.reverse();
     Map<String, String> properties = Map.of("a", types.toString(), "floatvalve-type-a", "list");
 
     assertThat(HeaderProperties.headers(properties)).isEqualTo(Map.of("a", types.toString()));
