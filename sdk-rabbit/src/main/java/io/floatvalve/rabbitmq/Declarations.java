@@ -32,7 +32,9 @@ final class Declarations {
 
   private final SharedConnection connections;
   private final Queue<Declaration> stored = new ConcurrentLinkedQueue<>();
-  private final ReentrantLock sendLock = new ReentrantLock(); // locked while declarations are sent
+  // Held during I/O, so that no channel is opened before the declarations. Only threads that
+  // connect, declare or open a channel take it, never those of the application.
+  private final ReentrantLock sendLock = new ReentrantLock();
   private final Map<String, RabbitQueue> declared = new ConcurrentHashMap<>();
   private volatile BiConsumer<String, BrokerException> onRefused = (what, failure) -> {};
 
