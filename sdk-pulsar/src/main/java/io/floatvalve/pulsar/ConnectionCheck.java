@@ -177,7 +177,7 @@ final class ConnectionCheck {
     }
     String refusal =
         TlsProbe.findFailure(
-            context,
+            context.getSocketFactory(),
             address.getHost(),
             port(address),
             settings.verifiesHostNames(),

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import com.rabbitmq.client.SocketConfigurator;
 import io.floatvalve.internal.util.SocketDeadline;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,9 +12,9 @@ import java.net.SocketAddress;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,58 +27,65 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("UnsynchronizedOverridesSynchronized") // `tcp` synchronizes where needed
 final class AbortableSocket extends Socket {
-  private final Socket tcp = new Socket();
-  private final @Nullable SSLContext tls;
-  private final boolean verifyHost;
-  private volatile Socket outermost = tcp;
+  private final Socket tcp;
+  private final @Nullable SSLSocketFactory tls;
+  private final SocketConfigurator configurator;
+  private volatile Socket outermost;
   private volatile @Nullable WriteBuffer out;
 
   /**
    * Creates a socket that is not connected yet.
    *
    * @param tls null for plain TCP
-   * @param verifyHost whether the certificate must name the host
+   * @param configurator receives the SSL socket before its handshake, or without TLS the TCP socket
+   *     before it connects
    */
-  AbortableSocket(@Nullable SSLContext tls, boolean verifyHost) {
+  AbortableSocket(Socket tcp, @Nullable SSLSocketFactory tls, SocketConfigurator configurator) {
+    this.tcp = tcp;
+    this.outermost = tcp;
     this.tls = tls;
-    this.verifyHost = verifyHost;
+    this.configurator = configurator;
   }
 
   /**
    * Connects, and performs the TLS handshake if needed. The timeout applies to each of the two
-   * steps.
+   * steps; 0 means no limit.
    */
   @Override
   public void connect(SocketAddress address, int timeoutMillis) throws IOException {
+    if (tls == null) {
+      configurator.configure(tcp);
+    }
     tcp.connect(address, timeoutMillis);
     if (tls != null) {
       InetSocketAddress peer = (InetSocketAddress) address;
-      tcp.setSoTimeout(timeoutMillis);
       SSLSocket ssl =
           (SSLSocket)
-              tls.getSocketFactory()
-                  .createSocket(tcp, peer.getHostString(), peer.getPort(), /* autoClose= */ true);
-      if (verifyHost) {
-        SSLParameters parameters = ssl.getSSLParameters();
-        // "HTTPS" is the JDK's name for the verification of host names. It applies to other
-        // protocols too.
-        parameters.setEndpointIdentificationAlgorithm("HTTPS");
-        ssl.setSSLParameters(parameters);
-      }
-      try (SocketDeadline deadline =
-          SocketDeadline.start(tcp, Duration.ofMillis(Math.max(1, timeoutMillis)))) {
-        try {
-          ssl.startHandshake();
-        } catch (IOException e) {
-          throw deadline.isOver()
-              ? new SocketTimeoutException(
-                  "the TLS handshake took more than " + timeoutMillis + " ms")
-              : e;
-        }
-      }
+              tls.createSocket(tcp, peer.getHostString(), peer.getPort(), /* autoClose= */ true);
+      configurator.configure(ssl);
+      handshake(ssl, timeoutMillis == 0 ? Integer.MAX_VALUE : timeoutMillis);
       outermost = ssl;
     }
     out = new WriteBuffer(outermost.getOutputStream());
+  }
+
+  private void handshake(SSLSocket ssl, int timeoutMillis) throws IOException {
+    SSLParameters parameters = ssl.getSSLParameters();
+    // "HTTPS" is the JDK's name for the verification of host names. It applies to other
+    // protocols too.
+    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    ssl.setSSLParameters(parameters);
+    tcp.setSoTimeout(timeoutMillis);
+    try (SocketDeadline deadline = SocketDeadline.start(tcp, Duration.ofMillis(timeoutMillis))) {
+      try {
+        ssl.startHandshake();
+      } catch (IOException e) {
+        throw deadline.isOver()
+            ? new SocketTimeoutException(
+                "the TLS handshake took more than " + timeoutMillis + " ms")
+            : e;
+      }
+    }
   }
 
   /** Closes the TCP socket at once. A blocked write of another thread then fails. */
@@ -172,11 +180,6 @@ final class AbortableSocket extends Socket {
   @Override
   public int getSoTimeout() throws SocketException {
     return tcp.getSoTimeout();
-  }
-
-  @Override
-  public void setTcpNoDelay(boolean on) throws SocketException {
-    tcp.setTcpNoDelay(on);
   }
 
   @Override

@@ -1,10 +1,8 @@
 package io.floatvalve.rabbitmq;
 
-import com.rabbitmq.client.AddressResolver;
 import com.rabbitmq.client.BlockedListener;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.Consumer;
 import com.rabbitmq.client.ExceptionHandler;
 import com.rabbitmq.client.MissedHeartbeatException;
@@ -13,14 +11,11 @@ import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.client.TopologyRecoveryException;
 import java.io.EOFException;
 import java.io.IOException;
-import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,8 +40,6 @@ final class AmqpConnection {
   }
 
   private static final int MAX_SERVER_TEXT = 60;
-  private static final TokenRefresher TOKENS = new TokenRefresher();
-  private static final AtomicBoolean RECOVERY_WARNING_LOGGED = new AtomicBoolean();
 
   private final Connection connection;
   private final AbortableSocket socket;
@@ -83,45 +76,10 @@ final class AmqpConnection {
    *     AbortableSocket#abort close} it
    */
   static AmqpConnection connect(
-      ConnectionSettings settings,
-      Credentials credentials,
-      Endpoint endpoint,
-      String name,
-      int frameMax,
-      AbortableSocket socket)
+      ClientFactory factory, Endpoint endpoint, String name, int frameMax, AbortableSocket socket)
       throws IOException, TimeoutException {
-    ConnectionFactory factory = new ConnectionFactory();
-    factory.setAutomaticRecoveryEnabled(false);
-    factory.setTopologyRecoveryEnabled(false);
-    factory.setUsername(credentials.username());
-    factory.setPassword(credentials.password());
-    factory.setVirtualHost(settings.virtualHost());
-    factory.setConnectionTimeout((int) settings.connectTimeout().toMillis());
-    factory.setChannelRpcTimeout((int) settings.rpcTimeout().toMillis());
-    // RabbitMQ's client waits for half of this timeout at each step of the handshake.
-    factory.setHandshakeTimeout((int) settings.rpcTimeout().toMillis() * 2);
-    factory.setRequestedHeartbeat((int) settings.heartbeat().toSeconds());
-    // RabbitMQ's client applies this limit to messages and to single frames.
-    factory.setMaxInboundMessageBodySize(settings.maxInboundBytes());
-    factory.setCredentialsRefreshService(TOKENS);
-    settings.clientSettings().accept(factory);
-    if (factory.isAutomaticRecoveryEnabled()
-        && RECOVERY_WARNING_LOGGED.compareAndSet(false, true)) {
-      LOG.warn(
-          "Automatic recovery of amqp-client was switched off: Floatvalve reconnects by itself");
-    }
-    factory.setAutomaticRecoveryEnabled(false);
-    factory.setTopologyRecoveryEnabled(false);
-    if (frameMax > 0) {
-      factory.setRequestedFrameMax(frameMax);
-    }
-    factory.setThreadFactory(Threads::daemon);
-    factory.setExceptionHandler(new ErrorLogger(socket));
-    factory.setSocketFactory(new SingleSocketFactory(socket));
-    AddressResolver only =
-        () -> List.of(new com.rabbitmq.client.Address(endpoint.host(), endpoint.port()));
     return new AmqpConnection(
-        factory.newConnection(new ReaderThreadExecutor(), only, name), socket, endpoint);
+        factory.connect(socket, name, frameMax, new ErrorLogger(socket)), socket, endpoint);
   }
 
   /**
@@ -312,42 +270,6 @@ final class AmqpConnection {
     connection.addShutdownListener(signal -> newWriter.stop());
     Threads.start("floatvalve-rabbit-acks", newWriter);
     return newWriter;
-  }
-
-  /** Provides the socket that was created for this connection. */
-  private static final class SingleSocketFactory extends SocketFactory {
-    private final AbortableSocket socket;
-
-    SingleSocketFactory(AbortableSocket socket) {
-      this.socket = socket;
-    }
-
-    @Override
-    public Socket createSocket() {
-      return socket;
-    }
-
-    @Override
-    public Socket createSocket(String host, int port) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Socket createSocket(
-        String host, int port, java.net.InetAddress localHost, int localPort) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Socket createSocket(java.net.InetAddress host, int port) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Socket createSocket(
-        java.net.InetAddress address, int port, java.net.InetAddress localAddress, int localPort) {
-      throw new UnsupportedOperationException();
-    }
   }
 
   /**

@@ -8,14 +8,22 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** The settings of {@link RabbitMessaging}, with their defaults. */
 final class MessagingBuilder implements RabbitMessaging.Builder {
+  /**
+   * The default {@code max_message_size} of RabbitMQ 3. RabbitMQ's client closes the connection if
+   * a message is above its limit, and the broker then delivers the same message again.
+   */
+  private static final int MIN_INBOUND_BYTES = 128 << 20;
+
   private String[] uris = {"amqp://localhost"};
   private @Nullable Supplier<Credentials> credentials;
   private @Nullable SSLContext sslContext;
@@ -103,17 +111,63 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
   }
 
   ConnectionSettings connectionSettings() {
-    String[] others = new String[uris.length - 1];
-    System.arraycopy(uris, 1, others, 0, others.length);
-    ConnectionSettings settings =
-        ConnectionSettings.at(uris[0], others)
-            .withConnectionName(name)
-            .withClientSettings(clientSettings)
-            .withMaxInboundBytes(Math.max(128 << 20, maxMessageBytes));
-    if (credentials != null) {
-      settings = settings.withCredentialsFrom(credentials);
+    List<Endpoint.Parsed> addresses =
+        Stream.of(uris).map(uri -> Endpoint.parse(Objects.requireNonNull(uri, "uri"))).toList();
+    List<Endpoint> endpoints = addresses.stream().map(Endpoint.Parsed::endpoint).toList();
+    checkTls(endpoints);
+    String virtualHost = Objects.requireNonNullElse(commonVirtualHost(addresses), "/");
+    Credentials user = Objects.requireNonNullElse(commonUser(addresses), Credentials.GUEST);
+    return new ConnectionSettings(
+        endpoints,
+        AmqpLimits.requireShortString("virtualHost", virtualHost),
+        credentials == null ? () -> user : credentials,
+        sslContext,
+        Math.max(MIN_INBOUND_BYTES, maxMessageBytes),
+        AmqpLimits.requireShortString("connectionName", name),
+        clientSettings);
+  }
+
+  private void checkTls(List<Endpoint> endpoints) {
+    if (endpoints.stream().map(Endpoint::tls).distinct().count() > 1) {
+      throw new IllegalArgumentException(
+          "addresses must all begin with amqps://, or all with amqp://. Otherwise, the password could"
+              + " be sent unencrypted");
     }
-    return sslContext == null ? settings : settings.withSslContext(sslContext);
+    if (sslContext != null && !endpoints.get(0).tls()) {
+      throw new IllegalArgumentException(
+          "sslContext needs an address that begins with amqps://, addresses were " + endpoints);
+    }
+  }
+
+  private static @Nullable String commonVirtualHost(List<Endpoint.Parsed> addresses) {
+    String common = null;
+    for (Endpoint.Parsed each : addresses) {
+      String own = each.virtualHost();
+      if (common != null && own != null && !common.equals(own)) {
+        throw new IllegalArgumentException(
+            "addresses must name the same virtual host, were '" + common + "' and '" + own + "'");
+      }
+      common = common == null ? own : common;
+    }
+    return common;
+  }
+
+  private static @Nullable Credentials commonUser(List<Endpoint.Parsed> addresses) {
+    Credentials common = null;
+    for (Endpoint.Parsed each : addresses) {
+      String username = each.username();
+      if (username != null) {
+        String password = each.password();
+        Credentials own =
+            new Credentials(username, password == null ? Credentials.GUEST.password() : password);
+        if (common != null && !common.equals(own)) {
+          throw new IllegalArgumentException(
+              "if several addresses contain a user and password, these must be the same");
+        }
+        common = own;
+      }
+    }
+    return common;
   }
 
   /** Lets tests shorten the times that applications cannot set. */

@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
 /** The settings of a consumer on RabbitMQ. */
 final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitConsumerBuilder<T>>
     implements RabbitConsumerBuilder<T> {
-  private RabbitConsumerSettings settings;
+  private final @Nullable RabbitQueue declared;
+  private int priority;
+  private boolean exclusive;
+  private @Nullable StreamOffset streamOffset;
+  private boolean retryQueues = true;
 
   QueueConsumerBuilder(
       Consumers side,
@@ -21,12 +25,18 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
       @Nullable Interceptor interceptor,
       @Nullable RabbitQueue declared) {
     super(side, queue, codec, interceptor);
-    this.settings = RabbitConsumerSettings.defaults().withQueue(declared);
+    this.declared = declared;
   }
 
   @Override
   protected Object nativeSettings() {
-    return settings;
+    return new RabbitConsumerSettings(
+        declared,
+        priority,
+        exclusive,
+        streamOffset,
+        RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY,
+        retryQueues);
   }
 
   @Override
@@ -41,38 +51,37 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
 
   @Override
   public RabbitConsumerBuilder<T> declareRetryQueues(boolean declare) {
-    settings = settings.withRetryQueues(declare);
+    this.retryQueues = declare;
     return this;
   }
 
   @Override
   public RabbitConsumerBuilder<T> consumerPriority(int priority) {
-    settings = settings.withPriority(priority);
+    this.priority = priority;
     return this;
   }
 
   @Override
   public RabbitConsumerBuilder<T> exclusive() {
-    settings = settings.withExclusive(true);
+    this.exclusive = true;
     return this;
   }
 
   @Override
   public RabbitConsumerBuilder<T> streamOffset(String position) {
-    settings =
-        settings.withStreamOffset(StreamOffset.named(Objects.requireNonNull(position, "position")));
+    this.streamOffset = StreamOffset.named(Objects.requireNonNull(position, "position"));
     return this;
   }
 
   @Override
   public RabbitConsumerBuilder<T> streamOffset(long offset) {
-    settings = settings.withStreamOffset(StreamOffset.at(offset));
+    this.streamOffset = StreamOffset.at(offset);
     return this;
   }
 
   @Override
   public RabbitConsumerBuilder<T> streamOffset(Instant time) {
-    settings = settings.withStreamOffset(StreamOffset.since(Objects.requireNonNull(time, "time")));
+    this.streamOffset = StreamOffset.since(Objects.requireNonNull(time, "time"));
     return this;
   }
 }

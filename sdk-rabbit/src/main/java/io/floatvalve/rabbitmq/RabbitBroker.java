@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -45,30 +44,6 @@ final class RabbitBroker implements Broker {
     this.consumeConnection = new SharedConnection(settings, name + " (consuming)", 0);
     this.retryConnection = new SharedConnection(settings, name + " (retries)", PUBLISH_FRAME_MAX);
     this.declarations = new Declarations(consumeConnection);
-  }
-
-  /** Connects with the default settings. Waits for the broker. */
-  static RabbitBroker connect(String uri) {
-    return connect(ConnectionSettings.at(uri));
-  }
-
-  /**
-   * Connects. Waits for the broker.
-   *
-   * @throws BrokerException if no address can be reached. The message contains each address and its
-   *     failure
-   */
-  static RabbitBroker connect(ConnectionSettings settings) {
-    RabbitBroker broker = new RabbitBroker(Objects.requireNonNull(settings, "settings"));
-    try {
-      // This timeout is never reached, because each attempt to connect has shorter timeouts of its
-      // own.
-      broker.publishConnection.get(Duration.ofDays(1));
-    } catch (BrokerException e) {
-      broker.close(Duration.ZERO);
-      throw e;
-    }
-    return broker;
   }
 
   /**

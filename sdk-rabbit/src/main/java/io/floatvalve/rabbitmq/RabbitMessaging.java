@@ -73,7 +73,12 @@ public interface RabbitMessaging extends Messaging {
 
     /**
      * Changes any other setting of amqp-client, such as SASL, timeouts or an OAuth 2 provider. The
-     * function is called for each new connection.
+     * function is called for each new connection, after the settings of this builder. TLS that it
+     * sets is also used for {@code amqp://} addresses.
+     *
+     * <p>Refused are NIO, Netty, TLS without verification, another host or port, a shared executor,
+     * an exception handler, and the tuning of automatic recovery. Then no connection is opened, and
+     * publishers and consumers fail to start with a {@link io.floatvalve.MessagingException}.
      */
     Builder connectionFactory(Consumer<ConnectionFactory> settings);
 

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -151,18 +152,25 @@ final class SharedConnection {
     List<String> reasons = new ArrayList<>();
     Throwable first = null;
     for (Endpoint endpoint : settings.endpoints()) {
-      AbortableSocket socket = settings.socket(endpoint);
+      ClientFactory factory = null;
+      AbortableSocket socket = null;
       try {
+        factory = new ClientFactory(settings, credentials, endpoint);
+        socket = factory.newSocket(name);
         setSocketOfAttempt(socket);
-        return AmqpConnection.connect(settings, credentials, endpoint, name, frameMax, socket);
+        return AmqpConnection.connect(factory, endpoint, name, frameMax, socket);
+      } catch (BrokerException e) {
+        throw e; // a refused setting, or closed: no other endpoint can succeed
       } catch (IOException | TimeoutException | RuntimeException | OutOfMemoryError e) {
         // An OutOfMemoryError can mean that the process cannot have more threads. Then a later
         // attempt can succeed.
-        socket.abort();
+        if (socket != null) {
+          socket.abort();
+        }
         if (first == null) {
           first = e;
         }
-        String tls = tlsProblem(endpoint, e);
+        String tls = factory == null || socket == null ? null : tlsProblem(factory, endpoint, e);
         if (kind == Kind.UNREACHABLE) {
           kind = tls == null ? BrokerErrors.connectFailureKind(e) : Kind.INVALID;
         }
@@ -182,28 +190,20 @@ final class SharedConnection {
   /**
    * Returns the TLS problem that caused a failure, or null if there is none. If a client uses no
    * TLS on a TLS port, or has no client certificate, the broker closes the connection without a
-   * reason. So this method opens another connection to find the reason.
+   * reason. So this method opens another connection to find the reason, unless that would bypass
+   * the sockets of the application.
    */
-  private @Nullable String tlsProblem(Endpoint endpoint, Throwable failure) {
-    if (!BrokerErrors.isWithoutReason(failure)) {
+  private @Nullable String tlsProblem(ClientFactory factory, Endpoint endpoint, Throwable failure) {
+    if (!BrokerErrors.isWithoutReason(failure) || factory.hasOwnTcpSockets()) {
       return null;
     }
-    Duration timeout = min(settings.connectTimeout(), MAX_PROBE_TIME);
-    if (endpoint.tls()) {
-      return TlsProbe.findFailure(
-          settings.tls(),
-          endpoint.host(),
-          endpoint.port(),
-          settings.hostNameVerification(),
-          timeout);
+    SSLSocketFactory tls = factory.tls(name);
+    if (tls != null) {
+      return TlsProbe.findFailure(tls, endpoint.host(), endpoint.port(), true, MAX_PROBE_TIME);
     }
-    return TlsProbe.usesTls(endpoint.host(), endpoint.port(), timeout)
+    return TlsProbe.usesTls(endpoint.host(), endpoint.port(), MAX_PROBE_TIME)
         ? "this port uses TLS, use amqps:// (" + BrokerErrors.detail(failure) + ")"
         : null;
-  }
-
-  private static Duration min(Duration one, Duration other) {
-    return one.compareTo(other) < 0 ? one : other;
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.Brokers.builder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -20,11 +21,11 @@ final class AmqpConnectionTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final ScriptedAmqpServer server;
-  private final ConnectionSettings settings;
+  private final MessagingBuilder settings;
 
   AmqpConnectionTest() throws IOException {
     server = ScriptedAmqpServer.start();
-    settings = ConnectionSettings.at(server.uri());
+    settings = builder(server.uri());
   }
 
   @AfterEach
@@ -34,7 +35,8 @@ final class AmqpConnectionTest {
 
   @Test
   void lostConnection_isReportedToAllChannels() throws IOException {
-    AmqpConnection connection = new SharedConnection(settings, "test", 0).get(TIMEOUT);
+    AmqpConnection connection =
+        new SharedConnection(settings.connectionSettings(), "test", 0).get(TIMEOUT);
     Set<Integer> lost = ConcurrentHashMap.newKeySet();
     for (int i = 1; i <= 4; i++) {
       Channel channel = connection.clientConnection().createChannel();
@@ -58,10 +60,12 @@ final class AmqpConnectionTest {
   void brokerIsReportedAsUnreachable_ifNoThreadCanBeStarted() {
     SharedConnection connection =
         new SharedConnection(
-            settings.withClientSettings(
-                factory -> {
-                  throw new OutOfMemoryError("unable to create native thread");
-                }),
+            settings
+                .connectionFactory(
+                    factory -> {
+                      throw new OutOfMemoryError("unable to create native thread");
+                    })
+                .connectionSettings(),
             "test",
             0);
 

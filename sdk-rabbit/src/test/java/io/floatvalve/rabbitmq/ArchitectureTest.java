@@ -3,19 +3,33 @@ package io.floatvalve.rabbitmq;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.Dependency;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class ArchitectureTest {
+  private static final String CLIENT_INTERNALS = "com.rabbitmq.client.impl";
   private static final JavaClasses MAIN =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .importPackages("io.floatvalve.rabbitmq");
+
+  private static final Set<String> FACTORY_PARAMETERS =
+      Set.of(
+          "CredentialsProvider",
+          "CredentialsRefreshService",
+          "NioParams",
+          "RecoveredQueueNameSupplier",
+          "RetryHandler",
+          "TopologyRecoveryFilter");
 
   /** With Java's serialisation, a payload from an attacker could run any code. */
   @Test
@@ -26,6 +40,7 @@ class ArchitectureTest {
         .haveNameMatching(
             "java\\.io\\.Object(Input|Output)Stream|java\\.beans\\.XML.*|java\\.rmi\\..*"
                 + "|javax\\.management\\..*|javax\\.naming\\..*")
+        .allowEmptyShould(false)
         .check(MAIN);
   }
 
@@ -39,7 +54,7 @@ class ArchitectureTest {
             .should()
             .haveNameMatching(".*\\.(RabbitMessaging|RabbitConsumerBuilder|RabbitQueue)");
 
-    rule.check(MAIN);
+    rule.allowEmptyShould(false).check(MAIN);
   }
 
   @Test
@@ -49,12 +64,23 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat(
                 describe(
-                    "are internal, apart from two parameter types of ConnectionFactory",
+                    "are internal, apart from parameter types of ConnectionFactory",
                     c ->
-                        c.getPackageName().startsWith("com.rabbitmq.client.impl")
-                            && !c.getSimpleName().equals("CredentialsProvider")
-                            && !c.getSimpleName().equals("CredentialsRefreshService")));
+                        c.getPackageName().startsWith(CLIENT_INTERNALS)
+                            && !FACTORY_PARAMETERS.contains(c.getSimpleName())));
 
-    rule.check(MAIN);
+    rule.allowEmptyShould(false).check(MAIN);
+  }
+
+  /** Otherwise, the rule above names a package or an exception that matches no class. */
+  @Test
+  void eachAllowedInternalClass_isUsed() {
+    assertThat(
+            MAIN.stream()
+                .flatMap(each -> each.getDirectDependenciesFromSelf().stream())
+                .map(Dependency::getTargetClass)
+                .filter(each -> each.getPackageName().startsWith(CLIENT_INTERNALS))
+                .map(JavaClass::getSimpleName))
+        .containsAll(FACTORY_PARAMETERS);
   }
 }

@@ -1,5 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.Brokers.answersWithin;
+import static io.floatvalve.rabbitmq.Brokers.builder;
+import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -122,7 +125,7 @@ class BadInputTest {
     String uri = "amqp://somebody:" + SECRET + "@127.0.0.1:" + node.port();
 
     BrokerException e =
-        catchThrowableOfType(BrokerException.class, () -> RabbitBroker.connect(uri));
+        catchThrowableOfType(BrokerException.class, () -> connectOnce(builder(uri)));
 
     assertThat(e.kind()).isEqualTo(BrokerException.Kind.REFUSED);
     assertThat(e).hasMessageContaining("127.0.0.1:" + node.port());
@@ -133,12 +136,10 @@ class BadInputTest {
 
   @Test
   void exception_namesATooLongPasswordAsPossibleCause() {
-    ConnectionSettings settings =
-        ConnectionSettings.at("amqp://127.0.0.1:" + node.port())
-            .withCredentials("guest", SECRET.repeat(600));
+    MessagingBuilder settings =
+        builder("amqp://127.0.0.1:" + node.port()).credentials("guest", SECRET.repeat(600));
 
-    BrokerException e =
-        catchThrowableOfType(BrokerException.class, () -> RabbitBroker.connect(settings));
+    BrokerException e = catchThrowableOfType(BrokerException.class, () -> connectOnce(settings));
 
     // RabbitMQ 4 accepts a password of this length, and reports only that it is wrong.
     if (node.version().startsWith("3.")) {
@@ -155,7 +156,7 @@ class BadInputTest {
       BrokerException e =
           catchThrowableOfType(
               BrokerException.class,
-              () -> RabbitBroker.connect("amqp://guest:" + SECRET + "@127.0.0.1:" + port));
+              () -> connectOnce(builder("amqp://guest:" + SECRET + "@127.0.0.1:" + port)));
 
       assertThat(e.kind()).isEqualTo(BrokerException.Kind.UNREACHABLE);
       assertThat(e).hasMessageContaining("127.0.0.1:" + port);
@@ -173,14 +174,13 @@ class BadInputTest {
   @Test
   void silentServer_isReportedAsUnreachable() throws Exception {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      ConnectionSettings settings =
-          ConnectionSettings.at("amqp://127.0.0.1:" + silent.getLocalPort())
-              .withConnectTimeout(Duration.ofSeconds(1))
-              .withRpcTimeout(Duration.ofSeconds(1));
+      MessagingBuilder settings =
+          builder("amqp://127.0.0.1:" + silent.getLocalPort())
+              .connectionFactory(factory -> factory.setConnectionTimeout(1_000))
+              .connectionFactory(answersWithin(Duration.ofSeconds(1)));
       long start = System.nanoTime();
 
-      BrokerException e =
-          catchThrowableOfType(BrokerException.class, () -> RabbitBroker.connect(settings));
+      BrokerException e = catchThrowableOfType(BrokerException.class, () -> connectOnce(settings));
 
       assertThat(e.kind()).isEqualTo(BrokerException.Kind.UNREACHABLE);
       assertThat(e).hasMessageContaining(":" + silent.getLocalPort());
@@ -192,7 +192,7 @@ class BadInputTest {
   void unknownHost_isReportedAsUnreachable() {
     BrokerException e =
         catchThrowableOfType(
-            BrokerException.class, () -> RabbitBroker.connect("amqp://no-such-host.invalid:5672"));
+            BrokerException.class, () -> connectOnce(builder("amqp://no-such-host.invalid:5672")));
 
     assertThat(e.kind()).isEqualTo(BrokerException.Kind.UNREACHABLE);
     assertThat(e).hasMessageContaining("no-such-host.invalid");

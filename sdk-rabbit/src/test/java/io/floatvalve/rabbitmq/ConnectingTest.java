@@ -1,5 +1,9 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.Brokers.answersWithin;
+import static io.floatvalve.rabbitmq.Brokers.broker;
+import static io.floatvalve.rabbitmq.Brokers.builder;
+import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -21,9 +25,9 @@ import org.junit.jupiter.api.Test;
 class ConnectingTest {
   private static final String S3CRET = "s3cret";
 
-  private static BrokerException failure(ConnectionSettings settings) {
+  private static BrokerException failure(MessagingBuilder settings) {
     BrokerException failure =
-        catchThrowableOfType(BrokerException.class, () -> RabbitBroker.connect(settings));
+        catchThrowableOfType(BrokerException.class, () -> connectOnce(settings));
     StringWriter trace = new StringWriter();
     failure.printStackTrace(new PrintWriter(trace));
     assertThat(trace.toString()).doesNotContain(S3CRET);
@@ -46,7 +50,7 @@ class ConnectingTest {
     try (Socket closed = closedPort()) {
       String address = address(closed);
 
-      BrokerException e = failure(ConnectionSettings.at("amqp://user:" + S3CRET + "@" + address));
+      BrokerException e = failure(builder("amqp://user:" + S3CRET + "@" + address));
 
       assertThat(e.kind()).isEqualTo(Kind.UNREACHABLE);
       assertThat(e).hasMessage("cannot connect to RabbitMQ at " + address + ": Connection refused");
@@ -55,7 +59,7 @@ class ConnectingTest {
 
   @Test
   void unknownHost_isReportedAsUnreachable() {
-    BrokerException e = failure(ConnectionSettings.at("amqp://no-such-host.invalid"));
+    BrokerException e = failure(builder("amqp://no-such-host.invalid"));
 
     assertThat(e.kind()).isEqualTo(Kind.UNREACHABLE);
     assertThat(e).hasMessageContaining("no-such-host.invalid:5672: ");
@@ -64,9 +68,9 @@ class ConnectingTest {
   @Test
   void silentServer_isReportedAsUnreachableAfterTheTimeout() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      ConnectionSettings settings =
-          ConnectionSettings.at("amqp://127.0.0.1:" + silent.getLocalPort())
-              .withRpcTimeout(Duration.ofMillis(200));
+      MessagingBuilder settings =
+          builder("amqp://127.0.0.1:" + silent.getLocalPort())
+              .connectionFactory(answersWithin(Duration.ofMillis(200)));
       long start = System.nanoTime();
 
       BrokerException e = failure(settings);
@@ -80,8 +84,7 @@ class ConnectingTest {
   @Test
   @NeedsRabbit
   void wrongPassword_isRefused(RabbitNode node) {
-    ConnectionSettings settings =
-        ConnectionSettings.at(node.uri()).withCredentials("guest", S3CRET);
+    MessagingBuilder settings = builder(node.uri()).credentials("guest", S3CRET);
 
     BrokerException e = failure(settings);
 
@@ -92,7 +95,7 @@ class ConnectingTest {
   @Test
   @NeedsRabbit
   void unknownVirtualHost_isReportedAsNotFound(RabbitNode node) {
-    BrokerException e = failure(ConnectionSettings.at(node.uri()).withVirtualHost("nowhere"));
+    BrokerException e = failure(builder("amqp://127.0.0.1:" + node.port() + "/nowhere"));
 
     assertThat(e.kind()).isEqualTo(Kind.NOT_FOUND);
     assertThat(e).hasMessageContaining("nowhere");
@@ -101,9 +104,10 @@ class ConnectingTest {
   @Test
   @NeedsRabbit
   void failureOfTheCredentialsSupplier_isReported(RabbitNode node) {
-    ConnectionSettings settings =
-        ConnectionSettings.at(node.uri())
-            .withCredentialsFrom(
+    MessagingBuilder settings =
+        builder(node.uri())
+            .credentials(
+                "guest",
                 () -> {
                   throw new IllegalStateException("the password vault is locked");
                 });
@@ -118,11 +122,9 @@ class ConnectingTest {
   @NeedsRabbit
   void secondAddress_isUsedIfTheFirstFails(RabbitNode node) throws IOException {
     try (Socket unusable = closedPort()) {
-      RabbitBroker broker =
-          RabbitBroker.connect(ConnectionSettings.at("amqp://" + address(unusable), node.uri()));
+      String broker = connectOnce(builder("amqp://" + address(unusable), node.uri()));
 
-      assertThat(broker.describe()).endsWith(" at 127.0.0.1:" + node.port());
-      broker.close(Duration.ofSeconds(5));
+      assertThat(broker).endsWith(" at 127.0.0.1:" + node.port());
     }
   }
 
@@ -133,8 +135,7 @@ class ConnectingTest {
       String one = address(first);
       String two = address(second);
 
-      assertThatThrownBy(
-              () -> RabbitBroker.connect(ConnectionSettings.at("amqp://" + one, "amqp://" + two)))
+      assertThatThrownBy(() -> connectOnce(builder("amqp://" + one, "amqp://" + two)))
           .hasMessageContaining(one + ": Connection refused")
           .hasMessageContaining(two + ": Connection refused");
     }

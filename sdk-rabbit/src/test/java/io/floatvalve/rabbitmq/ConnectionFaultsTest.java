@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.Brokers.builder;
+import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -66,11 +68,11 @@ class ConnectionFaultsTest {
                 Thread.sleep(100);
               }
             })) {
-      ConnectionSettings settings =
-          ConnectionSettings.at("amqps://127.0.0.1:" + server.getLocalPort())
-              .withConnectTimeout(Duration.ofSeconds(1));
+      MessagingBuilder settings =
+          builder("amqps://127.0.0.1:" + server.getLocalPort())
+              .connectionFactory(factory -> factory.setConnectionTimeout(1_000));
 
-      assertThatThrownBy(() -> RabbitBroker.connect(settings))
+      assertThatThrownBy(() -> connectOnce(settings))
           .hasMessageContaining("the TLS handshake took more than 1000 ms");
     }
   }
@@ -78,11 +80,9 @@ class ConnectionFaultsTest {
   @Test
   void loadBalancerWithoutBroker_isReportedAsUnreachable() throws Exception {
     try (ServerSocket server = listen(socket -> socket.getInputStream().read(new byte[10_000]))) {
-      ConnectionSettings settings =
-          ConnectionSettings.at("amqps://127.0.0.1:" + server.getLocalPort());
+      MessagingBuilder settings = builder("amqps://127.0.0.1:" + server.getLocalPort());
 
-      BrokerException e =
-          catchThrowableOfType(BrokerException.class, () -> RabbitBroker.connect(settings));
+      BrokerException e = catchThrowableOfType(BrokerException.class, () -> connectOnce(settings));
 
       assertThat(e.kind()).isEqualTo(BrokerException.Kind.UNREACHABLE);
     }

@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.Brokers.answersWithin;
+import static io.floatvalve.rabbitmq.Brokers.builder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -25,7 +27,11 @@ class CopySenderTest {
     server = ScriptedAmqpServer.start();
     connection =
         new SharedConnection(
-            ConnectionSettings.at(server.uri()).withRpcTimeout(Duration.ofSeconds(3)), "test", 0);
+            builder(server.uri())
+                .connectionFactory(answersWithin(Duration.ofSeconds(3)))
+                .connectionSettings(),
+            "test",
+            0);
     copies = new CopySender(connection, (opened, queue) -> {});
   }
 

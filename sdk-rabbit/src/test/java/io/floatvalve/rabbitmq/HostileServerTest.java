@@ -1,5 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.Brokers.answersWithin;
+import static io.floatvalve.rabbitmq.Brokers.builder;
+import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -207,14 +210,13 @@ class HostileServerTest {
   @ValueSource(longs = {1, 2, 3})
   void serverThatSendsRandomBytes_isReportedInTime(long seed) throws Exception {
     try (RandomBytesServer garbage = new RandomBytesServer(new Random(seed))) {
-      ConnectionSettings settings =
-          ConnectionSettings.at("amqp://user:s3cret@127.0.0.1:" + garbage.port())
-              .withConnectTimeout(Duration.ofSeconds(2))
-              .withRpcTimeout(Duration.ofSeconds(1));
+      MessagingBuilder settings =
+          builder("amqp://user:s3cret@127.0.0.1:" + garbage.port())
+              .connectionFactory(factory -> factory.setConnectionTimeout(2_000))
+              .connectionFactory(answersWithin(Duration.ofSeconds(1)));
       long start = System.nanoTime();
 
-      BrokerException e =
-          catchThrowableOfType(BrokerException.class, () -> RabbitBroker.connect(settings));
+      BrokerException e = catchThrowableOfType(BrokerException.class, () -> connectOnce(settings));
 
       assertThat(e.kind()).isIn(Kind.INVALID, Kind.UNREACHABLE);
       assertThat(e).hasMessageContaining("127.0.0.1:" + garbage.port() + ": ");

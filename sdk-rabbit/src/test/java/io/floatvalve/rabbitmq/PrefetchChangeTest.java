@@ -43,7 +43,7 @@ class PrefetchChangeTest {
     RabbitConsumerSettings unknown = RabbitConsumerSettings.defaults();
     return Stream.of(
         Arguments.of("classic", unknown),
-        Arguments.of("classic", unknown.withQueue(RabbitQueue.classic("any"))),
+        Arguments.of("classic", settings(RabbitQueue.classic("any"), false)),
         Arguments.of("quorum", unknown));
   }
 
@@ -261,9 +261,7 @@ class PrefetchChangeTest {
     RabbitQueue stream = RabbitQueue.stream(ConsumerFixture.newName("fixed"));
     for (RabbitConsumerSettings settings :
         new RabbitConsumerSettings[] {
-          RabbitConsumerSettings.defaults().withQueue(single),
-          RabbitConsumerSettings.defaults().withQueue(classic).withExclusive(true),
-          RabbitConsumerSettings.defaults().withQueue(stream)
+          settings(single, false), settings(classic, true), settings(stream, false)
         }) {
       RabbitQueue declared = java.util.Objects.requireNonNull(settings.queue());
       String queue = declared.name();
@@ -336,7 +334,7 @@ class PrefetchChangeTest {
               queue,
               4,
               1L << 30,
-              RabbitConsumerSettings.defaults().withAcknowledgementDelay(Duration.ofMinutes(1)));
+              new RabbitConsumerSettings(null, 0, false, null, Duration.ofMinutes(1), true));
       link.setPrefetch(100, 0);
       await().atMost(TIMEOUT).until(() -> link.waiting() == 3);
       for (int i = 0; i < 3; i++) {
@@ -396,5 +394,10 @@ class PrefetchChangeTest {
             });
     assertThat(handled[0]).isLessThan(64);
     link.close(TIMEOUT);
+  }
+
+  private static RabbitConsumerSettings settings(RabbitQueue queue, boolean exclusive) {
+    return new RabbitConsumerSettings(
+        queue, 0, exclusive, null, RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY, true);
   }
 }

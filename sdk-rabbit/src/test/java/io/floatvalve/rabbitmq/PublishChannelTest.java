@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.Brokers.broker;
+import static io.floatvalve.rabbitmq.Brokers.builder;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,7 +43,7 @@ class PublishChannelTest {
   private final String queue;
 
   PublishChannelTest(RabbitNode node) throws Exception {
-    broker = RabbitBroker.connect(node.uri());
+    broker = broker(builder(node.uri()));
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(node.uri());
     connection = factory.newConnection();
@@ -318,6 +320,10 @@ class PublishChannelTest {
 
   @Test
   void description_hasProductVersionAndAddress(RabbitNode node) {
+    broker.openPublish(
+        new PublishRequest(Address.queue("q"), 1, null, Duration.ofSeconds(30)),
+        new RecordingListener());
+
     assertThat(broker.describe())
         .isEqualTo("RabbitMQ " + node.version() + " at " + node.host() + ":" + node.port());
   }

@@ -1,101 +1,67 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.Brokers.builder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import java.security.NoSuchAlgorithmException;
-import java.time.Duration;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 
 class SettingsTest {
-  private final ConnectionSettings settings = ConnectionSettings.at("amqp://localhost");
+  private final MessagingBuilder settings = builder("amqp://localhost");
 
   @Test
   void defaults_areTheDocumentedOnes() {
-    assertThat(settings.virtualHost()).isEqualTo("/");
-    assertThat(settings.credentials()).isEqualTo(new Credentials("guest", "guest"));
-    assertThat(settings.hostNameVerification()).isTrue();
-    assertThat(settings.connectTimeout()).isEqualTo(Duration.ofSeconds(5));
-    assertThat(settings.heartbeat()).isEqualTo(Duration.ofSeconds(15));
-    assertThat(settings.rpcTimeout()).isEqualTo(Duration.ofSeconds(10));
-    assertThat(settings.connectionName()).isEqualTo("floatvalve");
-  }
+    var defaults = settings.connectionSettings();
+    var factory = new ClientFactory(defaults, defaults.credentials(), defaults.endpoints().get(0));
 
-  @Test
-  void changedSetting_doesNotChangeOthers() throws NoSuchAlgorithmException {
-    ConnectionSettings all =
-        ConnectionSettings.at("amqps://one/vh", "amqps://two")
-            .withSslContext(SSLContext.getDefault())
-            .withCredentials("user", "password")
-            .withHostNameVerification(false)
-            .withConnectTimeout(Duration.ofSeconds(1))
-            .withHeartbeat(Duration.ofSeconds(2))
-            .withRpcTimeout(Duration.ofSeconds(3))
-            .withConnectionName("orders")
-            .withVirtualHost("other");
-
-    assertThat(all.hosts()).isEqualTo("one:5671, two:5671");
-    assertThat(all.virtualHost()).isEqualTo("other");
-    assertThat(all.credentials()).isEqualTo(new Credentials("user", "password"));
-    assertThat(all.hostNameVerification()).isFalse();
-    assertThat(all.connectTimeout()).isEqualTo(Duration.ofSeconds(1));
-    assertThat(all.heartbeat()).isEqualTo(Duration.ofSeconds(2));
-    assertThat(all.rpcTimeout()).isEqualTo(Duration.ofSeconds(3));
-    assertThat(all.connectionName()).isEqualTo("orders");
+    assertThat(factory.getVirtualHost()).isEqualTo("/");
+    assertThat(defaults.credentials()).isEqualTo(new Credentials("guest", "guest"));
+    assertThat(factory.getConnectionTimeout()).isEqualTo(5_000);
+    assertThat(factory.getRequestedHeartbeat()).isEqualTo(15);
+    assertThat(factory.getChannelRpcTimeout()).isEqualTo(10_000);
+    assertThat(defaults.connectionName()).isEqualTo("floatvalve");
   }
 
   @Test
   void exceptionForInvalidValue_containsTheRangeAndTheValue() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> settings.withHeartbeat(Duration.ZERO))
-        .withMessage("heartbeat must be from PT1S to PT1H, was PT0S");
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> settings.withHeartbeat(Duration.ofMillis(1_500)))
-        .withMessage("heartbeat must be in whole seconds, was PT1.5S");
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> settings.withConnectTimeout(Duration.ofHours(2)))
-        .withMessage("connectTimeout must be from PT0.001S to PT1H, was PT2H");
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> settings.withRpcTimeout(Duration.ofNanos(1)))
-        .withMessage("rpcTimeout must be from PT0.001S to PT1H, was PT0.000000001S");
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> settings.withVirtualHost("v".repeat(256)))
+        .isThrownBy(() -> builder("amqp://localhost/" + "v".repeat(256)).connectionSettings())
         .withMessageStartingWith("virtualHost must be at most 255 bytes in UTF-8, has 256");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> settings.withConnectionName("c".repeat(256)))
+        .isThrownBy(() -> settings.name("c".repeat(256)).connectionSettings())
         .withMessageStartingWith("connectionName must be at most 255 bytes in UTF-8, has 256");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> settings.withCredentials("ü".repeat(128), "p"))
+        .isThrownBy(() -> settings.credentials("ü".repeat(128), "p").connectionSettings())
         .withMessage("username must be at most 255 bytes in UTF-8, has 256");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> settings.withCredentials("u", "p".repeat(7_001)))
+        .isThrownBy(() -> settings.credentials("u", "p".repeat(7_001)).connectionSettings())
         .withMessage("password must be at most 7000 bytes in UTF-8, has 7001");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> ConnectionSettings.at("amqp://" + "u".repeat(256) + "@localhost"))
+        .isThrownBy(() -> builder("amqp://" + "u".repeat(256) + "@localhost").connectionSettings())
         .withMessage("username must be at most 255 bytes in UTF-8, has 256");
   }
 
   @Test
   void sslContextWithoutTls_isRefused() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> settings.withSslContext(SSLContext.getDefault()))
+        .isThrownBy(() -> settings.sslContext(SSLContext.getDefault()).connectionSettings())
         .withMessageContaining("amqps://");
   }
 
   @Test
   void exceptionForContradictoryAddresses_containsNoPassword() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> ConnectionSettings.at("amqp://a/one", "amqp://b/two"))
+        .isThrownBy(() -> builder("amqp://a/one", "amqp://b/two").connectionSettings())
         .withMessageContaining("'one' and 'two'");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> ConnectionSettings.at("amqp://u:s3cret1@a", "amqp://u:s3cret2@b"))
+        .isThrownBy(() -> builder("amqp://u:s3cret1@a", "amqp://u:s3cret2@b").connectionSettings())
         .satisfies(e -> assertThat(e.getMessage()).doesNotContain("s3cret"));
   }
 
   @Test
   void credentialsInOneAddress_applyToAll() {
-    ConnectionSettings several = ConnectionSettings.at("amqp://a", "amqp://u:p@b/vh", "amqp://c");
+    var several = builder("amqp://a", "amqp://u:p@b/vh", "amqp://c").connectionSettings();
 
     assertThat(several.credentials()).isEqualTo(new Credentials("u", "p"));
     assertThat(several.virtualHost()).isEqualTo("vh");
@@ -104,7 +70,7 @@ class SettingsTest {
 
   @Test
   void password_isNotPrinted() {
-    ConnectionSettings secret = ConnectionSettings.at("amqp://user:s3cret@localhost");
+    var secret = builder("amqp://user:s3cret@localhost").connectionSettings();
 
     assertThat(secret.toString()).doesNotContain("s3cret");
     assertThat(secret.credentials().toString()).doesNotContain("s3cret");

@@ -1,5 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.Brokers.broker;
+import static io.floatvalve.rabbitmq.Brokers.builder;
+
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.Ordering;
@@ -18,7 +21,7 @@ final class SubscriptionFixture implements AutoCloseable, ReceiveLink.Listener {
   final List<String> events = new CopyOnWriteArrayList<>();
 
   SubscriptionFixture(RabbitNode node) {
-    broker = RabbitBroker.connect(node.uri());
+    broker = broker(builder(node.uri()));
   }
 
   ReceiveLink open(String queue, int handlers, long maxBytes, RabbitConsumerSettings settings) {

@@ -1,5 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.Brokers.broker;
+import static io.floatvalve.rabbitmq.Brokers.builder;
+import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
@@ -57,13 +60,13 @@ class TlsTest {
     return tlsProxy;
   }
 
-  private static ConnectionSettings at(int port, SSLContext context) {
-    return ConnectionSettings.at("amqps://localhost:" + port).withSslContext(context);
+  private static MessagingBuilder at(int port, SSLContext context) {
+    return builder("amqps://localhost:" + port).sslContext(context);
   }
 
   /** Checks that a publisher can connect and receives confirms. */
-  private static void assertAccepted(ConnectionSettings settings) throws Exception {
-    RabbitBroker broker = RabbitBroker.connect(settings);
+  private static void assertAccepted(MessagingBuilder settings) throws Exception {
+    RabbitBroker broker = broker(settings);
     try {
       RecordingListener recorded = new RecordingListener();
       PublishLink channel =
@@ -87,13 +90,12 @@ class TlsTest {
    * Tries to connect, which must fail. Returns the exception, after checking that it contains the
    * address but not the password.
    */
-  private static BrokerException refusal(ConnectionSettings settings) {
+  private static BrokerException refusal(MessagingBuilder settings) {
     BrokerException e =
         catchThrowableOfType(
-            BrokerException.class,
-            () -> RabbitBroker.connect(settings.withCredentials("guest", S3CRET)));
+            BrokerException.class, () -> connectOnce(settings.credentials("guest", S3CRET)));
     assertThat(e).isNotNull();
-    assertThat(e).hasMessageContaining(settings.hosts() + ": ");
+    assertThat(e).hasMessageContaining(settings.connectionSettings().hosts() + ": ");
     StringWriter trace = new StringWriter();
     e.printStackTrace(new PrintWriter(trace));
     assertThat(trace.toString()).doesNotContain(S3CRET);
@@ -110,14 +112,13 @@ class TlsTest {
   @Test
   void certificateOfAnotherHost_isRefused() throws Exception {
     try (TlsProxy tlsProxy = tlsProxy(TRUSTED_AUTHORITY.issue("elsewhere.test"))) {
-      ConnectionSettings settings = at(tlsProxy.port(), TRUSTED_AUTHORITY.context(null));
+      MessagingBuilder settings = at(tlsProxy.port(), TRUSTED_AUTHORITY.context(null));
 
       BrokerException e = refusal(settings);
 
       assertThat(e.kind()).isEqualTo(Kind.INVALID);
       assertThat(e).hasMessageContaining("the broker's certificate is for another host");
       assertThat(tlsProxy.clientsThatSentData()).isZero();
-      assertAccepted(settings.withHostNameVerification(false));
     }
   }
 
@@ -206,12 +207,12 @@ class TlsTest {
 
   @Test
   void plainConnectionToATlsPort_isReported() {
-    BrokerException e = refusal(ConnectionSettings.at("amqp://localhost:" + node.tlsPort()));
+    BrokerException e = refusal(builder("amqp://localhost:" + node.tlsPort()));
 
     assertThat(e.kind()).isEqualTo(Kind.INVALID);
     assertThat(e).hasMessageContaining("this port uses TLS, use amqps://");
     try (TlsProxy tlsProxy = tlsProxy(TRUSTED_AUTHORITY.issue("localhost"))) {
-      refusal(ConnectionSettings.at("amqp://localhost:" + tlsProxy.port()));
+      refusal(builder("amqp://localhost:" + tlsProxy.port()));
     }
   }
 }

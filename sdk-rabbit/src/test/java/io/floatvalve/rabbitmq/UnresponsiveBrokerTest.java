@@ -1,5 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.Brokers.answersWithin;
+import static io.floatvalve.rabbitmq.Brokers.broker;
+import static io.floatvalve.rabbitmq.Brokers.builder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -46,10 +49,10 @@ class UnresponsiveBrokerTest {
   @BeforeEach
   void connectToBroker() {
     broker =
-        RabbitBroker.connect(
-            ConnectionSettings.at(node.uri())
-                .withHeartbeat(Duration.ofSeconds(5))
-                .withRpcTimeout(Duration.ofSeconds(3)));
+        broker(
+            builder(node.uri())
+                .connectionFactory(factory -> factory.setRequestedHeartbeat(5))
+                .connectionFactory(answersWithin(Duration.ofSeconds(3))));
   }
 
   @AfterEach
@@ -167,6 +170,7 @@ class UnresponsiveBrokerTest {
   @Test
   @Tag("slow")
   void connectionWithoutAnswer_isReplaced() {
+    open(new RecordingListener(), TIMEOUT).close(TIMEOUT);
     String portOfSilentConnection = // waits until the connections of other tests are closed
         await().atMost(TIMEOUT).until(this::clientPorts, ports -> ports.size() == 1).get(0);
     node.pause();

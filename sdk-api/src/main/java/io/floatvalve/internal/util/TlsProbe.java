@@ -12,6 +12,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,18 +34,18 @@ public final class TlsProbe {
    * @return why TLS fails; null if it works, or if the host cannot be reached
    */
   public static @Nullable String findFailure(
-      SSLContext context, String host, int port, boolean verifyHost, Duration timeout) {
+      SSLSocketFactory sockets, String host, int port, boolean verifyHost, Duration timeout) {
     // If the broker rejects the client, it may reset the connection before this process has read
     // the reason. So try several times.
     for (int attempt = 1; attempt < MAX_ATTEMPTS; attempt++) {
       try {
-        return tryHandshake(context, host, port, verifyHost, timeout);
+        return tryHandshake(sockets, host, port, verifyHost, timeout);
       } catch (ResetException e) {
         // Try again.
       }
     }
     try {
-      return tryHandshake(context, host, port, verifyHost, timeout);
+      return tryHandshake(sockets, host, port, verifyHost, timeout);
     } catch (ResetException e) {
       return null;
     }
@@ -57,15 +58,14 @@ public final class TlsProbe {
 
   @SuppressWarnings("try") // `deadline` is never read, but closes the socket after the timeout
   private static @Nullable String tryHandshake(
-      SSLContext context, String host, int port, boolean verifyHost, Duration timeout)
+      SSLSocketFactory sockets, String host, int port, boolean verifyHost, Duration timeout)
       throws ResetException {
     int millis = (int) Math.max(1, timeout.toMillis());
     try (Socket raw = new Socket();
         SocketDeadline deadline = SocketDeadline.start(raw, timeout.multipliedBy(2))) {
       raw.connect(new InetSocketAddress(host, port), millis);
       raw.setSoTimeout(millis);
-      try (SSLSocket tls =
-          (SSLSocket) context.getSocketFactory().createSocket(raw, host, port, true)) {
+      try (SSLSocket tls = (SSLSocket) sockets.createSocket(raw, host, port, true)) {
         if (verifyHost) {
           SSLParameters parameters = tls.getSSLParameters();
           // Check the host name in the certificate. The algorithm is named after HTTPS, but it
