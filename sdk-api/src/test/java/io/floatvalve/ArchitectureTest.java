@@ -62,8 +62,8 @@ final class ArchitectureTest {
   }
 
   @Test
-  void adminPackage_usesOnlyTheJdk() {
-    check(subpackageUsesOnly("admin", "javax.net.ssl"));
+  void adminPackage_usesOnlyUtil() {
+    check(subpackageUsesOnly("admin", "javax.net.ssl", "io.floatvalve.internal.util"));
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.floatvalve.internal.health.BrokerStatistics.Member;
 import io.floatvalve.internal.health.BrokerStatistics.Spread;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.spi.Address;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,7 +18,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Reads statistics of topics and subscriptions from Pulsar's admin API. */
@@ -119,12 +120,15 @@ final class AdminReader implements BrokerStatisticsReader {
   /**
    * Creates a reader of the admin API.
    *
-   * @param token returns the bearer token for the admin API; null if the API needs none
+   * @param client has the token, the hosts that may receive it after a redirect, and the TLS
+   *     settings
    * @param interval the shortest time between two requests for the same topics
    */
-  static AdminReader of(String url, @Nullable Supplier<String> token, Duration interval) {
+  static AdminReader of(String url, ClientSettings client, Duration interval) {
+    Set<String> hosts = client.addresses().stream().map(URI::getHost).collect(Collectors.toSet());
     return new AdminReader(
-        new AdminHttp(url, () -> token == null ? "" : "Bearer " + token.get(), TIMEOUT, Set.of()),
+        new AdminHttp(
+            url, client::authorization, TIMEOUT, hosts, new TlsContexts(client)::forAdminApi),
         interval);
   }
 
@@ -138,12 +142,11 @@ final class AdminReader implements BrokerStatisticsReader {
   @Override
   public Optional<BrokerStatistics> of(
       List<Address> addresses, @Nullable String group, String name) {
-    if (addresses.stream().anyMatch(each -> each.kind() != Address.Kind.TOPIC)) {
-      return Optional.empty();
-    }
+    Request request = new Request(List.copyOf(addresses), group);
     return cache
-        .of(new Request(List.copyOf(addresses), group))
-        .map(answer -> toBrokerStatistics(answer.value(), answer.age(), group, name));
+        .of(request)
+        .map(answer -> toBrokerStatistics(answer.value(), answer.age(), group, name))
+        .or(() -> Optional.of(BrokerStatistics.unavailable(cache.whyEmpty(request))));
   }
 
   private CompletableFuture<Statistics> requestStatistics(Request request) {
@@ -311,11 +314,5 @@ final class AdminReader implements BrokerStatisticsReader {
       case "Exclusive", "Failover" -> Spread.ONE;
       default -> Spread.UNKNOWN;
     };
-  }
-
-  @Override
-  public String toString() {
-    String failure = cache.lastFailure();
-    return "Pulsar admin at " + http + (failure.isEmpty() ? "" : " (" + failure + ")");
   }
 }

@@ -196,6 +196,16 @@ final class ClientSettings {
     return path("tlsKeyFilePath");
   }
 
+  /** Returns what the application has passed to a method of {@link ClientBuilder}. */
+  <V> V value(String setting, V defaultValue) {
+    return values.get(setting, defaultValue);
+  }
+
+  /** Returns the {@code Authorization} header for the admin API, or an empty text. */
+  String authorization() {
+    return token == null ? "" : "Bearer " + token.get();
+  }
+
   private @Nullable Path path(String setting) {
     return values.find(setting) instanceof String file ? Path.of(file) : null;
   }

@@ -5,37 +5,19 @@ import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.util.TlsFailure;
 import io.floatvalve.internal.util.TlsProbe;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
-import java.security.KeyStore;
-import java.security.PrivateKey;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.spec.InvalidKeySpecException;
-import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
-import org.apache.pulsar.client.api.Authentication;
-import org.apache.pulsar.client.api.AuthenticationDataProvider;
-import org.apache.pulsar.client.api.PulsarClientException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,9 +38,6 @@ final class ConnectionCheck {
    */
   private static final byte[] PING = {0, 0, 0, 9, 0, 0, 0, 5, 8, 18, (byte) 0x92, 1, 0};
   private static final byte[] PONG = {0, 0, 0, 9, 0, 0, 0, 5, 8, 19, (byte) 0x9A, 1, 0};
-
-  private static final String PEM_DASHES = "-----";
-  private static final List<String> KEY_TYPES = List.of("RSA", "EC", "Ed25519");
 
   private final ClientSettings settings;
   private volatile boolean connectedBefore;
@@ -165,7 +144,7 @@ final class ConnectionCheck {
   private @Nullable String tlsProblem(URI address, CompletableFuture<?> opening) {
     SSLContext context;
     try {
-      context = context();
+      context = new TlsContexts(settings).fromPemFiles();
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
       String words = TlsFailure.explain(e);
       return words == null
@@ -210,103 +189,5 @@ final class ConnectionCheck {
     } catch (IOException e) {
       return false;
     }
-  }
-
-  /**
-   * Creates a TLS context from the certificates and keys that Pulsar's client uses. Returns null if
-   * the private key has an unknown format.
-   */
-  private @Nullable SSLContext context() throws GeneralSecurityException, IOException {
-    Certificate[] chain = null;
-    PrivateKey key = null;
-    Path certificate = settings.certificate();
-    Path privateKey = settings.privateKey();
-    Authentication authentication = settings.authentication();
-    if (certificate != null && privateKey != null) {
-      chain = certificates(certificate);
-      key = key(privateKey);
-      if (key == null) {
-        return null;
-      }
-    } else if (authentication != null && authentication.getAuthMethodName().equals("tls")) {
-      AuthenticationDataProvider data = authenticationData(authentication);
-      if (data == null) {
-        return null;
-      }
-      if (data.hasDataForTls()) {
-        chain = data.getTlsCertificates();
-        key = data.getTlsPrivateKey();
-        if (chain == null || key == null) {
-          return null; // the plugin uses a key store, which this class does not read
-        }
-      }
-    }
-    KeyManagerFactory clientKeys = null;
-    if (key != null && chain != null) {
-      KeyStore store = newKeyStore();
-      store.setKeyEntry("shown", key, new char[0], chain);
-      clientKeys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-      clientKeys.init(store, new char[0]);
-    }
-    TrustManagerFactory trusted = null;
-    Path file = settings.trustedCertificates();
-    if (file != null) {
-      KeyStore store = newKeyStore();
-      int count = 0;
-      for (Certificate each : certificates(file)) {
-        store.setCertificateEntry("trusted" + count++, each);
-      }
-      trusted = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trusted.init(store);
-    }
-    SSLContext context = SSLContext.getInstance("TLS");
-    context.init(
-        clientKeys == null ? null : clientKeys.getKeyManagers(),
-        trusted == null ? null : trusted.getTrustManagers(),
-        null);
-    return context;
-  }
-
-  @SuppressWarnings("deprecation") // the replacement needs a host name, which has no effect here
-  private static @Nullable AuthenticationDataProvider authenticationData(
-      Authentication authentication) {
-    try {
-      return authentication.getAuthData();
-    } catch (PulsarClientException | RuntimeException e) {
-      return null; // Pulsar's client reports this failure itself
-    }
-  }
-
-  private static KeyStore newKeyStore() throws GeneralSecurityException, IOException {
-    KeyStore store = KeyStore.getInstance("PKCS12");
-    store.load(null, new char[0]);
-    return store;
-  }
-
-  private static Certificate[] certificates(Path file) throws CertificateException, IOException {
-    try (InputStream in = Files.newInputStream(file)) {
-      return CertificateFactory.getInstance("X.509")
-          .generateCertificates(in)
-          .toArray(Certificate[]::new);
-    }
-  }
-
-  private static @Nullable PrivateKey key(Path file) throws IOException, GeneralSecurityException {
-    String text = Files.readString(file);
-    int begin = text.indexOf("BEGIN PRIVATE KEY" + PEM_DASHES);
-    int end = text.indexOf(PEM_DASHES + "END PRIVATE KEY");
-    if (begin < 0 || end < begin) {
-      return null;
-    }
-    String body = text.substring(text.indexOf(PEM_DASHES, begin) + PEM_DASHES.length(), end);
-    byte[] encoded = Base64.getMimeDecoder().decode(body.getBytes(StandardCharsets.US_ASCII));
-    for (String type : KEY_TYPES) {
-      try {
-        return KeyFactory.getInstance(type).generatePrivate(new PKCS8EncodedKeySpec(encoded));
-      } catch (InvalidKeySpecException e) {
-        // The key has another type.
-      }
-    }
-    return null;
   }
 }

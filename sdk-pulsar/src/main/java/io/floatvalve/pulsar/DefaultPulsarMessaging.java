@@ -24,7 +24,7 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
     this.name = settings.name == null ? broker.describe() : settings.name;
     String adminUrl = settings.adminUrl;
     if (adminUrl != null) {
-      useStatisticsReader(AdminReader.of(adminUrl, settings.token, ADMIN_INTERVAL));
+      useStatisticsReader(AdminReader.of(adminUrl, broker.settings(), ADMIN_INTERVAL));
     }
     broker.declarations().onRefused(this::reportRefusedDeclaration);
     broker.connect(CONNECT_INTERVAL, this::reportUnreachable, this::reportReachable);

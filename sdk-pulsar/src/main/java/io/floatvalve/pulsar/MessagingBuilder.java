@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Collects the settings of a {@link PulsarMessaging}. */
 final class MessagingBuilder implements PulsarMessaging.Builder {
   private @Nullable String serviceUrl;
-  @Nullable Supplier<String> token;
+  private @Nullable Supplier<String> token;
   private Consumer<ClientBuilder> client = settings -> {};
   @Nullable String adminUrl;
   @Nullable String name;

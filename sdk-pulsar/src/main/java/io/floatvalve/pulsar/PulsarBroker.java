@@ -279,6 +279,10 @@ final class PulsarBroker implements Broker {
         Failures.openFailureKind(cause), what + Failures.describe(cause), cause);
   }
 
+  ClientSettings settings() {
+    return settings;
+  }
+
   /** Returns the thread that regularly checks the connections of publishers and consumers. */
   ScheduledExecutorService scheduler() {
     return scheduler;

@@ -110,7 +110,8 @@ public interface PulsarMessaging extends Messaging {
     /**
      * Sets the address of the admin API, {@code http://host:port}. {@code explain} and {@code
      * health} then use the statistics of the broker too. The admin API receives the same token as
-     * the broker.
+     * the broker. After a redirect, the token is sent only to the hosts of {@link #serviceUrl}.
+     * With {@code https}, the certificates that are set in {@link #client} apply.
      */
     Builder adminUrl(String url);
 

@@ -53,7 +53,9 @@ final class AdminReaderTest {
         producer.send(new byte[10]);
       }
       assertThat(consumer.receive((int) TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isNotNull();
-      BrokerStatisticsReader reader = AdminReader.of(node.adminUrl(), null, Duration.ofMillis(200));
+      BrokerStatisticsReader reader =
+          AdminReader.of(
+              node.adminUrl(), ClientSettings.at(node.serviceUrl()), Duration.ofMillis(200));
       List<Address> addresses = List.of(Address.topic(topic));
 
       BrokerStatistics view =
@@ -83,7 +85,7 @@ final class AdminReaderTest {
       BrokerStatistics unknown =
           await()
               .atMost(TIMEOUT)
-              .until(() -> reader.of(addresses, "others", ""), v -> v.isPresent())
+              .until(() -> reader.of(addresses, "others", ""), v -> !v.orElseThrow().isEmpty())
               .get();
       assertThat(unknown.backlog()).isEmpty();
     }
@@ -100,7 +102,9 @@ final class AdminReaderTest {
     String topic = "limited-" + UUID.randomUUID();
     node.rest().createTopic(topic);
     node.rest().topicLimits(topic).setPublishRate(Rate.ofMessages(1_000_000));
-    BrokerStatisticsReader reader = AdminReader.of(node.adminUrl(), null, Duration.ofMillis(200));
+    BrokerStatisticsReader reader =
+        AdminReader.of(
+            node.adminUrl(), ClientSettings.at(node.serviceUrl()), Duration.ofMillis(200));
     List<Address> addresses = List.of(Address.topic(topic));
     boolean throttled = false;
     int pauses = 0;
@@ -131,12 +135,9 @@ final class AdminReaderTest {
 
   @Test
   void exceptionForInvalidAddress_doesNotContainItsPassword() {
-    assertThatThrownBy(() -> AdminReader.of("http://u:s3cret@h:1", null, TIMEOUT))
+    assertThatThrownBy(
+            () -> AdminReader.of("http://u:s3cret@h:1", ClientSettings.at("pulsar://h"), TIMEOUT))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("s3cret");
-    assertThat(
-            AdminReader.of("http://127.0.0.1:1", null, TIMEOUT)
-                .of(List.of(Address.queue("q")), null, ""))
-        .isEmpty();
   }
 }

@@ -40,6 +40,7 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
           Management.at(managementUri)
               .withCredentials(settings::credentials)
               .withVirtualHost(settings.virtualHost())
+              .withTls(settings::tls)
               .statisticsReader());
     }
     broker.declarations().onRefused(this::reportRefusedDeclaration);

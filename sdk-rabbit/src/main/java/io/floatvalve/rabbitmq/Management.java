@@ -7,7 +7,9 @@ import io.floatvalve.internal.health.BrokerStatisticsReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 
 /**
  * How to connect to RabbitMQ's management API. This API returns what AMQP does not: the backlog of
@@ -21,9 +23,15 @@ final class Management {
   private final Supplier<Credentials> credentials;
   private final String virtualHost;
   private final Duration interval;
+  private final Callable<SSLContext> tls;
 
   private Management(
-      String url, Supplier<Credentials> credentials, String virtualHost, Duration interval) {
+      String url,
+      Supplier<Credentials> credentials,
+      String virtualHost,
+      Duration interval,
+      Callable<SSLContext> tls) {
+    this.tls = tls;
     this.url = url;
     this.credentials = credentials;
     this.virtualHost = virtualHost;
@@ -39,7 +47,8 @@ final class Management {
    * @throws IllegalArgumentException if it is invalid, or contains a user or password
    */
   static Management at(String url) {
-    return new Management(url, () -> Credentials.GUEST, "/", Duration.ofSeconds(2));
+    return new Management(
+        url, () -> Credentials.GUEST, "/", Duration.ofSeconds(2), SSLContext::getDefault);
   }
 
   /**
@@ -47,16 +56,20 @@ final class Management {
    * monitoring} is needed to read alarms.
    */
   Management withCredentials(Supplier<Credentials> credentials) {
-    return new Management(url, credentials, virtualHost, interval);
+    return new Management(url, credentials, virtualHost, interval, tls);
   }
 
   Management withVirtualHost(String virtualHost) {
-    return new Management(url, credentials, virtualHost, interval);
+    return new Management(url, credentials, virtualHost, interval, tls);
+  }
+
+  Management withTls(Callable<SSLContext> tls) {
+    return new Management(url, credentials, virtualHost, interval, tls);
   }
 
   /** Sets the shortest time between two requests for the same queue. Default: 2 s. */
   Management withInterval(Duration interval) {
-    return new Management(url, credentials, virtualHost, interval);
+    return new Management(url, credentials, virtualHost, interval, tls);
   }
 
   /** Returns a reader of the broker's statistics. It does not have to be closed. */
@@ -65,7 +78,7 @@ final class Management {
   }
 
   private AdminHttp http() {
-    return new AdminHttp(url, this::authorization, TIMEOUT, null);
+    return new AdminHttp(url, this::authorization, TIMEOUT, null, tls);
   }
 
   private String authorization() {

@@ -45,7 +45,11 @@ final class ManagementViews implements BrokerStatisticsReader {
     if (addresses.size() != 1 || addresses.get(0).kind() == Address.Kind.TOPIC) {
       return Optional.empty();
     }
-    return cache.of(addresses.get(0)).map(last -> toStatistics(last.value(), last.age(), name));
+    Address address = addresses.get(0);
+    return cache
+        .of(address)
+        .map(last -> toStatistics(last.value(), last.age(), name))
+        .or(() -> Optional.of(BrokerStatistics.unavailable(cache.whyEmpty(address))));
   }
 
   private CompletableFuture<Answer> request(Address address) {
@@ -53,7 +57,8 @@ final class ManagementViews implements BrokerStatisticsReader {
     CompletableFuture<String> alarm =
         http.get("/api/nodes").handle((nodes, error) -> error == null ? alarm(nodes) : "");
     if (address.kind() != Address.Kind.QUEUE) {
-      return alarm.thenApply(raised -> new Answer(null, raised));
+      // Every user may send this request, so its failure is worth reporting.
+      return http.get("/api/whoami").thenCombine(alarm, (user, raised) -> new Answer(null, raised));
     }
     return http.get(
             "/api/queues/"
@@ -110,11 +115,5 @@ final class ManagementViews implements BrokerStatisticsReader {
       ownCounted |= own;
     }
     return queue.at("consumer_details").exists() ? view.withConsumers(members) : view;
-  }
-
-  @Override
-  public String toString() {
-    String failure = cache.lastFailure();
-    return "RabbitMQ management at " + http + (failure.isEmpty() ? "" : " (" + failure + ")");
   }
 }

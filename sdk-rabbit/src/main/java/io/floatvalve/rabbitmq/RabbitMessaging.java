@@ -84,7 +84,7 @@ public interface RabbitMessaging extends Messaging {
 
     /**
      * Sets the address of the management API. {@code explain} and {@code health} then use the
-     * statistics of the broker too.
+     * statistics of the broker too. With {@code https}, {@link #sslContext} applies.
      */
     Builder managementUri(String uri);
 

@@ -15,7 +15,6 @@ import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIf;
@@ -78,11 +77,11 @@ class ManagementViewsTest {
             .atMost(TIMEOUT)
             .until(
                 () -> {
-                  Optional<BrokerStatistics> none = refused.of(addresses, null, "");
-                  assertThat(none).isEmpty();
-                  return refused.toString().contains("401");
+                  BrokerStatistics none = refused.of(addresses, null, "").orElseThrow();
+                  assertThat(none.isEmpty()).isTrue();
+                  assertThat(none.source()).doesNotContain("s3cret");
+                  return none.source().contains("status 401");
                 });
-        assertThat(refused.toString()).doesNotContain("s3cret");
       }
     }
   }

@@ -2,6 +2,7 @@ package io.floatvalve.internal.admin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.floatvalve.internal.util.TlsFailure;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -10,17 +11,21 @@ import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +42,8 @@ public final class AdminHttp {
   private final Supplier<String> authorization;
   private final Duration timeout;
   private final @Nullable Set<String> trustedHosts;
-  private final HttpClient client;
+  private final Callable<SSLContext> tls;
+  private volatile @Nullable HttpClient client;
 
   /**
    * Creates a client. It does not connect before the first request.
@@ -49,18 +55,33 @@ public final class AdminHttp {
    * @param trustedHosts the hosts to which the {@code Authorization} header may be sent after a
    *     redirect, in addition to the host of {@code base}. Requests without this header follow all
    *     redirects. If null, no redirects are followed
+   * @param tls returns the TLS context for {@code https}; called for each request until it succeeds
    * @throws IllegalArgumentException if the address is invalid
    */
   public AdminHttp(
       String base,
       Supplier<String> authorization,
       Duration timeout,
-      @Nullable Set<String> trustedHosts) {
+      @Nullable Set<String> trustedHosts,
+      Callable<SSLContext> tls) {
     this.base = validated(base);
     this.authorization = authorization;
     this.timeout = timeout;
     this.trustedHosts = trustedHosts == null ? null : Set.copyOf(trustedHosts);
-    this.client =
+    this.tls = tls;
+  }
+
+  private HttpClient client() {
+    HttpClient known = client;
+    if (known == null) {
+      known = newClient();
+      client = known;
+    }
+    return known;
+  }
+
+  private HttpClient newClient() {
+    HttpClient.Builder builder =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(timeout)
@@ -68,8 +89,12 @@ public final class AdminHttp {
             .proxy(HttpClient.Builder.NO_PROXY)
             // The HttpClient would send the Authorization header to any host, so `send` follows
             // redirects itself.
-            .followRedirects(HttpClient.Redirect.NEVER)
-            .build();
+            .followRedirects(HttpClient.Redirect.NEVER);
+    try {
+      return (base.startsWith("https") ? builder.sslContext(tls.call()) : builder).build();
+    } catch (Exception e) {
+      throw new RequestException("the connection cannot be set up: " + e);
+    }
   }
 
   private static String validated(String base) {
@@ -103,23 +128,20 @@ public final class AdminHttp {
    *     URL and the reason
    */
   public CompletableFuture<Json> get(String path) {
-    String secret = authorization.get();
+
     AtomicReference<CompletableFuture<?>> currentRequest = new AtomicReference<>();
-    return send(URI.create(base + path), secret, MAX_REDIRECTS, currentRequest)
+    return CompletableFuture.completedFuture(URI.create(base + path))
+        .thenCompose(target -> send(target, secret(), MAX_REDIRECTS, currentRequest))
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
         .handle(
             (response, error) -> {
               if (error != null) {
                 CompletableFuture<?> pending = currentRequest.get();
                 boolean unused = pending != null && pending.cancel(true);
-                if (error instanceof CompletionException known
-                    && known.getCause() instanceof RedirectException) {
-                  throw failure(path, String.valueOf(known.getCause().getMessage()));
-                }
-                throw failure(path, error.getClass().getSimpleName());
+                throw failure(path, describe(error));
               }
               if (response.statusCode() != OK) {
-                throw failure(path, "status " + response.statusCode());
+                throw failure(path, describe(response.statusCode()));
               }
               try {
                 return Json.parse(response.body());
@@ -127,6 +149,42 @@ public final class AdminHttp {
                 throw failure(path, String.valueOf(e.getMessage()));
               }
             });
+  }
+
+  private String secret() {
+    String secret;
+    try {
+      secret = authorization.get().strip();
+    } catch (Throwable e) { // the code of the application can throw anything
+      throw new RequestException("the supplier of the credentials threw " + e.getClass().getName());
+    }
+    if (secret.chars().anyMatch(c -> c < ' ' || c > '~')) {
+      throw new RequestException("the credentials contain a character that HTTP does not allow");
+    }
+    return secret;
+  }
+
+  private static String describe(int status) {
+    return "status "
+        + status
+        + switch (status) {
+          case 401, 403 -> ", check the credentials and their permissions";
+          default -> REDIRECT_CODES.contains(status) ? ", a redirect that is not followed" : "";
+        };
+  }
+
+  private String describe(Throwable error) {
+    Throwable cause =
+        error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+    if (cause instanceof RequestException) {
+      return String.valueOf(cause.getMessage());
+    }
+    if (cause instanceof TimeoutException || cause instanceof HttpTimeoutException) {
+      return "no answer within " + timeout.toMillis() + " ms";
+    }
+    // The messages of other exceptions can repeat a header or the response.
+    String tlsFailure = TlsFailure.explain(cause);
+    return tlsFailure == null ? cause.getClass().getSimpleName() : tlsFailure;
   }
 
   private CompletableFuture<HttpResponse<String>> send(
@@ -140,7 +198,7 @@ public final class AdminHttp {
       request.header("Authorization", secret);
     }
     CompletableFuture<HttpResponse<String>> sent =
-        client.sendAsync(request.build(), info -> new LimitedBody());
+        client().sendAsync(request.build(), info -> new LimitedBody());
     currentRequest.set(sent);
     return sent.thenCompose(
         response -> {
@@ -160,15 +218,16 @@ public final class AdminHttp {
     try {
       next = from.resolve(location);
     } catch (IllegalArgumentException e) {
-      throw new RedirectException("the server redirects to an invalid address");
+      throw new RequestException("the server redirects to an invalid address");
     }
     String host = String.valueOf(next.getHost());
+    URI configured = URI.create(base);
     boolean known =
         secret.isEmpty()
-            || (host.equalsIgnoreCase(from.getHost()) && port(next) == port(from))
+            || (host.equalsIgnoreCase(configured.getHost()) && port(next) == port(configured))
             || (trustedHosts != null && trustedHosts.stream().anyMatch(host::equalsIgnoreCase));
     if (!known || !from.getScheme().equals(next.getScheme())) {
-      throw new RedirectException(
+      throw new RequestException(
           "redirect to "
               + next.getScheme()
               + "://"
@@ -183,11 +242,11 @@ public final class AdminHttp {
     return uri.getPort() >= 0 ? uri.getPort() : tls ? 443 : 80;
   }
 
-  /** Thrown for a redirect that must not be followed. */
-  private static final class RedirectException extends RuntimeException {
+  /** A failure whose message contains no secret. */
+  private static final class RequestException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    RedirectException(String why) {
+    RequestException(String why) {
       super(why);
     }
   }

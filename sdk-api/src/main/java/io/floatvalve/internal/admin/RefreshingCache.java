@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RefreshingCache<K, V> {
   private static final int MAX_KEYS = 10_000;
+  private static final String NO_ANSWER = "no answer yet";
 
   /**
    * A cached response.
@@ -32,6 +33,7 @@ public final class RefreshingCache<K, V> {
     private boolean requesting;
     private boolean requested;
     private volatile @Nullable Stored<V> last;
+    private volatile String whyEmpty = NO_ANSWER;
   }
 
   private final Duration every;
@@ -39,7 +41,6 @@ public final class RefreshingCache<K, V> {
   private final Function<K, CompletableFuture<V>> request;
   private final LongSupplier nanoTime;
   private final Map<K, Entry<V>> entries = new ConcurrentHashMap<>();
-  private volatile String lastFailure = "";
 
   /**
    * Creates an empty cache.
@@ -98,7 +99,6 @@ public final class RefreshingCache<K, V> {
     try {
       answer = request.apply(key);
     } catch (RuntimeException e) {
-      // For example, the application's credentials provider has failed.
       answer = CompletableFuture.failedFuture(e);
     }
     var unused =
@@ -106,9 +106,10 @@ public final class RefreshingCache<K, V> {
             (value, error) -> {
               if (error == null) {
                 entry.last = new Stored<>(value, now);
+                entry.whyEmpty = NO_ANSWER;
               } else {
                 Throwable cause = error.getCause() == null ? error : error.getCause();
-                lastFailure = String.valueOf(cause.getMessage());
+                entry.whyEmpty = String.valueOf(cause.getMessage());
               }
               synchronized (entry) {
                 entry.requesting = false;
@@ -116,8 +117,9 @@ public final class RefreshingCache<K, V> {
             });
   }
 
-  /** Returns the error text of the last failed request, or an empty string. */
-  public String lastFailure() {
-    return lastFailure;
+  /** Returns why {@link #of} has no response for a key, such as the error of its last request. */
+  public String whyEmpty(K key) {
+    Entry<V> entry = entries.get(key);
+    return entry == null ? NO_ANSWER : entry.whyEmpty;
   }
 }

@@ -280,6 +280,16 @@ public record BrokerStatistics(
         raised);
   }
 
+  /** Creates empty statistics, whose source is the reason why there are no others. */
+  public static BrokerStatistics unavailable(String reason) {
+    return from(reason, Duration.ZERO);
+  }
+
+  /** Returns whether everything is unknown. */
+  public boolean isEmpty() {
+    return equals(from(source, age));
+  }
+
   /** Returns how many messages were never delivered, or empty if the broker does not report it. */
   public OptionalLong undelivered() {
     return backlog.isPresent() && unacked.isPresent()

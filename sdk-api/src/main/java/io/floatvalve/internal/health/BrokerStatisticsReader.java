@@ -16,7 +16,8 @@ public interface BrokerStatisticsReader {
    * @param group the subscription of a consumer, or null
    * @param name the consumer's name at the broker, or empty if unknown. The consumer with this name
    *     is marked as {@link BrokerStatistics.Member#own}
-   * @return empty if there are no statistics, or if they are too old
+   * @return empty if no management API is set; {@link BrokerStatistics#unavailable} if it has no
+   *     recent answer
    */
   Optional<BrokerStatistics> of(List<Address> addresses, @Nullable String group, String name);
 }

@@ -65,7 +65,9 @@ final class Facts {
         current.lastLoss());
     addPause(facts, s.longestPause());
     BrokerStatistics view = s.view();
-    if (view != null) {
+    if (view != null && view.isEmpty()) {
+      facts.add(new Fact("at the broker", "unknown (" + view.source() + ")"));
+    } else if (view != null) {
       addBrokerStatistics(facts, view);
     } else if (ConsumerRules.looksIdle(s, ConsumerRules.SHORT_SILENCE)) {
       facts.add(
@@ -147,7 +149,9 @@ final class Facts {
     }
     addPause(facts, s.longestPause());
     BrokerStatistics view = s.view();
-    if (view != null) {
+    if (view != null && view.isEmpty()) {
+      facts.add(new Fact("at the broker", "unknown (" + view.source() + ")"));
+    } else if (view != null) {
       facts.add(new Fact("at the broker", words(view.backlog()) + " messages"));
       addStorage(facts, view);
     }

@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -78,7 +79,11 @@ final class AdminHttpTest {
 
   private AdminHttp client(Duration timeout, boolean redirected) {
     return new AdminHttp(
-        base() + "/", () -> "Bearer s3cret", timeout, redirected ? Set.of() : null);
+        base() + "/",
+        () -> "Bearer s3cret",
+        timeout,
+        redirected ? Set.of() : null,
+        SSLContext::getDefault);
   }
 
   private static Json get(AdminHttp client, String path) throws Exception {
@@ -98,7 +103,9 @@ final class AdminHttpTest {
   void request_hasNoAuthorizationHeader_withoutAPassword() throws Exception {
     addResponse("/x", 200, "{}");
 
-    assertThat(get(new AdminHttp(base(), () -> "", LONG, null), "/x").exists()).isTrue();
+    assertThat(
+            get(new AdminHttp(base(), () -> "", LONG, null, SSLContext::getDefault), "/x").exists())
+        .isTrue();
     assertThat(authorizationHeaders).containsExactly("null");
   }
 
@@ -165,7 +172,12 @@ final class AdminHttpTest {
         .hasMessageContaining("/away: redirect to http://localhost not followed");
     assertThat(authorizationHeaders).isEmpty();
     AdminHttp named =
-        new AdminHttp(base(), () -> "Bearer s3cret", LONG, Set.of("localhost", "more"));
+        new AdminHttp(
+            base(),
+            () -> "Bearer s3cret",
+            LONG,
+            Set.of("localhost", "more"),
+            SSLContext::getDefault);
     assertThat(get(named, "/away").at("here").isTrue()).isTrue();
     assertThat(authorizationHeaders).containsExactly("Bearer s3cret");
   }
@@ -197,12 +209,15 @@ final class AdminHttpTest {
   @Test
   void proxyOfTheJvm_isNotUsed() throws Exception {
     addResponse("/x", 200, "{}");
+    HttpServer proxy = serve(); // answers every request with 404
+    proxy.start();
     ProxySelector before = ProxySelector.getDefault();
-    ProxySelector.setDefault(ProxySelector.of(InetSocketAddress.createUnresolved("127.0.0.1", 1)));
+    ProxySelector.setDefault(ProxySelector.of(proxy.getAddress()));
     try {
       assertThat(get(client(LONG, false), "/x").exists()).isTrue();
     } finally {
       ProxySelector.setDefault(before);
+      proxy.stop(0);
     }
   }
 
@@ -247,7 +262,7 @@ final class AdminHttpTest {
         "http://a b s3cret"
       })
   void exceptionForAnInvalidAddress_doesNotContainItsPassword(String address) {
-    assertThatThrownBy(() -> new AdminHttp(address, () -> "", LONG, null))
+    assertThatThrownBy(() -> new AdminHttp(address, () -> "", LONG, null, SSLContext::getDefault))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("s3cret")
         .hasNoCause();

@@ -70,9 +70,12 @@ final class RefreshingCacheTest {
     requests.get(1).completeExceptionally(new IOException("status 401"));
 
     assertThat(known.of("q")).map(RefreshingCache.Cached::value).contains("one");
-    assertThat(known.lastFailure()).isEqualTo("status 401");
+    assertThat(known.whyEmpty("q")).isEqualTo("status 401");
     now += EVERY.toNanos();
     known.of("q");
     assertThat(requests).as("requests, including one after the failure").hasSize(3);
+    assertThat(known.whyEmpty("other")).isEqualTo("no answer yet");
+    requests.get(2).complete("two");
+    assertThat(known.whyEmpty("q")).isEqualTo("no answer yet");
   }
 }
