@@ -68,11 +68,6 @@ final class ClientSettings {
     }
   }
 
-  /** Returns the default settings for this address. */
-  static ClientSettings at(String serviceUrl) {
-    return new ClientSettings(serviceUrl, null, settings -> {});
-  }
-
   private static String requireValid(String serviceUrl) {
     if (!serviceUrl.startsWith("pulsar://") && !serviceUrl.startsWith(TLS)) {
       throw new IllegalArgumentException("serviceUrl must begin with pulsar:// or pulsar+ssl://");

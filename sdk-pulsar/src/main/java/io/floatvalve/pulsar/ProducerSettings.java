@@ -41,11 +41,6 @@ final class ProducerSettings {
     this.custom = new NativeSettings<>(ProducerBuilder.class, RESERVED, settings);
   }
 
-  /** Returns the defaults, without a schema. */
-  static ProducerSettings defaults() {
-    return new ProducerSettings(null, settings -> {});
-  }
-
   /**
    * A builder with all settings of a Pulsar producer.
    *

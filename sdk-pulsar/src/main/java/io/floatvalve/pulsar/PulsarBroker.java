@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -22,7 +23,6 @@ import java.util.stream.Collectors;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.PulsarClientException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -143,10 +143,9 @@ final class PulsarBroker implements Broker {
         deadline -> {
           declarations.repeatStoredDeclarations(deadline);
           ProducerSettings settings =
-              nativeSettings(
-                  request.nativeSettings(), ProducerSettings.class, ProducerSettings.defaults());
+              (ProducerSettings) Objects.requireNonNull(request.nativeSettings());
           PulsarClient client = client(Purpose.PUBLISH);
-          String topic = topic(request.address());
+          String topic = TopicNames.persistent(request.address().name());
           ProducerSettings.ConfiguredBuilder configured = settings.configure(client, topic);
           CompletableFuture<Producer<byte[]>> opening = configured.builder().createAsync();
           try {
@@ -164,13 +163,6 @@ final class PulsarBroker implements Broker {
         });
   }
 
-  private static String topic(Address address) {
-    if (address.kind() != Address.Kind.TOPIC) {
-      throw new BrokerException(Kind.INVALID, address + " is not a topic", null);
-    }
-    return TopicNames.persistent(address.name());
-  }
-
   @Override
   public ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
     String from = request.addresses().stream().map(Address::name).collect(Collectors.joining(", "));
@@ -179,10 +171,7 @@ final class PulsarBroker implements Broker {
         request.timeout(),
         deadline -> {
           SubscriptionSettings settings =
-              nativeSettings(
-                  request.nativeSettings(),
-                  SubscriptionSettings.class,
-                  SubscriptionSettings.defaults());
+              (SubscriptionSettings) Objects.requireNonNull(request.nativeSettings());
           Subscription subscription =
               new Subscription(client(Purpose.CONSUME), scheduler, request, settings, resizable);
           declarations.repeatStoredDeclarations(deadline);
@@ -204,16 +193,6 @@ final class PulsarBroker implements Broker {
             throw e;
           }
         });
-  }
-
-  private static <T> T nativeSettings(@Nullable Object set, Class<T> type, T defaults) {
-    if (set == null) {
-      return defaults;
-    }
-    if (type.isInstance(set)) {
-      return type.cast(set);
-    }
-    throw new BrokerException(Kind.INVALID, "these settings are not for Pulsar: " + set, null);
   }
 
   static <T> T await(CompletableFuture<T> future, long deadline)

@@ -79,7 +79,7 @@ final class Subscription {
     this.settings = settings;
     this.resizable = resizable;
     Set<String> all = new LinkedHashSet<>();
-    request.addresses().forEach(each -> all.add(persistentTopic(each)));
+    request.addresses().forEach(each -> all.add(TopicNames.persistent(each.name())));
     topics = List.copyOf(all);
     String group = request.group();
     if (group == null) {
@@ -93,17 +93,10 @@ final class Subscription {
     deadLetterTopic =
         requested == null
             ? TopicNames.deadLetterTopic(topics.get(0), name)
-            : persistentTopic(requested);
+            : TopicNames.persistent(requested.name());
     values = settings.custom().applyTo(client.newConsumer());
     consumerName =
         values.get("consumerName", "floatvalve-" + UUID.randomUUID().toString().substring(0, 8));
-  }
-
-  private static String persistentTopic(Address address) {
-    if (address.kind() != Address.Kind.TOPIC) {
-      throw invalid(address + " is not a topic");
-    }
-    return TopicNames.persistent(address.name());
   }
 
   private static SubscriptionType type(Ordering ordering, @Nullable SubscriptionType requested) {

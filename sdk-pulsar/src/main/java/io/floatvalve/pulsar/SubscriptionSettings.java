@@ -50,19 +50,6 @@ record SubscriptionSettings(
           "cryptoFailureAction",
           "decryptFailListener");
 
-  static SubscriptionSettings defaults() {
-    return with(settings -> {});
-  }
-
-  /**
-   * Returns the default settings with the application's changes to the settings of Pulsar's
-   * consumer.
-   */
-  static SubscriptionSettings with(Consumer<ConsumerBuilder<?>> settings) {
-    return new SubscriptionSettings(
-        null, SubscriptionInitialPosition.Earliest, null, custom(settings));
-  }
-
   static NativeSettings<ConsumerBuilder<?>> custom(Consumer<ConsumerBuilder<?>> settings) {
     return new NativeSettings<>(ConsumerBuilder.class, RESERVED, settings);
   }

@@ -55,7 +55,7 @@ final class AdminReaderTest {
       assertThat(consumer.receive((int) TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isNotNull();
       BrokerStatisticsReader reader =
           AdminReader.of(
-              node.adminUrl(), ClientSettings.at(node.serviceUrl()), Duration.ofMillis(200));
+              node.adminUrl(), BrokerFixture.at(node.serviceUrl()), Duration.ofMillis(200));
       List<Address> addresses = List.of(Address.topic(topic));
 
       BrokerStatistics view =
@@ -104,7 +104,7 @@ final class AdminReaderTest {
     node.rest().topicLimits(topic).setPublishRate(Rate.ofMessages(1_000_000));
     BrokerStatisticsReader reader =
         AdminReader.of(
-            node.adminUrl(), ClientSettings.at(node.serviceUrl()), Duration.ofMillis(200));
+            node.adminUrl(), BrokerFixture.at(node.serviceUrl()), Duration.ofMillis(200));
     List<Address> addresses = List.of(Address.topic(topic));
     boolean throttled = false;
     int pauses = 0;
@@ -136,7 +136,7 @@ final class AdminReaderTest {
   @Test
   void exceptionForInvalidAddress_doesNotContainItsPassword() {
     assertThatThrownBy(
-            () -> AdminReader.of("http://u:s3cret@h:1", ClientSettings.at("pulsar://h"), TIMEOUT))
+            () -> AdminReader.of("http://u:s3cret@h:1", BrokerFixture.at("pulsar://h"), TIMEOUT))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("s3cret");
   }

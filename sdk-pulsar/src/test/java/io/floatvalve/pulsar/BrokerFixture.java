@@ -85,6 +85,10 @@ final class BrokerFixture implements AutoCloseable {
     return "persistent://" + name;
   }
 
+  static ClientSettings at(String serviceUrl) {
+    return new ClientSettings(serviceUrl, null, settings -> {});
+  }
+
   static ClientSettings through(FaultProxy proxy) {
     return through(proxy, settings -> {});
   }
@@ -126,16 +130,26 @@ final class BrokerFixture implements AutoCloseable {
     return what + "-" + NAMES.incrementAndGet();
   }
 
+  static SubscriptionSettings subscription() {
+    return subscription(settings -> {});
+  }
+
+  static SubscriptionSettings subscription(Consumer<ConsumerBuilder<?>> settings) {
+    return type(null, settings);
+  }
+
   static SubscriptionSettings type(SubscriptionType type) {
     return type(type, settings -> {});
   }
 
-  static SubscriptionSettings type(SubscriptionType type, Consumer<ConsumerBuilder<?>> settings) {
+  static SubscriptionSettings type(
+      @Nullable SubscriptionType type, Consumer<ConsumerBuilder<?>> settings) {
     return new SubscriptionSettings(
         type, SubscriptionInitialPosition.Earliest, null, SubscriptionSettings.custom(settings));
   }
 
-  static ReceiveRequest request(String topic, Ordering ordering, @Nullable Object nativeSettings) {
+  static ReceiveRequest request(
+      String topic, Ordering ordering, SubscriptionSettings nativeSettings) {
     return new ReceiveRequest(
         List.of(Address.topic(topic)),
         "s",
@@ -161,7 +175,7 @@ final class BrokerFixture implements AutoCloseable {
   }
 
   ReceiveLink open(String topic) {
-    return open(request(topic, Ordering.NONE, SubscriptionSettings.defaults()));
+    return open(request(topic, Ordering.NONE, subscription()));
   }
 
   ReceiveLink openWithoutRetries(String topic) {

@@ -242,7 +242,7 @@ final class ConsumerFaultsTest {
       ReceiveLink link =
           fixture.open(
               BrokerFixture.request(
-                  topic, Ordering.NONE, SubscriptionSettings.with(c -> c.cryptoKeyReader(keys))));
+                  topic, Ordering.NONE, BrokerFixture.subscription(c -> c.cryptoKeyReader(keys))));
       link.setPrefetch(4, 0);
       assertThat(copy(link, fixture.receive(link, 1).get(0), true)).isEmpty();
 
@@ -364,7 +364,7 @@ final class ConsumerFaultsTest {
         BrokerFixture.pulsarClient(node).newProducer().topic(topic).create()) {
       producer.send(new byte[10]);
     }
-    PulsarBroker broker = new PulsarBroker(ClientSettings.at(node.serviceUrl()));
+    PulsarBroker broker = new PulsarBroker(BrokerFixture.at(node.serviceUrl()));
     try {
       assertThatThrownBy(() -> broker.openPublish(publishRequest(topic), listenerThatDoesNothing()))
           .hasMessageContaining("backlog");

@@ -77,7 +77,7 @@ final class HostileServerTest {
 
   private static ReceiveRequest request() {
     ReceiveRequest like =
-        BrokerFixture.request("hostile", Ordering.NONE, SubscriptionSettings.defaults());
+        BrokerFixture.request("hostile", Ordering.NONE, BrokerFixture.subscription());
     return new ReceiveRequest(
         List.copyOf(like.addresses()),
         like.group(),

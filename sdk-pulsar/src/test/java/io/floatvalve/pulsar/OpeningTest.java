@@ -43,7 +43,7 @@ final class OpeningTest {
       Address from,
       @Nullable String group,
       Ordering ordering,
-      @Nullable Object nativeSettings,
+      SubscriptionSettings nativeSettings,
       Duration timeout) {
     return new ReceiveRequest(
         List.of(from),
@@ -62,39 +62,43 @@ final class OpeningTest {
   }
 
   @Test
-  void contradictorySettings_areRefusedBeforeConnecting() {
-    PulsarBroker broker = new PulsarBroker(ClientSettings.at("pulsar://127.0.0.1:1"));
-    try {
-      Address topic = Address.topic("t");
-      var shared = BrokerFixture.type(SubscriptionType.Shared);
+  void contradictorySettings_areRefusedBeforeConnecting() throws Exception {
+    try (Socket closed = new Socket()) { // bound, but not listening
+      closed.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      PulsarBroker broker =
+          new PulsarBroker(BrokerFixture.at("pulsar://127.0.0.1:" + closed.getLocalPort()));
+      try {
+        Address topic = Address.topic("t");
+        var shared = BrokerFixture.type(SubscriptionType.Shared);
 
-      BrokerException ordering =
-          openingFailure(broker, request(topic, "s", Ordering.TOTAL, shared, TIMEOUT));
-      assertThat(ordering.kind()).isEqualTo(Kind.INVALID);
-      assertThat(ordering).hasMessageContainingAll("Failover", "Shared", "127.0.0.1:1");
+        BrokerException ordering =
+            openingFailure(broker, request(topic, "s", Ordering.TOTAL, shared, TIMEOUT));
+        assertThat(ordering.kind()).isEqualTo(Kind.INVALID);
+        assertThat(ordering)
+            .hasMessageContainingAll("Failover", "Shared", "127.0.0.1:" + closed.getLocalPort());
 
-      BrokerException nonPersistent =
-          openingFailure(
-              broker,
-              request(
-                  Address.topic("non-persistent://public/default/t"),
-                  "s",
-                  Ordering.NONE,
-                  null,
-                  TIMEOUT));
-      assertThat(nonPersistent.kind()).isEqualTo(Kind.INVALID);
-      assertThat(nonPersistent).hasMessageContaining("non-persistent topics are not supported");
+        BrokerException nonPersistent =
+            openingFailure(
+                broker,
+                request(
+                    Address.topic("non-persistent://public/default/t"),
+                    "s",
+                    Ordering.NONE,
+                    BrokerFixture.subscription(),
+                    TIMEOUT));
+        assertThat(nonPersistent.kind()).isEqualTo(Kind.INVALID);
+        assertThat(nonPersistent).hasMessageContaining("non-persistent topics are not supported");
 
-      assertThat(openingFailure(broker, request(topic, null, Ordering.NONE, null, TIMEOUT)).kind())
-          .isEqualTo(Kind.INVALID);
-      assertThat(
-              openingFailure(broker, request(Address.queue("q"), "s", Ordering.NONE, null, TIMEOUT))
-                  .kind())
-          .isEqualTo(Kind.INVALID);
-      assertThat(openingFailure(broker, request(topic, "s", Ordering.NONE, "what", TIMEOUT)).kind())
-          .isEqualTo(Kind.INVALID);
-    } finally {
-      broker.close(BrokerFixture.CLOSE_TIMEOUT);
+        assertThat(
+                openingFailure(
+                        broker,
+                        request(topic, null, Ordering.NONE, BrokerFixture.subscription(), TIMEOUT))
+                    .kind())
+            .isEqualTo(Kind.INVALID);
+
+      } finally {
+        broker.close(BrokerFixture.CLOSE_TIMEOUT);
+      }
     }
   }
 
@@ -103,28 +107,34 @@ final class OpeningTest {
    * Floatvalve must try again later, as it does with an unreachable broker.
    */
   @Test
-  void failedStartOfTheClient_isTreatedLikeAnUnreachableBroker() {
-    Authentication failing =
-        (Authentication)
-            Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {Authentication.class},
-                (proxy, method, arguments) -> {
-                  if (method.getName().equals("start")) {
-                    throw new IllegalStateException("failed to create a child event loop");
-                  }
-                  return null;
-                });
-    PulsarBroker broker =
-        new PulsarBroker(
-            new ClientSettings(
-                "pulsar://127.0.0.1:1", null, client -> client.authentication(failing)));
-    try {
-      ReceiveRequest request = request(Address.topic("t"), "s", Ordering.NONE, null, TIMEOUT);
+  void failedStartOfTheClient_isTreatedLikeAnUnreachableBroker() throws Exception {
+    try (Socket closed = new Socket()) { // bound, but not listening
+      closed.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      Authentication failing =
+          (Authentication)
+              Proxy.newProxyInstance(
+                  getClass().getClassLoader(),
+                  new Class<?>[] {Authentication.class},
+                  (proxy, method, arguments) -> {
+                    if (method.getName().equals("start")) {
+                      throw new IllegalStateException("failed to create a child event loop");
+                    }
+                    return null;
+                  });
+      PulsarBroker broker =
+          new PulsarBroker(
+              new ClientSettings(
+                  "pulsar://127.0.0.1:" + closed.getLocalPort(),
+                  null,
+                  client -> client.authentication(failing)));
+      try {
+        ReceiveRequest request =
+            request(Address.topic("t"), "s", Ordering.NONE, BrokerFixture.subscription(), TIMEOUT);
 
-      assertThat(openingFailure(broker, request).kind()).isEqualTo(Kind.UNREACHABLE);
-    } finally {
-      broker.close(Duration.ZERO);
+        assertThat(openingFailure(broker, request).kind()).isEqualTo(Kind.UNREACHABLE);
+      } finally {
+        broker.close(Duration.ZERO);
+      }
     }
   }
 
@@ -133,12 +143,17 @@ final class OpeningTest {
     try (Socket closed = new Socket()) { // bound, but not listening
       closed.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       int port = closed.getLocalPort();
-      PulsarBroker broker = new PulsarBroker(ClientSettings.at("pulsar://127.0.0.1:" + port));
+      PulsarBroker broker = new PulsarBroker(BrokerFixture.at("pulsar://127.0.0.1:" + port));
       try {
         BrokerException e =
             openingFailure(
                 broker,
-                request(Address.topic("t"), "s", Ordering.NONE, null, Duration.ofMillis(500)));
+                request(
+                    Address.topic("t"),
+                    "s",
+                    Ordering.NONE,
+                    BrokerFixture.subscription(),
+                    Duration.ofMillis(500)));
 
         assertThat(e.kind()).isEqualTo(Kind.UNREACHABLE);
         assertThat(e).hasMessageContaining("127.0.0.1:" + port);
@@ -150,7 +165,7 @@ final class OpeningTest {
 
   @Test
   void secondExclusiveConsumer_isReportedAsConflict(PulsarNode node) {
-    PulsarBroker broker = new PulsarBroker(ClientSettings.at(node.serviceUrl()));
+    PulsarBroker broker = new PulsarBroker(BrokerFixture.at(node.serviceUrl()));
     try {
       ReceiveRequest request =
           request(
@@ -170,9 +185,11 @@ final class OpeningTest {
   @Test
   void unknownTopic_isReportedAsNotFound(PulsarNode node) {
     Address topic = Address.topic(BrokerFixture.namespaceWithoutTopicCreation(node) + "/nowhere");
-    PulsarBroker broker = new PulsarBroker(ClientSettings.at(node.serviceUrl()));
+    PulsarBroker broker = new PulsarBroker(BrokerFixture.at(node.serviceUrl()));
     try {
-      BrokerException e = openingFailure(broker, request(topic, "s", Ordering.NONE, null, TIMEOUT));
+      BrokerException e =
+          openingFailure(
+              broker, request(topic, "s", Ordering.NONE, BrokerFixture.subscription(), TIMEOUT));
 
       assertThat(e.kind()).isEqualTo(Kind.NOT_FOUND);
       assertThat(e).hasMessageContaining("nowhere");
@@ -190,7 +207,7 @@ final class OpeningTest {
             client -> client.authentication(AuthenticationFactory.token("s3cret")));
 
     assertThat(settings.toString()).contains("localhost:6650").doesNotContain("s3cret");
-    assertThatThrownBy(() -> ClientSettings.at("pulsar://me:s3cret@localhost:6650"))
+    assertThatThrownBy(() -> BrokerFixture.at("pulsar://me:s3cret@localhost:6650"))
         .isInstanceOf(IllegalArgumentException.class)
         .message()
         .doesNotContain("s3cret");

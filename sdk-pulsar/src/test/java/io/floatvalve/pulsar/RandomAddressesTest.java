@@ -57,7 +57,7 @@ final class RandomAddressesTest {
     for (int i = 0; i < 2_000; i++) {
       String address = address(random);
       try {
-        ClientSettings settings = ClientSettings.at(address);
+        ClientSettings settings = BrokerFixture.at(address);
         parsed++;
         // The hosts must not contain the user, the password or a query.
         assertThat(settings.hosts()).matches("[^/?#@\\s]+/?");

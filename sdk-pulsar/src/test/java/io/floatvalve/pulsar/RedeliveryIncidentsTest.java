@@ -117,7 +117,7 @@ final class RedeliveryIncidentsTest {
               BrokerFixture.request(
                   topic,
                   Ordering.NONE,
-                  SubscriptionSettings.with(
+                  BrokerFixture.subscription(
                       c ->
                           c.isAckReceiptEnabled(true)
                               .acknowledgmentGroupTime(0, TimeUnit.SECONDS))),
@@ -192,7 +192,7 @@ final class RedeliveryIncidentsTest {
         BrokerFixture.RecordingListener listener = new BrokerFixture.RecordingListener();
         ReceiveLink link =
             broker.openReceive(
-                BrokerFixture.request(topic, Ordering.NONE, SubscriptionSettings.defaults()),
+                BrokerFixture.request(topic, Ordering.NONE, BrokerFixture.subscription()),
                 listener);
         link.setPrefetch(4, 0);
         List<Received> received = receive(link, 5);

@@ -151,8 +151,7 @@ final class SecurityTest {
               BrokerException.class,
               () ->
                   broker.openReceive(
-                      BrokerFixture.request(
-                          "secured", Ordering.NONE, SubscriptionSettings.defaults()),
+                      BrokerFixture.request("secured", Ordering.NONE, BrokerFixture.subscription()),
                       new BrokerFixture.RecordingListener()));
       assertThat(e).isNotNull();
       assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(TIMEOUT.dividedBy(2));
@@ -304,7 +303,7 @@ final class SecurityTest {
         var unused =
             broker.openReceive(
                 BrokerFixture.request(
-                    topic("expired"), Ordering.NONE, SubscriptionSettings.defaults()),
+                    topic("expired"), Ordering.NONE, BrokerFixture.subscription()),
                 listener);
         token.set(PulsarTokens.issue("root", Duration.ofHours(-1)));
 

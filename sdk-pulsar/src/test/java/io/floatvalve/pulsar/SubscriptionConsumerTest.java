@@ -289,7 +289,9 @@ final class SubscriptionConsumerTest {
       ReceiveLink link =
           fixture.open(
               BrokerFixture.request(
-                  topic, Ordering.NONE, SubscriptionSettings.with(c -> intercept(c, interceptor))));
+                  topic,
+                  Ordering.NONE,
+                  BrokerFixture.subscription(c -> intercept(c, interceptor))));
       link.setPrefetch(30, 0);
       await().atMost(TIMEOUT).until(() -> link.waiting() == 25);
 
@@ -347,7 +349,7 @@ final class SubscriptionConsumerTest {
               BrokerFixture.request(
                   topic,
                   Ordering.NONE,
-                  SubscriptionSettings.with(
+                  BrokerFixture.subscription(
                       c -> intercept(c, new ArrivalInterceptor(arrived::add)))));
       link.setPrefetch(10, 0);
       await().atMost(TIMEOUT).until(() -> link.waiting() == 2);
@@ -435,7 +437,7 @@ final class SubscriptionConsumerTest {
               BrokerFixture.request(
                   topic,
                   Ordering.NONE,
-                  SubscriptionSettings.with(c -> c.acknowledgmentGroupTime(1, TimeUnit.MINUTES))));
+                  BrokerFixture.subscription(c -> c.acknowledgmentGroupTime(1, TimeUnit.MINUTES))));
       link.setPrefetch(20, 0);
       fixture.receive(link, 20).forEach(link::ack);
       assertThat(fixture.tap.frames(PulsarFrame.Ack.class)).isEmpty();
@@ -463,7 +465,7 @@ final class SubscriptionConsumerTest {
               BrokerFixture.request(
                   topic,
                   Ordering.NONE,
-                  SubscriptionSettings.with(c -> c.isAckReceiptEnabled(true))));
+                  BrokerFixture.subscription(c -> c.isAckReceiptEnabled(true))));
       link.setPrefetch(20, 0);
       List<Received> received = fixture.receive(link, 20);
       fixture.proxy.stall(FaultProxy.Direction.FROM_BROKER);
@@ -482,8 +484,7 @@ final class SubscriptionConsumerTest {
       String topic = topic("total");
       fixture.send(topic, 0, 300);
       ReceiveLink link =
-          fixture.open(
-              BrokerFixture.request(topic, Ordering.TOTAL, SubscriptionSettings.defaults()));
+          fixture.open(BrokerFixture.request(topic, Ordering.TOTAL, BrokerFixture.subscription()));
       assertThat(link.traits().requeues()).isFalse();
       assertThat(link.traits().copies()).isFalse();
       link.setPrefetch(20, 0);
