@@ -60,6 +60,9 @@ public final class PulsarNode implements AutoCloseable {
    */
   public static final String PROXY_LISTENER = "tap";
 
+  /** Begins a line of the configuration that adds listeners to those of the node. */
+  static final String MORE_LISTENERS = "advertisedListeners+=";
+
   private static final Duration START_LIMIT = Duration.ofMinutes(5);
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
 
@@ -488,7 +491,9 @@ public final class PulsarNode implements AutoCloseable {
       commandLine.add(Integer.toString(ports.get(3)));
       commandLine.add("internalListenerName=internal");
       commandLine.add(advertisedListeners());
-      commandLine.addAll(configuration);
+      for (String each : configuration) {
+        commandLine.add(each.replace(MORE_LISTENERS, advertisedListeners() + ","));
+      }
     }
 
     private String advertisedListeners() {
