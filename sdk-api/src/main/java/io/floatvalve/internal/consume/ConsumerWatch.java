@@ -187,11 +187,9 @@ final class ConsumerWatch {
         new Limits(
             engine.maxInHandlers(),
             pulls,
-            settings.maxPrefetch(),
             settings.memoryLimit(),
             settings.ordering(),
             settings.timeouts().handlerWarning(),
-            Duration.ZERO,
             observation == null || channel == null ? "" : channel.link().traits().note());
     String consumerName = observation == null || channel == null ? "" : channel.link().name();
     ConsumerStatus status;
@@ -230,17 +228,14 @@ final class ConsumerWatch {
             Math.max(0, status.repeated() - base.status.repeated()),
             status.allRetries() - base.status.allRetries(),
             status.rejected() - base.status.rejected(),
-            0,
             status.copiesFailed() - base.status.copiesFailed(),
             Math.max(0, broken - base.broken),
-            0,
             busyShare(base.status, status, limits.maxHandlers()),
             Timing.of(recent, "started-handled"),
             Timing.of(all.since(samples.oneSecondAgo(now).latencies), "started-handled"),
             Timing.of(recent, "arrived-started"),
             age.count() > 0 ? age : Timing.of(recent, "published-arrived")),
         Timing.of(base.latencies, "started-handled"),
-        allHandling,
         overdue,
         failing,
         receiver == null ? NotStarted.NONE : receiver.notStarted(now),
@@ -296,7 +291,6 @@ final class ConsumerWatch {
     return new Current(
         status.prefetch(),
         status.unusedPrefetch(),
-        0,
         status.waiting() + status.delayed(),
         status.bufferedBytes(),
         status.waitingInEngine() + status.delayed(),
@@ -304,7 +298,6 @@ final class ConsumerWatch {
         status.inFailureHandling() - status.delayed(),
         status.unsettledBytes(),
         status.partlyAcked(),
-        status.generation(),
         status.reopened(),
         status.lastLoss(),
         status.refusal(),

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The broker's own statistics of a queue or subscription, from its management API. A number that
@@ -295,5 +296,17 @@ public record BrokerStatistics(
     return backlog.isPresent() && unacked.isPresent()
         ? OptionalLong.of(Math.max(0, backlog.getAsLong() - unacked.getAsLong()))
         : OptionalLong.empty();
+  }
+
+  @Nullable Member own() {
+    return consumers.stream().filter(Member::own).findFirst().orElse(null);
+  }
+
+  /**
+   * Returns whether this consumer may be inactive, because the queue delivers to one consumer at a
+   * time.
+   */
+  boolean mayBeStandby() {
+    return spread == Spread.ONE && (consumers.size() > 1 || own() == null);
   }
 }

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  * @param displayName the name for health reports, such as {@code consumer 'orders'}
  * @param broker the broker's product name and address
  * @param handlingBefore the earlier handling times, without those of the last seconds
- * @param handlingSinceStart the handling times since the consumer was opened
  * @param overdue messages that have been in handlers for much longer than usual
  * @param longestPause the longest pause of this process in the last seconds, such as a garbage
  *     collection; zero if there was none
@@ -28,7 +27,6 @@ public record ConsumerSnapshot(
     Since since,
     Recent recent,
     Timing handlingBefore,
-    Timing handlingSinceStart,
     Overdue overdue,
     Failing failing,
     NotStarted notStarted,
@@ -58,22 +56,17 @@ public record ConsumerSnapshot(
    *
    * @param maxHandlers how many handlers may run at once
    * @param pulls whether the application polls for messages, instead of setting a handler
-   * @param maxPrefetch the largest prefetch
    * @param maxBytes the limit on the payload bytes that wait for a handler, and also on the payload
    *     bytes in handlers
    * @param handlerWarning the time after which a handler is reported as slow
-   * @param ackTimeout the time after which the client library requests redelivery of an
-   *     unacknowledged message; zero for never
    * @param note a feature that does not work with this broker or client library, or empty
    */
   public record Limits(
       int maxHandlers,
       boolean pulls,
-      int maxPrefetch,
       long maxBytes,
       Ordering ordering,
       Duration handlerWarning,
-      Duration ackTimeout,
       String note) {}
 
   /**
@@ -82,7 +75,6 @@ public record ConsumerSnapshot(
    * @param prefetch the current prefetch limit
    * @param unusedPrefetch how many more messages the broker may send; negative if a batch was
    *     larger than the prefetch
-   * @param unsent the part of the prefetch that the broker does not know yet
    * @param waiting messages that wait for a handler, including {@code waitingInEngine}
    * @param bufferedBytes payload bytes of the waiting messages that the engine has not polled yet
    * @param waitingInEngine polled messages that wait for their retry, or for an earlier message
@@ -91,7 +83,6 @@ public record ConsumerSnapshot(
    *     letters
    * @param unsettledBytes payload bytes of unacknowledged messages that were polled
    * @param partlyAcked batches of which only some messages are acknowledged; -1 if unknown
-   * @param generation the number of the channel
    * @param reopened how often the channel was replaced
    * @param lastLoss why the last channel was lost, or empty
    * @param refusal the kind of error at the last attempt to open a channel, or null if there was
@@ -102,7 +93,6 @@ public record ConsumerSnapshot(
   public record Current(
       int prefetch,
       int unusedPrefetch,
-      int unsent,
       int waiting,
       long bufferedBytes,
       int waitingInEngine,
@@ -110,7 +100,6 @@ public record ConsumerSnapshot(
       int copying,
       long unsettledBytes,
       int partlyAcked,
-      long generation,
       long reopened,
       String lastLoss,
       BrokerException.@Nullable Kind refusal,
@@ -140,11 +129,9 @@ public record ConsumerSnapshot(
    * @param redelivered polled messages that the broker had delivered before
    * @param retried failed attempts after which the message is retried
    * @param rejected messages that were dead-lettered or discarded
-   * @param duplicates messages that were redelivered while a handler was still processing them
    * @param copiesFailed copies to the retry queue or the dead letters that the broker did not
    *     confirm
    * @param broken messages that could not be read
-   * @param withoutKey polled messages without a key, although the consumer is ordered by key
    * @param busyShare the share of time in which the handlers were busy, from 0 to 1
    * @param handling how long handlers took
    * @param handlingLastSecond how long handlers took in about the last second
@@ -159,10 +146,8 @@ public record ConsumerSnapshot(
       long redelivered,
       long retried,
       long rejected,
-      long duplicates,
       long copiesFailed,
       long broken,
-      long withoutKey,
       double busyShare,
       Timing handling,
       Timing handlingLastSecond,
@@ -228,5 +213,32 @@ public record ConsumerSnapshot(
     Duration longest = handling.max().multipliedBy(3);
     Duration largest = tail.compareTo(longest) > 0 ? tail : longest;
     return largest.compareTo(MIN_OVERDUE) > 0 ? largest : MIN_OVERDUE;
+  }
+
+  /** Returns whether a period was long enough, not counting pauses of this process. */
+  boolean hasLasted(Duration passed, Duration enough) {
+    return passed.minus(longestPause).compareTo(enough) >= 0;
+  }
+
+  boolean looksIdle(Duration silence) {
+    return state == State.RUNNING
+        && current.waiting() == 0
+        && current.inHandlers() == 0
+        && hasLasted(since.arrived(), silence)
+        && hasLasted(since.opened(), silence);
+  }
+
+  /** Returns how many messages wait at the broker; 0 if unknown. */
+  long undelivered() {
+    return view == null ? 0 : view.undelivered().orElse(0);
+  }
+
+  int unsettled() {
+    return current.inHandlers() + current.waitingInEngine() + current.copying();
+  }
+
+  /** Returns the broker's statistics of this consumer, or null if unknown. */
+  BrokerStatistics.@Nullable Member own() {
+    return view == null ? null : view.own();
   }
 }

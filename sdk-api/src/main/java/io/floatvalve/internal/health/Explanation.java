@@ -70,14 +70,10 @@ public record Explanation(
         List.of());
   }
 
-  /**
-   * Combines several explanations into one, with the worst state and all problems. The most certain
-   * problem comes first.
-   */
+  /** Combines several explanations into one, with the worst state and all problems. */
   public static Explanation together(String broker, List<Explanation> parts) {
     List<Finding> all = new ArrayList<>();
     parts.forEach(each -> all.addAll(each.findings));
-    all.sort(Comparator.comparing(Finding::certainty));
     State worst =
         parts.stream()
             .map(Explanation::state)

@@ -42,7 +42,7 @@ final class Facts {
     facts.add(
         new Fact(
             "unacknowledged",
-            TextFormat.count(ConsumerRules.unsettled(s), "message")
+            TextFormat.count(s.unsettled(), "message")
                 + (current.partlyAcked() > 0
                     ? ", partly acknowledged batches: " + current.partlyAcked()
                     : "")));
@@ -69,7 +69,7 @@ final class Facts {
       facts.add(new Fact("at the broker", "unknown (" + view.source() + ")"));
     } else if (view != null) {
       addBrokerStatistics(facts, view);
-    } else if (ConsumerRules.looksIdle(s, ConsumerRules.SHORT_SILENCE)) {
+    } else if (s.looksIdle(ConsumerRules.SHORT_SILENCE)) {
       facts.add(
           new Fact(
               "broker",
@@ -94,7 +94,7 @@ final class Facts {
     if (view.backlog().isPresent() || !view.consumers().isEmpty()) {
       facts.add(new Fact("consumers", Integer.toString(view.consumers().size())));
     }
-    Member own = ConsumerRules.own(view);
+    Member own = view.own();
     if (own != null && own.unusedPrefetch().isPresent()) {
       facts.add(
           new Fact("may be sent", own.unusedPrefetch().getAsLong() + " more to this consumer"));

@@ -1,5 +1,10 @@
 package io.floatvalve.internal.health;
 
+import static io.floatvalve.internal.health.TextFormat.count;
+import static io.floatvalve.internal.health.TextFormat.rate;
+import static io.floatvalve.internal.health.TextFormat.time;
+import static io.floatvalve.internal.health.TextFormat.timeOrUnknown;
+
 import io.floatvalve.internal.health.PublisherSnapshot.Current;
 import io.floatvalve.internal.health.PublisherSnapshot.Recent;
 import io.floatvalve.internal.health.PublisherSnapshot.State;
@@ -34,7 +39,7 @@ final class PublisherRules {
           PublisherRules::publishingThrottled,
           PublisherRules::inFlightLimitLow,
           PublisherRules::messagesNotConfirmed,
-          PublisherRules::rateLimitNear);
+          s -> CommonFindings.rateLimitNear(s.peaks()));
 
   private PublisherRules() {}
 
@@ -48,16 +53,14 @@ final class PublisherRules {
     }
     if (found.isEmpty()
         && s.throttle().level() == Throttle.Level.SUSPECTED
-        && hasLasted(s, s.since().windowNotFull(), MIN_WAIT)) {
+        && s.hasLasted(s.since().windowNotFull(), MIN_WAIT)) {
       // No rule has found the cause, so report the suspected rate limit.
       publishingThrottled(s, true).ifPresent(found::add);
     }
     if (found.isEmpty() && state(s) == Explanation.State.STALLED) {
       found.add(
-          new Finding.StalledForUnknownReason(
-              Certainty.POSSIBLE,
-              s.current().queued() + s.current().inFlight(),
-              s.since().answered()));
+          CommonFindings.stalledForUnknownReason(
+              s.current().queued() + s.current().inFlight(), s.since().answered()));
     }
     return found;
   }
@@ -81,24 +84,27 @@ final class PublisherRules {
   private static Optional<Finding> notConnected(PublisherSnapshot s) {
     return s.state() == State.RECOVERING
         ? Optional.of(
-            new Finding.NotConnected(
-                Certainty.CERTAIN,
-                s.current().lastLoss(),
-                s.current().refusal(),
-                s.current().reopened()))
+            CommonFindings.notConnected(
+                s.current().lastLoss(), s.current().refusal(), s.current().reopened()))
         : Optional.empty();
   }
 
   private static Optional<Finding> connectionBlocked(PublisherSnapshot s) {
-    return s.state() == State.BLOCKED
-        ? Optional.of(
-            new PublisherFinding.ConnectionBlocked(
-                Certainty.CERTAIN,
-                s.current().blockedReason(),
-                s.since().blocked(),
-                s.current().queued(),
-                s.current().inFlight()))
-        : Optional.empty();
+    if (s.state() != State.BLOCKED) {
+      return Optional.empty();
+    }
+    Current current = s.current();
+    return Optional.of(
+        new Finding(
+            "connection-blocked",
+            "the broker has blocked the connection for "
+                + time(s.since().blocked())
+                + ": "
+                + current.blockedReason(),
+            List.of(
+                "waiting to be sent: " + current.queued() + ", unconfirmed: " + current.inFlight()),
+            "free the memory or disk space that the broker lacks; publishing then continues by"
+                + " itself"));
   }
 
   /** Returns whether the oldest message is unconfirmed, although many later ones are confirmed. */
@@ -111,38 +117,49 @@ final class PublisherRules {
   }
 
   private static Optional<Finding> oneConfirmMissing(PublisherSnapshot s) {
+    if (!isOneConfirmMissing(s)) {
+      return Optional.empty();
+    }
     Current current = s.current();
-    return isOneConfirmMissing(s)
-        ? Optional.of(
-            new PublisherFinding.OneConfirmMissing(
-                current.confirmedAfterOldest() + current.inFlight() >= current.span()
-                    ? Certainty.CERTAIN
-                    : Certainty.LIKELY,
-                current.oldest(),
-                current.inFlight(),
-                current.confirmedAfterOldest(),
-                current.span(),
-                s.confirmSinceStart().p99(),
-                current.queued()))
-        : Optional.empty();
+    return Optional.of(
+        new Finding(
+            "one-confirm-missing",
+            "one message has been unconfirmed for "
+                + time(current.oldest())
+                + ", while later ones are confirmed",
+            List.of(
+                current.confirmedAfterOldest()
+                    + " later messages are confirmed; at most "
+                    + current.span()
+                    + " may be sent after an unconfirmed message",
+                current.inFlight()
+                    + " are unconfirmed and "
+                    + current.queued()
+                    + " wait to be sent",
+                "confirms usually take " + time(s.confirmSinceStart().p99()) + " (p99)"),
+            "look at the queue or partition that this message went to"));
   }
 
   private static Optional<Finding> brokerSilent(PublisherSnapshot s) {
     Current current = s.current();
-    return s.state() == State.OPEN
-            && current.inFlight() > 0
-            && !isOneConfirmMissing(s)
-            && isLate(s, current.oldest())
-            && isLate(s, s.since().answered())
-        ? Optional.of(
-            new PublisherFinding.BrokerSilent(
-                Certainty.LIKELY,
-                s.since().answered(),
-                current.inFlight(),
-                current.oldest(),
-                s.confirmSinceStart().p99(),
-                current.queued()))
-        : Optional.empty();
+    if (s.state() != State.OPEN
+        || current.inFlight() == 0
+        || isOneConfirmMissing(s)
+        || !isLate(s, current.oldest())
+        || !isLate(s, s.since().answered())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+            "broker-silent",
+            "the broker has confirmed no message for "
+                + time(s.since().answered())
+                + ", although the connection is open",
+            List.of(
+                "unconfirmed: " + current.inFlight() + ", the oldest for " + time(current.oldest()),
+                "confirms usually take " + timeOrUnknown(s.confirmSinceStart().p99()) + " (p99)",
+                current.queued() + " messages wait to be sent"),
+            "look at the log and the load of the broker, and at the network"));
   }
 
   private static Optional<Finding> publishingThrottled(PublisherSnapshot s) {
@@ -150,11 +167,13 @@ final class PublisherRules {
   }
 
   private static Optional<Finding> publishingThrottled(PublisherSnapshot s, boolean ifSuspected) {
+    Current current = s.current();
     OptionalLong reported = s.view() == null ? OptionalLong.empty() : s.view().publishThrottled();
-    boolean hasMessages = s.current().inFlight() > 0 || s.current().queued() > 0;
+    boolean hasMessages = current.inFlight() > 0 || current.queued() > 0;
     boolean confirmed =
         (reported.orElse(0) > 0 && hasMessages) || s.throttle().level() == Throttle.Level.CONFIRMED;
-    if (s.state() != State.OPEN || (!confirmed && !s.throttle().isLikely() && !ifSuspected)) {
+    boolean uncertain = !confirmed && !s.throttle().isLikely();
+    if (s.state() != State.OPEN || (uncertain && !ifSuspected)) {
       return Optional.empty();
     }
     String evidence =
@@ -162,12 +181,16 @@ final class PublisherRules {
             ? "a rate limit of the broker has delayed publishing " + reported.getAsLong() + " times"
             : s.throttle().evidence();
     return Optional.of(
-        new PublisherFinding.PublishingThrottled(
-            s.throttle().certainty(confirmed),
-            evidence,
-            perSecond(s),
-            s.current().queued(),
-            s.current().inFlight()));
+        new Finding(
+            "publishing-throttled",
+            (uncertain
+                    ? "the broker limits the rate of publishing, or is overloaded: "
+                    : "the broker limits the rate of publishing: ")
+                + evidence,
+            List.of(
+                rate(perSecond(s)) + " messages are confirmed per second",
+                current.queued() + " wait to be sent, " + current.inFlight() + " are unconfirmed"),
+            "set a rateLimit below the limit of the broker, or ask for a higher limit"));
   }
 
   private static Optional<Finding> inFlightLimitLow(PublisherSnapshot s) {
@@ -176,34 +199,51 @@ final class PublisherRules {
     if (s.state() != State.OPEN
         || current.window() < current.maxWindow()
         || current.queued() == 0
-        || !hasLasted(s, s.since().windowNotFull(), MIN_WAIT)
+        || !s.hasLasted(s.since().windowNotFull(), MIN_WAIT)
         || recent.confirm().count() < MIN_CONFIRMS
         || recent.confirm().p50().compareTo(s.confirmSinceStart().min().multipliedBy(2)) > 0
         || s.throttle().isLikely()) {
       return Optional.empty();
     }
     return Optional.of(
-        new PublisherFinding.InFlightLimitLow(
-            Certainty.LIKELY,
-            current.window(),
-            recent.confirm().p50(),
-            s.confirmSinceStart().min(),
-            perSecond(s),
-            current.queued(),
-            s.since().windowNotFull()));
+        new Finding(
+            "in-flight-limit-low",
+            "maxInFlight of "
+                + current.window()
+                + " has limited publishing to "
+                + rate(perSecond(s))
+                + " messages per second for "
+                + time(s.since().windowNotFull()),
+            List.of(
+                "confirms take "
+                    + time(recent.confirm().p50())
+                    + " (median) and at least "
+                    + time(s.confirmSinceStart().min())
+                    + ", so the broker is not the limit",
+                current.queued() + " messages wait to be sent"),
+            "raise maxInFlight"));
   }
 
   private static Optional<Finding> messagesNotConfirmed(PublisherSnapshot s) {
     Recent recent = s.recent();
-    return recent.refused() + recent.unknown() + recent.notSent() == 0
-        ? Optional.empty()
-        : Optional.of(
-            new PublisherFinding.MessagesNotConfirmed(
-                Certainty.CERTAIN, recent.refused(), recent.unknown(), recent.notSent()));
-  }
-
-  private static Optional<Finding> rateLimitNear(PublisherSnapshot s) {
-    return ConsumerRules.rateLimitNear(s.peaks());
+    long all = recent.refused() + recent.unknown() + recent.notSent();
+    if (all == 0) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+            "messages-not-confirmed",
+            count(all, "message") + " not confirmed in the last minute",
+            List.of(
+                recent.refused()
+                    + " returned or refused by the broker, "
+                    + recent.unknown()
+                    + " without an answer, "
+                    + recent.notSent()
+                    + " never sent"),
+            recent.refused() > 0
+                ? "check that the queue exists, is bound to the exchange, and is not full"
+                : "look in the log for the reason"));
   }
 
   /**
@@ -211,14 +251,9 @@ final class PublisherRules {
    * percentile, or more than 20 s.
    */
   private static boolean isLate(PublisherSnapshot s, Duration passed) {
-    return hasLasted(s, passed, MIN_SILENCE)
-        && (hasLasted(s, passed, MAX_CONFIRM_TIME)
+    return s.hasLasted(passed, MIN_SILENCE)
+        && (s.hasLasted(passed, MAX_CONFIRM_TIME)
             || passed.compareTo(s.confirmSinceStart().p99().multipliedBy(LATE_FACTOR)) >= 0);
-  }
-
-  /** Returns whether a period was long enough, not counting pauses of this process. */
-  private static boolean hasLasted(PublisherSnapshot s, Duration passed, Duration enough) {
-    return passed.minus(s.longestPause()).compareTo(enough) >= 0;
   }
 
   static double perSecond(PublisherSnapshot s) {

@@ -104,4 +104,9 @@ public record PublisherSnapshot(
       long notSent,
       Timing confirm,
       Timing queuedFor) {}
+
+  /** Returns whether a period was long enough, not counting pauses of this process. */
+  boolean hasLasted(Duration passed, Duration enough) {
+    return passed.minus(longestPause).compareTo(enough) >= 0;
+  }
 }

@@ -38,10 +38,6 @@ public final class TextFormat {
     return number + " " + noun + (number == 1 ? "" : "s");
   }
 
-  static String timeOrNever(Duration time) {
-    return time.isZero() ? "never" : time(time);
-  }
-
   static String timeOrUnknown(Duration time) {
     return time.isZero() ? "an unknown time" : time(time);
   }

@@ -22,17 +22,4 @@ public record Throttle(Level level, String evidence) {
   boolean isLikely() {
     return level == Level.LIKELY || level == Level.CONFIRMED;
   }
-
-  /**
-   * Returns how certain the finding is.
-   *
-   * @param confirmed whether the broker reports a rate limit in an error message or in its
-   *     statistics
-   */
-  Certainty certainty(boolean confirmed) {
-    if (confirmed) {
-      return Certainty.CERTAIN;
-    }
-    return level == Level.LIKELY ? Certainty.LIKELY : Certainty.POSSIBLE;
-  }
 }

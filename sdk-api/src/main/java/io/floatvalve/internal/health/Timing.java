@@ -6,10 +6,9 @@ import java.util.Optional;
 import org.HdrHistogram.Histogram;
 
 /** Percentiles of a latency. All are zero if there are no samples. */
-public record Timing(
-    long count, Duration min, Duration p50, Duration p99, Duration p999, Duration max) {
+public record Timing(long count, Duration min, Duration p50, Duration p99, Duration max) {
   public static final Timing NONE =
-      new Timing(0, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO);
+      new Timing(0, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO);
 
   /** Returns the percentiles of a stage, or {@link #NONE} if it has no samples. */
   public static Timing of(LatencySnapshot latencies, String stage) {
@@ -23,7 +22,6 @@ public record Timing(
         Duration.ofNanos(recorded.getValueAtPercentile(0)),
         Duration.ofNanos(recorded.getValueAtPercentile(50)),
         Duration.ofNanos(recorded.getValueAtPercentile(99)),
-        Duration.ofNanos(recorded.getValueAtPercentile(99.9)),
         Duration.ofNanos(recorded.getMaxValue()));
   }
 }

@@ -8,7 +8,6 @@ import io.floatvalve.internal.health.BrokerStatistics.Member;
 import io.floatvalve.internal.health.BrokerStatistics.Spread;
 import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
 import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
-import io.floatvalve.internal.health.DeliveryFinding.ManyRedeliveries.Cause;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
@@ -232,12 +231,9 @@ final class ConsumerRulesTest {
               consumer.opened = FOUR_SECONDS;
             }),
         situation(
-            "the ack timeout is not longer than the p99.9 handler time",
-            consumer -> consumer.ackTimeout = millis(30),
-            "ack-timeout-too-short"),
-        situation(
-            "the ack timeout is longer than the p99.9 handler time",
-            consumer -> consumer.ackTimeout = millis(31)),
+            "a feature does not work",
+            consumer -> consumer.note("the prefetch is fixed"),
+            "restricted"),
         situation(
             "failed messages cannot be moved to the retry queue",
             consumer -> {
@@ -444,22 +440,6 @@ final class ConsumerRulesTest {
                       .withConsumers(List.of(thisConsumer(60, 0, false), otherConsumer(31)));
             }),
         situation(
-            "half of the messages have no key, but the order depends on it",
-            consumer -> {
-              consumer.ordering = Ordering.BY_KEY;
-              consumer.withoutKey = 400;
-            },
-            "order-not-kept"),
-        situation(
-            "less than half of the messages have no key",
-            consumer -> {
-              consumer.ordering = Ordering.BY_KEY;
-              consumer.withoutKey = 399;
-            }),
-        situation(
-            "messages have no key, and no order is required",
-            consumer -> consumer.withoutKey = 800),
-        situation(
             "two consumers share a queue that is handled in order",
             consumer -> {
               consumer.ordering = Ordering.TOTAL;
@@ -604,31 +584,9 @@ final class ConsumerRulesTest {
 
     Finding first = builder.explain().findings().get(0);
 
-    assertThat(first)
-        .isEqualTo(
-            new DeliveryFinding.UnacknowledgedLimit(
-                Certainty.CERTAIN, 40, 50, 15, false, builder.settled));
+    assertThat(first.remedy()).contains("at least 15 messages");
+    assertThat(first.evidence()).contains("the limit is set at the broker");
     assertThat(first.what()).contains("40 are unacknowledged, of at most 50");
-  }
-
-  @Test
-  void manyRedeliveries_areReportedWithTheirCause() {
-    ConsumerSnapshotBuilder timeout = new ConsumerSnapshotBuilder();
-    setManyRedeliveries(timeout);
-    timeout.ackTimeout = millis(20);
-    ConsumerSnapshotBuilder attempts = new ConsumerSnapshotBuilder();
-    setManyRedeliveries(attempts);
-    attempts.retried = 60;
-    ConsumerSnapshotBuilder unknown = new ConsumerSnapshotBuilder();
-    setManyRedeliveries(unknown);
-
-    assertThat(cause(timeout)).isEqualTo(Cause.ACK_TIMEOUT);
-    assertThat(cause(attempts)).isEqualTo(Cause.ATTEMPTS);
-    assertThat(cause(unknown)).isEqualTo(Cause.UNKNOWN);
-  }
-
-  private static Cause cause(ConsumerSnapshotBuilder builder) {
-    return ((DeliveryFinding.ManyRedeliveries) builder.explain().findings().get(0)).cause();
   }
 
   @Test
@@ -701,16 +659,16 @@ final class ConsumerRulesTest {
   }
 
   @Test
-  void combinedExplanation_startsWithTheMostCertainFinding() {
+  void combinedExplanation_containsTheFindingsOfAllParts() {
     ConsumerSnapshotBuilder busy = new ConsumerSnapshotBuilder().overloaded(THREE_SECONDS);
     ConsumerSnapshotBuilder late = new ConsumerSnapshotBuilder();
-    late.ackTimeout = millis(1);
+    late.overdue = overdue(1, "", "");
 
     Explanation all = Explanation.together("a broker", List.of(busy.explain(), late.explain()));
 
     assertThat(all.findings())
         .extracting(Finding::code)
-        .containsExactly("ack-timeout-too-short", "handlers-busy");
+        .containsExactly("handlers-busy", "not-acknowledged");
     assertThat(all.parts()).hasSize(2);
     assertThat(all.text()).contains("a broker", "Orders as 'g'");
   }

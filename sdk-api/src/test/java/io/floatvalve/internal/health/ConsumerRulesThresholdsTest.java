@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.health.BrokerStatistics.Member;
 import io.floatvalve.internal.health.BrokerStatistics.Spread;
-import io.floatvalve.internal.health.DeliveryFinding.ManyRedeliveries.Cause;
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
 import java.util.List;
@@ -32,11 +31,9 @@ final class ConsumerRulesThresholdsTest {
     return builder(change).explain().findings().stream().map(Finding::code).toList();
   }
 
-  private static <F extends Finding> F first(
-      Class<F> type, Consumer<ConsumerSnapshotBuilder> change) {
+  private static Finding first(String code, Consumer<ConsumerSnapshotBuilder> change) {
     return builder(change).explain().findings().stream()
-        .filter(type::isInstance)
-        .map(type::cast)
+        .filter(each -> each.code().equals(code))
         .findFirst()
         .orElseThrow();
   }
@@ -50,12 +47,11 @@ final class ConsumerRulesThresholdsTest {
   }
 
   private static void setManyRedeliveries(
-      ConsumerSnapshotBuilder consumer, long retried, long rejected, long duplicates) {
+      ConsumerSnapshotBuilder consumer, long retried, long rejected) {
     consumer.messages = 100;
     consumer.redelivered = 80;
     consumer.retried = retried;
     consumer.rejected = rejected;
-    consumer.duplicates = duplicates;
   }
 
   @ParameterizedTest
@@ -82,63 +78,34 @@ final class ConsumerRulesThresholdsTest {
 
   @Test
   void retries_countAsRedeliveries() {
-    DeliveryFinding.ManyRedeliveries manyRedeliveries =
+    Finding manyRedeliveries =
         first(
-            DeliveryFinding.ManyRedeliveries.class,
+            "many-redeliveries",
             consumer -> {
               consumer.messages = 20;
               consumer.retried = 30;
             });
 
-    assertThat(manyRedeliveries.repeated()).isEqualTo(30);
-    assertThat(manyRedeliveries.all()).isEqualTo(50);
+    assertThat(manyRedeliveries.what()).startsWith("30 of the last 50 ");
   }
 
   @ParameterizedTest
   @CsvSource({
-    "0, 0, 0, 0, UNKNOWN",
-    "20, 0, 0, 0, ATTEMPTS",
-    "19, 0, 0, 0, UNKNOWN",
-    "0, 20, 0, 0, ATTEMPTS",
-    "10, 10, 0, 0, ATTEMPTS",
-    "0, 0, 40, 1000, UNKNOWN",
-    "0, 0, 41, 1000, ACK_TIMEOUT",
-    "0, 0, 41, 0, UNKNOWN",
-    "0, 0, 0, 30, ACK_TIMEOUT",
-    "0, 0, 0, 31, UNKNOWN",
+    "0, 0, unknown reason",
+    "20, 0, handlers fail",
+    "19, 0, unknown reason",
+    "0, 20, handlers fail",
+    "10, 10, handlers fail",
   })
-  void redeliveries_areReportedWithTheirMainCause(
-      long retried, long rejected, long duplicates, long timeoutMillis, Cause cause) {
-    DeliveryFinding.ManyRedeliveries manyRedeliveries =
+  void redeliveries_areReportedWithTheirMainCause(long retried, long rejected, String cause) {
+    Finding manyRedeliveries =
         first(
-            DeliveryFinding.ManyRedeliveries.class,
+            "many-redeliveries",
             consumer -> {
-              setManyRedeliveries(consumer, retried, rejected, duplicates);
-              consumer.ackTimeout = Duration.ofMillis(timeoutMillis);
+              setManyRedeliveries(consumer, retried, rejected);
             });
 
-    assertThat(manyRedeliveries.cause()).isEqualTo(cause);
-    assertThat(manyRedeliveries.certainty())
-        .isEqualTo(cause == Cause.UNKNOWN ? Certainty.LIKELY : Certainty.CERTAIN);
-  }
-
-  @Test
-  void certaintyOfAMissingAck_dependsOnOtherMessages() {
-    var overdue = new ConsumerSnapshot.Overdue(1, THREE_SECONDS, "m", "k", THREE_SECONDS, "");
-
-    assertThat(
-            first(HandlerFinding.NotAcknowledged.class, consumer -> consumer.overdue = overdue)
-                .certainty())
-        .isEqualTo(Certainty.LIKELY);
-    assertThat(
-            first(
-                    HandlerFinding.NotAcknowledged.class,
-                    consumer -> {
-                      consumer.overdue = overdue;
-                      consumer.messages = 0;
-                    })
-                .certainty())
-        .isEqualTo(Certainty.POSSIBLE);
+    assertThat(manyRedeliveries.what()).contains(cause);
   }
 
   @Test
@@ -177,30 +144,30 @@ final class ConsumerRulesThresholdsTest {
   void slowHandler_isReportedWithTheEarlierHandlerTime() {
     assertThat(
             first(
-                HandlerFinding.HandlerSlow.class,
+                "handler-slow",
                 consumer -> {
                   consumer.overloaded(THREE_SECONDS);
                   consumer.handling = timing(60, 30);
                 }))
-        .satisfies(slow -> assertThat(slow.before()).isEqualTo(millis(10)))
-        .satisfies(slow -> assertThat(slow.message()).isEmpty());
+        .satisfies(slow -> assertThat(slow.what()).contains("was 10 ms before"))
+        .satisfies(slow -> assertThat(slow.what()).startsWith("handlers are slow"));
     assertThat(
             first(
-                HandlerFinding.HandlerSlow.class,
+                "handler-slow",
                 consumer -> {
                   consumer.overloaded(THREE_SECONDS);
                   consumer.earlierHandling = timing(10_000, 250);
                   consumer.handling = timing(60, 250);
                 }))
-        .satisfies(slow -> assertThat(slow.before()).isZero());
+        .satisfies(slow -> assertThat(slow.what()).doesNotContain("before"));
     assertThat(
             first(
-                HandlerFinding.HandlerSlow.class,
+                "handler-slow",
                 consumer ->
                     consumer.overdue =
                         new ConsumerSnapshot.Overdue(
                             1, THREE_SECONDS, "m 7", "", THREE_SECONDS, "worker")))
-        .satisfies(slow -> assertThat(slow.message()).isEqualTo("m 7"));
+        .satisfies(slow -> assertThat(slow.what()).startsWith("m 7 has been"));
   }
 
   @ParameterizedTest
@@ -273,22 +240,22 @@ final class ConsumerRulesThresholdsTest {
 
   @Test
   void handlersThatAreBusy90PercentOfTheTime_areReported() {
-    HandlerFinding.HandlersBusy busy =
+    Finding busy =
         first(
-            HandlerFinding.HandlersBusy.class,
+            "handlers-busy",
             consumer -> {
               consumer.overloaded(THREE_SECONDS);
               consumer.busyShare = 0.9;
             });
 
-    assertThat(busy.perSecond()).isEqualTo(400);
+    assertThat(busy.what()).contains("at 400 messages per second");
   }
 
   @Test
   void blockedPullConsumer_isReported_withTheNumberOfMessagesToAck() {
-    DeliveryFinding.UnacknowledgedLimit blocked =
+    Finding blocked =
         first(
-            DeliveryFinding.UnacknowledgedLimit.class,
+            "unacknowledged-limit",
             consumer -> {
               consumer.pulls = true;
               consumer.refusesPolls = true;
@@ -296,15 +263,15 @@ final class ConsumerRulesThresholdsTest {
               consumer.settled = TWO_SECONDS;
             });
 
-    assertThat(blocked.more()).isEqualTo(5);
-    assertThat(blocked.unacked()).isEqualTo(20);
+    assertThat(blocked.remedy()).contains("at least 5 messages");
+    assertThat(blocked.what()).contains("because 20 are");
   }
 
   @Test
   void unackedMessages_areCounted_ifTheBrokerDoesNotReportThem() {
-    DeliveryFinding.UnacknowledgedLimit blocked =
+    Finding blocked =
         first(
-            DeliveryFinding.UnacknowledgedLimit.class,
+            "unacknowledged-limit",
             consumer -> {
               consumer.inHandlers = 2;
               consumer.waitingInEngine = 3;
@@ -317,7 +284,7 @@ final class ConsumerRulesThresholdsTest {
                                   "c1", true, OptionalLong.of(9), OptionalLong.empty(), true)));
             });
 
-    assertThat(blocked.unacked()).isEqualTo(9);
+    assertThat(blocked.what()).contains("because 9 are");
   }
 
   @ParameterizedTest
@@ -343,26 +310,16 @@ final class ConsumerRulesThresholdsTest {
   }
 
   @Test
-  void usedUpPrefetch_isReportedAsCertain_ifTheBrokerConfirmsIt() {
-    assertThat(
-            first(
-                    DeliveryFinding.PrefetchUsedUp.class,
-                    consumer -> {
-                      consumer.idle(TWO_SECONDS);
-                      consumer.unusedPrefetch = 0;
-                    })
-                .certainty())
-        .isEqualTo(Certainty.LIKELY);
+  void usedUpPrefetch_isReportedWithTheNumberOfTheBroker() {
     Member own = new Member("c1", true, OptionalLong.of(-3), OptionalLong.of(0), false);
-    DeliveryFinding.PrefetchUsedUp usedUp =
+    Finding usedUp =
         first(
-            DeliveryFinding.PrefetchUsedUp.class,
+            "prefetch-used-up",
             consumer -> {
               consumer.idle(TWO_SECONDS);
               consumer.view = view().withBacklog(5, 0).withConsumers(List.of(own));
             });
-    assertThat(usedUp.certainty()).isEqualTo(Certainty.CERTAIN);
-    assertThat(usedUp.unusedPrefetch()).isEqualTo(-3);
+    assertThat(usedUp.what()).contains("may send 0 more", "a batch was larger");
   }
 
   @Test
@@ -378,25 +335,20 @@ final class ConsumerRulesThresholdsTest {
   }
 
   @Test
-  void messagesOfABusyKey_areReportedAsCertain_afterASecond() {
-    for (Duration since : List.of(millis(999), Duration.ofSeconds(1))) {
-      DeliveryFinding.KeysDraining draining =
-          first(
-              DeliveryFinding.KeysDraining.class,
-              consumer -> {
-                consumer.idle(since);
-                consumer.view = view().withBacklog(300, 200).withDraining(2, 200, "c9");
-              });
-      assertThat(draining.certainty())
-          .isEqualTo(since.toMillis() < 1_000 ? Certainty.LIKELY : Certainty.CERTAIN);
-    }
+  void drainingKeys_areReportedWithTheOldConsumer() {
+    Finding draining =
+        first(
+            "keys-draining",
+            consumer -> consumer.view = view().withBacklog(300, 200).withDraining(2, 200, "c9"));
+
+    assertThat(draining.what()).contains("2 key ranges", "consumer c9 acknowledges 200");
   }
 
   @Test
   void otherConsumerWithTheMostMessages_isReported() {
-    DeliveryFinding.OtherConsumerHasMessages starved =
+    Finding starved =
         first(
-            DeliveryFinding.OtherConsumerHasMessages.class,
+            "other-consumer-has-messages",
             consumer -> {
               consumer.idle(TWO_SECONDS);
               consumer.view =
@@ -408,7 +360,7 @@ final class ConsumerRulesThresholdsTest {
                               otherConsumer("most", 200),
                               otherConsumer("same", 200)));
             });
-    assertThat(starved.holder()).isEqualTo("most");
+    assertThat(starved.what()).startsWith("consumer most ");
     assertThat(
             names(
                 consumer -> {
@@ -420,13 +372,17 @@ final class ConsumerRulesThresholdsTest {
   }
 
   @Test
-  void missingKeys_areReported_ifHalfOfTheMessagesHaveNone() {
+  void orderNotKept_namesTheRequestedOrder() {
+    BrokerStatistics shared =
+        view()
+            .withSpread(Spread.SHARED)
+            .withConsumers(List.of(otherConsumer("a", 0), otherConsumer("b", 0)));
+
     assertThat(
             builder(
                     consumer -> {
                       consumer.ordering = Ordering.BY_KEY;
-                      consumer.messages = 20;
-                      consumer.withoutKey = 10;
+                      consumer.view = shared;
                     })
                 .explain()
                 .text())
@@ -435,10 +391,7 @@ final class ConsumerRulesThresholdsTest {
             builder(
                     consumer -> {
                       consumer.ordering = Ordering.TOTAL;
-                      consumer.view =
-                          view()
-                              .withSpread(Spread.SHARED)
-                              .withConsumers(List.of(otherConsumer("a", 0), otherConsumer("b", 0)));
+                      consumer.view = shared;
                     })
                 .explain()
                 .text())

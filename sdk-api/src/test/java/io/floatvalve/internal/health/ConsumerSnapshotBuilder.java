@@ -18,10 +18,8 @@ final class ConsumerSnapshotBuilder {
   long maxBytes = 32L << 20;
   Ordering ordering = Ordering.NONE;
   Duration handlerWarning = Duration.ofSeconds(30);
-  Duration ackTimeout = Duration.ZERO;
   int prefetch = 64;
   int unusedPrefetch = 60;
-  int unsent;
   int waiting;
   long bufferedBytes;
   int waitingInEngine;
@@ -43,10 +41,8 @@ final class ConsumerSnapshotBuilder {
   long redelivered;
   long retried;
   long rejected;
-  long duplicates;
   long copiesFailed;
   long broken;
-  long withoutKey;
   double busyShare = 0.25;
   Timing handling = timing(800, 10);
   Timing latestHandling = Timing.NONE;
@@ -62,12 +58,7 @@ final class ConsumerSnapshotBuilder {
   /** Returns the latencies of {@code count} messages, with a median of {@code millis}. */
   static Timing timing(long count, double millis) {
     return new Timing(
-        count,
-        millis(millis / 2),
-        millis(millis),
-        millis(2 * millis),
-        millis(3 * millis),
-        millis(4 * millis));
+        count, millis(millis / 2), millis(millis), millis(2 * millis), millis(4 * millis));
   }
 
   static Duration millis(double millis) {
@@ -108,12 +99,10 @@ final class ConsumerSnapshotBuilder {
         "orders as 'g'",
         "a broker at localhost",
         state,
-        new ConsumerSnapshot.Limits(
-            maxHandlers, pulls, 1_000, maxBytes, ordering, handlerWarning, ackTimeout, note),
+        new ConsumerSnapshot.Limits(maxHandlers, pulls, maxBytes, ordering, handlerWarning, note),
         new ConsumerSnapshot.Current(
             prefetch,
             unusedPrefetch,
-            unsent,
             waiting,
             bufferedBytes,
             waitingInEngine,
@@ -121,7 +110,6 @@ final class ConsumerSnapshotBuilder {
             copying,
             unsettledBytes,
             partlyAcked,
-            7,
             reopened,
             lastLoss,
             refusal,
@@ -135,23 +123,14 @@ final class ConsumerSnapshotBuilder {
             redelivered,
             retried,
             rejected,
-            duplicates,
             copiesFailed,
             broken,
-            withoutKey,
             busyShare,
             handling,
             latestHandling,
             timing(messages, 1),
             timing(messages, 5)),
         earlierHandling,
-        new Timing(
-            earlierHandling.count() + handling.count(),
-            earlierHandling.min(),
-            earlierHandling.p50(),
-            earlierHandling.p99(),
-            longer(earlierHandling.p999(), handling.p999()),
-            longer(earlierHandling.max(), handling.max())),
         overdue,
         failing,
         notStarted,
@@ -159,10 +138,6 @@ final class ConsumerSnapshotBuilder {
         throttle,
         peaks,
         view);
-  }
-
-  private static Duration longer(Duration a, Duration b) {
-    return a.compareTo(b) >= 0 ? a : b;
   }
 
   Explanation explain() {
@@ -174,8 +149,8 @@ final class ConsumerSnapshotBuilder {
     ConsumerSnapshotBuilder d = new ConsumerSnapshotBuilder();
     d.maxHandlers = random.nextInt(1, 65);
     d.prefetch = random.nextInt(2, 1_001);
-    d.unsent = random.nextInt(0, d.prefetch / 2 + 1);
-    d.unusedPrefetch = Math.max(1, d.prefetch - d.unsent);
+    int unsent = random.nextInt(0, d.prefetch / 2 + 1);
+    d.unusedPrefetch = Math.max(1, d.prefetch - unsent);
     d.ordering = List.of(Ordering.values()).get(random.nextInt(3));
     d.opened = millis(random.nextInt(1, 1_000_000));
     d.reopened = random.nextInt(4) == 0 ? random.nextInt(5) : 0;

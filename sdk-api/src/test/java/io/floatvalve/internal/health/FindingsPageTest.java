@@ -5,40 +5,88 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Compares the table of findings in {@code docs/operations.md} with the code. */
+/** Compares the codes of findings with the released ones, and with {@code docs/operations.md}. */
 final class FindingsPageTest {
-  private static final Pattern CODE = Pattern.compile("`([a-z-]+)`");
+  private static final Pattern IN_PAGE = Pattern.compile("`([a-z-]+)`");
+  private static final Pattern IN_SOURCE =
+      Pattern.compile("new (?:Health\\.)?Finding\\(\\s*\"([^\"]+)\"");
+
+  /** Alerts use these codes. Never remove one. */
+  private static final List<String> RELEASED =
+      List.of(
+          "batches-partly-acknowledged",
+          "broker-not-delivering",
+          "broker-silent",
+          "connection-blocked",
+          "declaration-refused",
+          "delivery-throttled",
+          "failed-messages-stuck",
+          "handler-slow",
+          "handlers-busy",
+          "handlers-failing",
+          "handlers-not-started",
+          "in-flight-limit-low",
+          "keys-draining",
+          "many-redeliveries",
+          "memory-limit",
+          "messages-not-confirmed",
+          "not-acknowledged",
+          "not-connected",
+          "one-confirm-missing",
+          "order-not-kept",
+          "other-consumer-has-messages",
+          "prefetch-used-up",
+          "publishing-throttled",
+          "rate-limit-near",
+          "restricted",
+          "stalled-for-unknown-reason",
+          "unacknowledged-limit",
+          "waiting-for-retry");
+
+  @Test
+  void releasedCodes_stillExist() throws IOException {
+    assertThat(codesInSource()).containsAll(RELEASED);
+  }
 
   @Test
   void allFindings_areListed() throws IOException {
     String page = Files.readString(Path.of("../docs/operations.md"));
     int begin = page.indexOf("\n## Findings\n");
     Set<String> listed = new TreeSet<>();
-    for (String row : page.substring(begin, page.indexOf("\n## ", begin + 1)).split("\n")) {
+    for (String row : page.substring(begin, page.indexOf("\n## ", begin + 1)).split("\n", -1)) {
       if (row.startsWith("| `")) {
-        CODE.matcher(row.split("\\|")[1]).results().forEach(code -> listed.add(code.group(1)));
+        IN_PAGE
+            .matcher(row.split("\\|", -1)[1])
+            .results()
+            .forEach(code -> listed.add(code.group(1)));
       }
     }
-    Set<String> codes = new TreeSet<>();
-    addCodes(Finding.class, codes);
 
-    assertThat(listed).isEqualTo(codes);
+    assertThat(listed).containsExactlyElementsOf(codesInSource());
   }
 
-  private static void addCodes(Class<?> type, Set<String> codes) {
-    if (type.isRecord()) {
-      String name = type.getSimpleName();
-      codes.add(name.replaceAll("(?<!^)([A-Z])", "-$1").toLowerCase(Locale.ROOT));
-    } else {
-      for (Class<?> each : type.getPermittedSubclasses()) {
-        addCodes(each, codes);
+  /**
+   * Reads the source, because the adapters create findings too, and this module cannot call them.
+   */
+  private static Set<String> codesInSource() throws IOException {
+    Set<String> codes = new TreeSet<>();
+    for (String module : List.of("sdk-api", "sdk-rabbit", "sdk-pulsar")) {
+      try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
+        for (Path file : files.filter(each -> each.toString().endsWith(".java")).toList()) {
+          IN_SOURCE
+              .matcher(Files.readString(file))
+              .results()
+              .forEach(code -> codes.add(code.group(1)));
+        }
       }
     }
+    return codes;
   }
 }

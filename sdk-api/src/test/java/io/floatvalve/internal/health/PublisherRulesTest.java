@@ -348,19 +348,18 @@ final class PublisherRulesTest {
   }
 
   @Test
-  void oneMissingConfirm_isReportedAsCertain_ifItBlocksPublishing() {
-    for (long maxSpan : new long[] {400, 401}) {
-      Finding found =
+  void throttling_mentionsOverload_onlyIfItIsSuspected() {
+    for (Throttle.Level level :
+        List.of(Throttle.Level.SUSPECTED, Throttle.Level.LIKELY, Throttle.Level.CONFIRMED)) {
+      List<Finding> found =
           findings(
-                  publisher -> {
-                    publisher.simulateMissingConfirms(TEN_SECONDS);
-                    publisher.inFlight = 1;
-                    publisher.laterConfirms = 399;
-                    publisher.maxSpan = maxSpan;
-                  })
-              .get(0);
-      assertThat(found.certainty())
-          .isEqualTo(maxSpan == 400 ? Certainty.CERTAIN : Certainty.LIKELY);
+              publisher -> {
+                publisher.windowNotFull = TWO_SECONDS;
+                publisher.throttle = new Throttle(level, "plateau at 10/s");
+              });
+
+      assertThat(found.get(0).what().contains("or is overloaded"))
+          .isEqualTo(level == Throttle.Level.SUSPECTED);
     }
   }
 
@@ -406,10 +405,8 @@ final class PublisherRulesTest {
     assertThat(names(idle)).isEmpty();
     assertThat(names(idle.andThen(publisher -> publisher.queued = 1)))
         .containsExactly("publishing-throttled");
-    assertThat(findings(idle.andThen(publisher -> publisher.inFlight = 1)).get(0))
-        .isInstanceOfSatisfying(
-            PublisherFinding.PublishingThrottled.class,
-            found -> assertThat(found.perSecond()).isEqualTo(10_000));
+    assertThat(findings(idle.andThen(publisher -> publisher.inFlight = 1)).get(0).evidence())
+        .contains("10000 messages are confirmed per second");
     assertThat(
             names(
                 publisher ->

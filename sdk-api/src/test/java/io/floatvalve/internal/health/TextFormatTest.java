@@ -31,14 +31,12 @@ final class TextFormatTest {
   void durations_haveAtMostThreeDigits(Duration time, String words) {
     assertThat(TextFormat.time(time)).isEqualTo(words);
     if (!time.isZero()) {
-      assertThat(TextFormat.timeOrNever(time)).isEqualTo(words);
       assertThat(TextFormat.timeOrUnknown(time)).isEqualTo(words);
     }
   }
 
   @Test
-  void durationOfZero_isWrittenAsNeverOrUnknown() {
-    assertThat(TextFormat.timeOrNever(Duration.ZERO)).isEqualTo("never");
+  void durationOfZero_isWrittenAsUnknown() {
     assertThat(TextFormat.timeOrUnknown(Duration.ZERO)).isEqualTo("an unknown time");
   }
 

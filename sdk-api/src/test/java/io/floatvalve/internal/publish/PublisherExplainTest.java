@@ -8,7 +8,6 @@ import io.floatvalve.Message;
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;
-import io.floatvalve.internal.health.PublisherFinding;
 import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
 import java.util.List;
@@ -94,10 +93,8 @@ final class PublisherExplainTest {
     await().atMost(LIMIT).until(() -> !silent.explain().isHealthy());
     await().atMost(LIMIT).until(() -> !waiting.explain().isHealthy());
 
-    assertThat(silent.explain().findings().get(0))
-        .isInstanceOf(PublisherFinding.BrokerSilent.class);
-    assertThat(waiting.explain().findings().get(0))
-        .isInstanceOf(PublisherFinding.OneConfirmMissing.class);
+    assertThat(silent.explain().findings().get(0)).returns("broker-silent", Finding::code);
+    assertThat(waiting.explain().findings().get(0)).returns("one-confirm-missing", Finding::code);
   }
 
   @Test
@@ -115,7 +112,7 @@ final class PublisherExplainTest {
             () ->
                 assertThat(publisher.explain().findings())
                     .first()
-                    .isInstanceOf(PublisherFinding.PublishingThrottled.class)
+                    .returns("publishing-throttled", Finding::code)
                     .asString()
                     .contains("denied for too many requests"));
   }
@@ -134,7 +131,7 @@ final class PublisherExplainTest {
         .untilAsserted(
             () ->
                 assertThat(publisher.explain().findings())
-                    .anyMatch(Finding.RateLimitNear.class::isInstance));
+                    .anyMatch(each -> each.code().equals("rate-limit-near")));
   }
 
   @Test
@@ -146,8 +143,7 @@ final class PublisherExplainTest {
 
     assertThat(publisher.explain().findings())
         .singleElement()
-        .isInstanceOfSatisfying(
-            PublisherFinding.ConnectionBlocked.class,
-            found -> assertThat(found.reason()).isEqualTo("low on memory"));
+        .returns("connection-blocked", Finding::code)
+        .satisfies(found -> assertThat(found.what()).endsWith("low on memory"));
   }
 }

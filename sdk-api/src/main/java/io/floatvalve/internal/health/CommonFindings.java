@@ -1,0 +1,81 @@
+package io.floatvalve.internal.health;
+
+import static io.floatvalve.internal.health.TextFormat.count;
+import static io.floatvalve.internal.health.TextFormat.percent;
+import static io.floatvalve.internal.health.TextFormat.rate;
+import static io.floatvalve.internal.health.TextFormat.time;
+
+import io.floatvalve.internal.spi.BrokerException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The findings that both publishers and consumers can have. */
+final class CommonFindings {
+  static final double NEAR_LIMIT_SHARE = 0.8;
+
+  private CommonFindings() {}
+
+  /** {@code refusal} is the kind of error at the last attempt to connect, or null. */
+  static Finding notConnected(
+      String lastLoss, BrokerException.@Nullable Kind refusal, long reopened) {
+    BrokerException.Kind kind = refusal == null ? BrokerException.Kind.UNREACHABLE : refusal;
+    return new Finding(
+        "not-connected",
+        (kind == BrokerException.Kind.UNREACHABLE
+                ? "not connected to the broker: "
+                : "the broker refuses the connection or channel: ")
+            + (lastLoss.isEmpty() ? "connecting" : lastLoss),
+        List.of("reconnected " + count(reopened, "time") + " before"),
+        switch (kind) {
+          case NOT_FOUND ->
+              "create the missing queue, exchange or topic, or correct its name; Floatvalve"
+                  + " keeps trying";
+          case REFUSED ->
+              "correct the user, the password or the permissions; Floatvalve keeps trying";
+          case CONFLICT ->
+              "close the other consumer if it is exclusive, or use the properties that the queue or"
+                  + " topic has; Floatvalve keeps trying";
+          case INVALID -> "correct the settings, then restart the application";
+          case UNREACHABLE, CLOSED ->
+              "check the error above, the address and the network; Floatvalve keeps trying to"
+                  + " connect";
+        });
+  }
+
+  static Optional<Finding> rateLimitNear(@Nullable Peaks peaks) {
+    if (peaks == null || peaks.peakPerSecond() < NEAR_LIMIT_SHARE * peaks.quotaPerSecond()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+            "rate-limit-near",
+            "the busiest second used "
+                + percent(peaks.peakPerSecond() / peaks.quotaPerSecond())
+                + " of the rate limit ("
+                + peaks.of()
+                + ")",
+            List.of(
+                rate(peaks.peakPerSecond())
+                    + " in the busiest second, "
+                    + rate(peaks.averagePerSecond())
+                    + " per second on average, limit "
+                    + rate(peaks.quotaPerSecond())),
+            "distribute the load more evenly, or ask for a higher limit"));
+  }
+
+  static Finding stalledForUnknownReason(long waiting, Duration since) {
+    return new Finding(
+        "stalled-for-unknown-reason",
+        "no message was processed for "
+            + time(since)
+            + ", although "
+            + count(waiting, "message")
+            + (waiting == 1 ? " waits" : " wait")
+            + "; the reason is unknown",
+        List.of("no known cause applies"),
+        "take a thread dump, look at the log of the broker, and report this with the text of"
+            + " explain()");
+  }
+}

@@ -1,0 +1,110 @@
+package io.floatvalve.internal.health;
+
+import static io.floatvalve.internal.health.ConsumerRules.MIN_SILENCE;
+import static io.floatvalve.internal.health.TextFormat.time;
+
+import io.floatvalve.internal.health.BrokerStatistics.Member;
+import io.floatvalve.internal.health.ConsumerSnapshot.Current;
+import io.floatvalve.internal.health.ConsumerSnapshot.State;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Finds out why the broker delivers too few messages to a consumer. */
+final class DeliveryRules {
+  private DeliveryRules() {}
+
+  static Optional<Finding> deliveryThrottled(ConsumerSnapshot s) {
+    OptionalLong reported = s.view() == null ? OptionalLong.empty() : s.view().dispatchThrottled();
+    boolean confirmed = reported.orElse(0) > 0 || s.throttle().level() == Throttle.Level.CONFIRMED;
+    if ((!confirmed && !s.throttle().isLikely()) || HandlerRules.isSaturated(s)) {
+      return Optional.empty();
+    }
+    String evidence =
+        reported.orElse(0) > 0
+            ? "a rate limit of the broker has delayed " + reported.getAsLong() + " deliveries"
+            : s.throttle().evidence();
+    return Optional.of(
+        new Finding(
+            "delivery-throttled",
+            "the broker limits the rate of deliveries: " + evidence,
+            List.of(
+                "messages arrive slowly, although the prefetch allows "
+                    + s.current().unusedPrefetch()
+                    + " more",
+                "messages are " + time(s.recent().age().p50()) + " old when they arrive (median)"),
+            "raise the dispatch rate of the topic or subscription"));
+  }
+
+  static Optional<Finding> prefetchUsedUp(ConsumerSnapshot s) {
+    Current current = s.current();
+    OptionalLong undelivered = s.view() == null ? OptionalLong.empty() : s.view().undelivered();
+    Member own = s.own();
+    OptionalLong unusedPrefetch = own == null ? OptionalLong.empty() : own.unusedPrefetch();
+    boolean reported = unusedPrefetch.isPresent() && undelivered.orElse(0) > 0;
+    boolean isUsedUp = reported && unusedPrefetch.getAsLong() <= 0;
+    if (s.state() != State.RUNNING
+        || current.prefetch() <= 0
+        || current.waiting() > 0
+        || current.inHandlers() + current.copying() >= s.limits().maxHandlers()
+        || !s.hasLasted(s.since().arrived(), MIN_SILENCE)
+        || (current.unusedPrefetch() > 0 && !isUsedUp)
+        || (undelivered.isPresent() && undelivered.getAsLong() == 0)
+        || isBlocked(s)) {
+      return Optional.empty();
+    }
+    long left = isUsedUp ? unusedPrefetch.getAsLong() : current.unusedPrefetch();
+    return Optional.of(
+        new Finding(
+            "prefetch-used-up",
+            "the broker may send "
+                + Math.max(0, left)
+                + " more messages (prefetch "
+                + current.prefetch()
+                + "), although no message waits in this process"
+                + (left < 0 ? "; a batch was larger than the prefetch" : ""),
+            List.of(
+                "no message arrived for " + time(s.since().arrived()),
+                s.recent().broken() + " messages could not be read in the last seconds"),
+            s.recent().broken() > 0
+                ? "look in the log for the reason: the size, the encryption or the compression"
+                : "raise prefetch above the size of the largest batch, or publish smaller"
+                    + " batches"));
+  }
+
+  static Optional<Finding> brokerNotDelivering(ConsumerSnapshot s) {
+    BrokerStatistics view = s.view();
+    if (view == null
+        || view.undelivered().orElse(0) == 0
+        || s.current().unusedPrefetch() <= 0
+        || !s.looksIdle(MIN_SILENCE)
+        || isBlocked(s)
+        || view.mayBeStandby()
+        || view.drainingKeys().orElse(0) > 0
+        || view.dispatchThrottled().orElse(0) > 0) {
+      return Optional.empty();
+    }
+    Member own = view.own();
+    OptionalLong unusedPrefetch = own == null ? OptionalLong.empty() : own.unusedPrefetch();
+    if (unusedPrefetch.isPresent() && unusedPrefetch.getAsLong() <= 0) {
+      // The rule `prefetchUsedUp` reports this problem.
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+            "broker-not-delivering",
+            "the broker has "
+                + s.undelivered()
+                + " messages and delivers none, although it may send "
+                + s.current().unusedPrefetch(),
+            List.of(
+                "no message arrived for " + time(s.since().arrived()), "source: " + view.source()),
+            "check whether the messages were published with a delay; otherwise look at the log of"
+                + " the broker for this queue or subscription"));
+  }
+
+  private static boolean isBlocked(ConsumerSnapshot s) {
+    Member own = s.own();
+    return own != null && own.blockedOnUnacked();
+  }
+}

@@ -1,0 +1,168 @@
+package io.floatvalve.internal.health;
+
+import static io.floatvalve.internal.health.ConsumerRules.MIN_MESSAGES;
+import static io.floatvalve.internal.health.ConsumerRules.MIN_SILENCE;
+import static io.floatvalve.internal.health.ConsumerRules.SHORT_SILENCE;
+import static io.floatvalve.internal.health.TextFormat.bytes;
+import static io.floatvalve.internal.health.TextFormat.count;
+import static io.floatvalve.internal.health.TextFormat.percent;
+import static io.floatvalve.internal.health.TextFormat.rate;
+import static io.floatvalve.internal.health.TextFormat.time;
+
+import io.floatvalve.internal.health.ConsumerSnapshot.Current;
+import io.floatvalve.internal.health.ConsumerSnapshot.Overdue;
+import io.floatvalve.internal.health.ConsumerSnapshot.Recent;
+import io.floatvalve.internal.health.ConsumerSnapshot.State;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds out why handlers do not keep up with the messages. */
+final class HandlerRules {
+  private static final Duration SLOW_HANDLING = Duration.ofMillis(250);
+  private static final Duration MIN_SLOWER_HANDLING = Duration.ofMillis(5);
+  private static final double BUSY_SHARE = 0.9;
+  private static final double ALWAYS_BUSY_SHARE = 0.98;
+  private static final int SLOWER_FACTOR = 3;
+  private static final int MIN_EARLIER_SAMPLES = 50;
+
+  private HandlerRules() {}
+
+  static Optional<Finding> handlersNotStarted(ConsumerSnapshot s) {
+    if (s.state() != State.RUNNING || !s.hasLasted(s.notStarted().since(), MIN_SILENCE)) {
+      return Optional.empty();
+    }
+    String error = s.notStarted().error();
+    return Optional.of(
+        new Finding(
+            "handlers-not-started",
+            "the executor of this consumer has not started a handler for "
+                + time(s.notStarted().since()),
+            List.of(
+                error.isEmpty()
+                    ? "the executor threw no exception"
+                    : "the executor rejects handlers with " + error,
+                count(s.current().waiting(), "message") + " waiting for a handler"),
+            error.isEmpty()
+                ? "check whether all threads of the executor are busy, or whether it drops tasks"
+                : "check whether the executor was shut down or its queue is full"));
+  }
+
+  static Optional<Finding> memoryLimit(ConsumerSnapshot s) {
+    Current current = s.current();
+    double limit = CommonFindings.NEAR_LIMIT_SHARE * s.limits().maxBytes();
+    if ((current.bufferedBytes() < limit && current.unsettledBytes() < limit) || !isSaturated(s)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+            "memory-limit",
+            "the memory limit of "
+                + bytes(s.limits().maxBytes())
+                + " is nearly reached: "
+                + bytes(current.bufferedBytes())
+                + " wait for a handler, "
+                + bytes(current.unsettledBytes())
+                + " are in handlers",
+            List.of(current.waiting() + " messages wait for a handler"),
+            "make the handlers faster, add consumers, or raise memoryLimit if the heap allows it"));
+  }
+
+  static Optional<Finding> handlerSlow(ConsumerSnapshot s) {
+    boolean stuckOne = s.overdue().count() > 0 && !s.overdue().thread().isEmpty();
+    if (!stuckOne && (!isSaturated(s) || !isSlow(s))) {
+      return Optional.empty();
+    }
+    Overdue overdue = s.overdue();
+    return Optional.of(
+        new Finding(
+            "handler-slow",
+            !stuckOne
+                ? "handlers are slow: "
+                    + time(recentHandling(s).p50())
+                    + " for a message (median)"
+                    + (isSlower(s) ? ", was " + time(s.handlingBefore().p50()) + " before" : "")
+                : overdue.message() + " has been in its handler for " + time(overdue.age()),
+            List.of(
+                s.current().inHandlers()
+                    + " of "
+                    + s.limits().maxHandlers()
+                    + " handlers are busy, messages that wait: "
+                    + s.current().waiting(),
+                "the last message was processed "
+                    + time(s.since().settled())
+                    + " ago"
+                    + (overdue.thread().isEmpty() ? "" : "; thread: " + overdue.thread())
+                    + (overdue.key().isEmpty()
+                        ? ""
+                        : "; messages with the key '" + overdue.key() + "' wait behind it")),
+            "take a thread dump to see what the handler waits for: a database, a lock, another"
+                + " service"));
+  }
+
+  static Optional<Finding> handlersBusy(ConsumerSnapshot s) {
+    if (!isSaturated(s) || isSlow(s) || s.recent().busyShare() < BUSY_SHARE) {
+      return Optional.empty();
+    }
+    Recent recent = s.recent();
+    return Optional.of(
+        new Finding(
+            "handlers-busy",
+            "all "
+                + s.limits().maxHandlers()
+                + " handlers are busy ("
+                + percent(recent.busyShare())
+                + " of the time) at "
+                + rate(ConsumerRules.perSecond(recent.settled(), recent.length()))
+                + " messages per second, and more messages wait",
+            List.of(
+                "a message takes " + time(recent.handling().p50()) + " (median)",
+                s.current().waiting()
+                    + " messages wait in this process, for "
+                    + time(recent.waited().p50())
+                    + " each",
+                "messages have waited without a break for " + time(s.since().queueEmpty())),
+            "raise concurrency if handlers mostly wait for I/O; add consumers if they mostly use"
+                + " the CPU"));
+  }
+
+  /** Returns whether messages wait because the handlers are busy. */
+  static boolean isSaturated(ConsumerSnapshot s) {
+    long waiting = s.current().waiting() + s.undelivered();
+    if (s.state() != State.RUNNING || s.limits().pulls() || waiting == 0) {
+      return false;
+    }
+    double enough = s.undelivered() >= s.limits().maxHandlers() ? BUSY_SHARE : ALWAYS_BUSY_SHARE;
+    boolean noBreak =
+        s.recent().busyShare() >= enough
+            && s.recent().length().compareTo(ConsumerSnapshot.LASTING) >= 0
+            && s.longestPause().compareTo(SHORT_SILENCE) < 0;
+    return noBreak
+        || (s.hasLasted(s.since().queueEmpty(), ConsumerSnapshot.LASTING)
+            && (s.recent().busyShare() >= BUSY_SHARE
+                || s.current().inHandlers() >= s.limits().maxHandlers()
+                || s.current().waitingInEngine() >= MIN_MESSAGES));
+  }
+
+  private static boolean isSlow(ConsumerSnapshot s) {
+    boolean none =
+        s.recent().handling().count() == 0 && s.hasLasted(s.since().settled(), MIN_SILENCE);
+    return none || isSlower(s) || recentHandling(s).p50().compareTo(SLOW_HANDLING) >= 0;
+  }
+
+  /**
+   * Returns the handling time of the last second, or of a longer period if there are no samples.
+   */
+  private static Timing recentHandling(ConsumerSnapshot s) {
+    Timing lastSecond = s.recent().handlingLastSecond();
+    return lastSecond.count() > 0 ? lastSecond : s.recent().handling();
+  }
+
+  private static boolean isSlower(ConsumerSnapshot s) {
+    Timing now = recentHandling(s);
+    return s.handlingBefore().count() >= MIN_EARLIER_SAMPLES
+        && now.count() > 0
+        && now.p50().compareTo(MIN_SLOWER_HANDLING) >= 0
+        && now.p50().compareTo(s.handlingBefore().p50().multipliedBy(SLOWER_FACTOR)) >= 0;
+  }
+}
