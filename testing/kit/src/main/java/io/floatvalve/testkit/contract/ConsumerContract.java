@@ -9,6 +9,9 @@ public abstract class ConsumerContract extends Contract
         PrefetchContract,
         PauseContract,
         PullContract,
+        BatchContract,
+        RelayContract,
+        ConsumerLimitsContract,
         ConsumerCloseContract,
         MonitoringContract {
   /** Creates the tests. */
