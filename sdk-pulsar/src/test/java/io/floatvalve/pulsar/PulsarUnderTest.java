@@ -121,11 +121,6 @@ final class PulsarUnderTest implements BrokerUnderTest {
   }
 
   @Override
-  public int largestAckBatch() {
-    return 0;
-  }
-
-  @Override
   public boolean resendsByItself() {
     return true;
   }

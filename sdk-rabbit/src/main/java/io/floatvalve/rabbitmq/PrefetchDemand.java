@@ -105,6 +105,11 @@ final class PrefetchDemand {
     return decided;
   }
 
+  /** Returns the part of a prefetch that was added for acknowledgements. A fixed limit has none. */
+  int roomForAcks(int prefetch) {
+    return prefetch == maxUnacknowledged ? 0 : ackBatch(prefetch);
+  }
+
   /** Returns how many acknowledgements may be sent together. */
   int ackBatch(int prefetch) {
     // If the limit of unacknowledged messages is not higher than the number of handlers, a handler

@@ -276,7 +276,7 @@ final class QueueSubscription implements AckWriter.AckSource {
    */
   ReceiveLink.Observation observe(int allWaiting) {
     synchronized (lock) {
-      int notWaiting = request.handlers() + ackBatch();
+      int notWaiting = request.handlers() + demand.roomForAcks(switcher.prefetch());
       int limit = switcher.maxUnacknowledged();
       int window = limit == 0 ? 0 : Math.max(1, limit - notWaiting);
       int unusedPrefetch = switcher.unusedPrefetch();

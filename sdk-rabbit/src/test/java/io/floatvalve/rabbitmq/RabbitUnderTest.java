@@ -157,12 +157,6 @@ final class RabbitUnderTest implements BrokerUnderTest {
   }
 
   @Override
-  public int largestAckBatch() {
-    // With the low prefetch of the contract tests, at most 32 acknowledgements are sent together.
-    return 32;
-  }
-
-  @Override
   public int maxMessageBytes() {
     return 16 << 20;
   }

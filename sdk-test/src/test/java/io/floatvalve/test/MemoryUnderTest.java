@@ -82,11 +82,6 @@ final class MemoryUnderTest implements BrokerUnderTest {
   }
 
   @Override
-  public int largestAckBatch() {
-    return 0;
-  }
-
-  @Override
   public boolean resendsByItself() {
     return false;
   }

@@ -70,12 +70,6 @@ public interface BrokerUnderTest extends AutoCloseable {
    */
   List<DeadLetter> deadLetters(String destination) throws Exception;
 
-  /**
-   * Returns how many acknowledgements the adapter collects before it sends them together. The
-   * broker may deliver this number of messages in addition to the prefetch.
-   */
-  int largestAckBatch();
-
   /** Returns whether the broker redelivers unacknowledged messages in their original order. */
   default boolean redeliversInOrder() {
     return true;

@@ -28,7 +28,7 @@ interface PauseContract {
     fixture.waitUntil(() -> fixture.consumerMetrics().waiting() > 0);
 
     ConsumerMetrics paused = fixture.consumerMetrics();
-    assertThat(paused.waiting()).isLessThanOrEqualTo(36 + fixture.broker.largestAckBatch());
+    assertThat(paused.waiting()).isLessThanOrEqualTo(36);
     assertThat(handlers.started()).isZero();
     consumer.resume();
     fixture.awaitAcknowledged(500);

@@ -42,14 +42,13 @@ interface PrefetchContract {
 
     MessageConsumer other = fixture.consumer().name("other").start(handlers.record(delivery -> {}));
 
-    int unavailable = concurrency + prefetch + fixture.broker.largestAckBatch();
+    int unavailable = concurrency + prefetch;
     fixture.waitUntil(() -> fixture.consumerMetrics("other").acknowledged() >= 300 - unavailable);
     ConsumerMetrics metrics = fixture.consumerMetrics("blocked");
     assertThat(metrics.inHandlers()).isEqualTo(concurrency);
     // Pulsar's client requests no more messages while half of the prefetched ones are waiting.
-    assertThat(metrics.waiting())
-        .isBetween(prefetch / 2, prefetch + fixture.broker.largestAckBatch());
-    assertThat(metrics.prefetch()).isBetween(prefetch, prefetch + fixture.broker.largestAckBatch());
+    assertThat(metrics.waiting()).isBetween(prefetch / 2, prefetch);
+    assertThat(metrics.prefetch()).isEqualTo(prefetch);
     release.countDown();
     fixture.awaitAcknowledged(300);
     handlers.assertHandledOnce(TestMessages.messages("m", 300));
