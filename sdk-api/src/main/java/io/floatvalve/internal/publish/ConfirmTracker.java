@@ -395,10 +395,12 @@ final class ConfirmTracker implements PublishLink.Listener {
         sequence,
         pending -> {
           engine.throttling().checkForLimit(detail);
+          String size =
+              reason == Reason.TOO_LARGE ? "; the payload has " + pending.bytes + " bytes" : "";
           engine
               .decider()
               .attemptEnded(
-                  pending, new NotSent(pending.message, reason, detail), System.nanoTime());
+                  pending, new NotSent(pending.message, reason, detail + size), System.nanoTime());
         });
   }
 

@@ -142,7 +142,7 @@ class PublisherEngineTest {
 
     NotSent large = (NotSent) outcome(futures.get(0));
     assertThat(large.reason()).isEqualTo(Reason.TOO_LARGE);
-    assertThat(large.detail()).isEqualTo("6 MB");
+    assertThat(large.detail()).startsWith("6 MB; the payload has ");
     assertThat(large.isRetryable()).isFalse();
     assertThat(((NotSent) outcome(futures.get(1))).isRetryable()).isTrue();
     Unknown unclear = (Unknown) outcome(futures.get(2));
