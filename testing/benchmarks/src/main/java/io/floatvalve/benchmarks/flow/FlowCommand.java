@@ -2,8 +2,10 @@ package io.floatvalve.benchmarks.flow;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -132,7 +134,10 @@ public final class FlowCommand implements Callable<Integer> {
       table.printHeader();
       List<FlowCase> inTurn = new ArrayList<>();
       List<CompletableFuture<Void>> started = new ArrayList<>();
-      for (FlowCase each : cases) {
+      // The named cases have the most messages, so they must not all run together.
+      List<FlowCase> mixed = new ArrayList<>(cases);
+      Collections.shuffle(mixed, new Random(seed));
+      for (FlowCase each : parallel == 0 ? cases : mixed) {
         if (parallel == 0 || each.needsTheMachine()) {
           inTurn.add(each);
         } else {

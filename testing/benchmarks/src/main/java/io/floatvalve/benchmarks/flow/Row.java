@@ -8,15 +8,19 @@ record Row(String name, double idealSeconds, List<Result> results) {
     return results.get(results.size() - 1);
   }
 
-  /** Returns the speed of the candidate as a share of that of the best reference. */
+  /**
+   * Returns the speed of the candidate as a share of that of the best reference. If no reference
+   * has finished, the ideal replaces it, so that a fault which slows all of them shows.
+   */
   double ratio() {
     double best =
         results.stream()
             .limit(results.size() - 1L)
+            .filter(each -> each.progress() == 1)
             .mapToDouble(Result::seconds)
             .min()
-            .orElseThrow();
-    return candidate().progress() == 0 ? 0 : best / candidate().seconds();
+            .orElse(idealSeconds);
+    return best / candidate().seconds();
   }
 
   boolean isCorrect() {
