@@ -4,6 +4,8 @@ import io.floatvalve.Event;
 import io.floatvalve.internal.event.Printable;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -23,6 +25,10 @@ final class EventLog implements Consumer<Event> {
   private final EventLoop<Event> listener;
   private final AtomicLong reportedDrops = new AtomicLong();
 
+  // Guarded by the lock of this object.
+  private final RepeatedFailures repeated = new RepeatedFailures();
+  private boolean summariesScheduled;
+
   EventLog(List<Consumer<Event>> listeners) {
     this.listener =
         new EventLoop<>(
@@ -31,12 +37,44 @@ final class EventLog implements Consumer<Event> {
   }
 
   /**
-   * Queues an event without blocking. If 1,024 events are waiting already, the event is dropped.
+   * Queues an event without blocking. If 10,000 events are waiting already, the event is dropped.
    */
   @Override
   public void accept(Event event) {
-    log.accept(event);
+    logUnlessRepeated(event);
     listener.accept(event);
+  }
+
+  private synchronized void logUnlessRepeated(Event event) {
+    Event logged = repeated.add(event);
+    if (logged != null) {
+      log.accept(logged);
+    }
+    scheduleSummaries();
+  }
+
+  private void scheduleSummaries() {
+    if (summariesScheduled || repeated.isEmpty()) {
+      return;
+    }
+    try {
+      CompletableFuture.delayedExecutor(
+              RepeatedFailures.PERIOD_NANOS, TimeUnit.NANOSECONDS, Runnable::run)
+          .execute(this::endPeriod);
+      summariesScheduled = true;
+    } catch (Throwable e) {
+      // The process cannot create a thread now. The next event tries again.
+    }
+  }
+
+  private synchronized void endPeriod() {
+    summariesScheduled = false;
+    logSummaries();
+    scheduleSummaries();
+  }
+
+  private synchronized void logSummaries() {
+    repeated.endPeriod().forEach(log);
   }
 
   private void write(Event event) {
@@ -62,6 +100,7 @@ final class EventLog implements Consumer<Event> {
    * listener has received them.
    */
   void close() {
+    logSummaries();
     log.close();
     listener.close();
   }

@@ -1,8 +1,8 @@
 package io.floatvalve.internal;
 
 import io.floatvalve.internal.event.Printable;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -13,12 +13,12 @@ import org.slf4j.LoggerFactory;
 /** Passes events to a listener, one at a time. Its thread ends when no events are waiting. */
 final class EventLoop<E> implements Consumer<E> {
   private static final Logger LOG = LoggerFactory.getLogger(EventLoop.class);
-  private static final int CAPACITY = 1_024;
+  private static final int CAPACITY = 10_000;
   private static final long IDLE_MILLIS = 1_000;
 
   private final String name;
   private final Consumer<E> listener;
-  private final BlockingQueue<Runnable> waiting = new ArrayBlockingQueue<>(CAPACITY);
+  private final BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>(CAPACITY);
   private final AtomicLong dropped = new AtomicLong();
   // Guarded by the lock of this object.
   private @Nullable Thread runner;
