@@ -110,7 +110,7 @@ final class ConsumerEngine {
     this.pulls = pulls;
     this.timer = timer;
     this.rateLimits = new RateLimits(settings.rateLimits());
-    this.prefetch = new PrefetchController(this, settings, maxInHandlers);
+    this.prefetch = new PrefetchController(this, settings, unsettled);
     this.selector = new MessageSelector(this, timer, unsettled, keys);
     this.handlers = new HandlerWaits(this, unsettled);
     this.settler = new DeliverySettler(this, unsettled, keys);
@@ -395,7 +395,7 @@ final class ConsumerEngine {
     Observation observation = observe(channel);
     watch.detectStall(now, channel, observation);
     if (channel != null && observation != null && current != null) {
-      prefetch.adaptPrefetch(now, channel, observation, current);
+      prefetch.adapt(now, channel, observation, current);
       if (observation.waiting() > 0) {
         wake();
       }

@@ -2,7 +2,6 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.Message;
 import io.floatvalve.RateLimit;
-import io.floatvalve.internal.flow.PrefetchPolicy;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.Timeouts;
@@ -54,14 +53,6 @@ record ConsumerSettings(
   /** Returns how many messages keep all handlers busy. */
   int maxInHandlers() {
     return Math.min(concurrency * batchSize, prefetch == 0 ? MAX_IN_BATCHES : prefetch);
-  }
-
-  PrefetchPolicy prefetchPolicy() {
-    PrefetchPolicy adaptive = PrefetchPolicy.adaptive();
-    return (prefetch == 0
-            ? adaptive.withBounds(adaptive.min(), maxPrefetch)
-            : PrefetchPolicy.fixed(maxPrefetch))
-        .withMaxBytes(memoryLimit);
   }
 
   /** Returns the delay between a failed attempt and the next one. Attempts are numbered from 1. */

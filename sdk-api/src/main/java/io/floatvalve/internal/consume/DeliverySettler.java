@@ -111,8 +111,13 @@ final class DeliverySettler {
 
   private void recordPullLatency(InboundDelivery d) {
     if (engine.isPullConsumer()) {
-      engine.latencyRecorder().recordHandled(d.received, d.startedNanos(), System.nanoTime());
+      recordHandled(d, System.nanoTime());
     }
+  }
+
+  private void recordHandled(InboundDelivery d, long now) {
+    engine.prefetch().recordHandlerTime(now - d.startedNanos(), now);
+    engine.latencyRecorder().recordHandled(d.received, d.startedNanos(), now);
   }
 
   /**
@@ -121,9 +126,7 @@ final class DeliverySettler {
    */
   void handlerDone(InboundDelivery d, long now) {
     unsettled.leaveHandler(d);
-    long nanos = now - d.startedNanos();
-    engine.prefetch().recordHandlerTime(nanos);
-    engine.latencyRecorder().recordHandled(d.received, d.startedNanos(), now);
+    recordHandled(d, now);
     Outcome outcome = d.outcome;
     if (outcome != null) {
       remove(d, outcome);

@@ -172,9 +172,7 @@ final class Dispatcher implements ConsumerEngine.Receiver {
       if (wakeAnother) {
         wake();
       }
-      if (engine.prefetch().isChanged()) {
-        engine.prefetch().updateChannel();
-      }
+      engine.prefetch().updateChannelIfChanged();
       if (turnOver) {
         passTurn(polls);
         return;

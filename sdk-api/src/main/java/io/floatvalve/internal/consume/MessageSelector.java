@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * the order. Guarded by the engine's lock.
  */
 final class MessageSelector {
-  private static final int MAX_FAILED = 10_000;
 
   private final ConsumerEngine engine;
   private final ConsumerSettings settings;
@@ -48,6 +47,21 @@ final class MessageSelector {
   /** Returns how many polled messages wait because of the memory limit: 0 or 1. */
   int waitingCount() {
     return waitingMessage == null ? 0 : 1;
+  }
+
+  int inOpenBatch() {
+    return batch.messages().size();
+  }
+
+  /** Returns how many polled messages may not start, because they wait for their key or a retry. */
+  int blocked() {
+    return Math.max(0, unsettled.count(Stage.WAITING) - unsettled.ready() - inOpenBatch())
+        + unsettled.failed();
+  }
+
+  /** Returns whether a limit of this consumer has kept the last free handler from a message. */
+  boolean isAtLimit() {
+    return atLimit || !prefetch.canMoreArrive();
   }
 
   /**
@@ -136,9 +150,7 @@ final class MessageSelector {
   }
 
   private boolean canMoreJoin() {
-    return isOffered()
-        || unsettled.ready() > 0
-        || (!atLimit && prefetch.canMoreArrive(unsettled.unacknowledged()));
+    return isOffered() || unsettled.ready() > 0 || !isAtLimit();
   }
 
   private @Nullable InboundDelivery nextStartable(long now) {
@@ -221,11 +233,7 @@ final class MessageSelector {
       return null;
     }
     long memoryLimit = settings.memoryLimit();
-    atLimit =
-        !prefetch.hasRoom(unsettled.count(Stage.WAITING) - batch.messages().size())
-            || unsettled.failed() >= MAX_FAILED
-            || unsettled.bytes() >= memoryLimit
-            || unsettled.failedBytes() >= memoryLimit;
+    atLimit = !prefetch.hasRoom(blocked()) || unsettled.bytes() >= memoryLimit;
     if (atLimit || (settings.ordering() == Ordering.TOTAL && keys.isAnyBusy())) {
       return null;
     }
@@ -248,16 +256,14 @@ final class MessageSelector {
 
   private @Nullable InboundDelivery receiveFrom(ConsumerChannel channel, long now) {
     ReceiveLink link = channel.link();
-    prefetch.recordWaiting(link);
+
     Received received = link.poll();
     if (received == null) {
-      ConsumerEngine.Receiver current = engine.receiver();
-      prefetch.handlerFoundNoMessage(
-          current == null ? 0 : current.busyNanos(System.nanoTime()), unsettled);
+      prefetch.handlerFoundNoMessage(blocked(), now);
       return null;
     }
     int size = received.size();
-    prefetch.received(size, received.redelivered());
+    prefetch.received(received, size, link.waiting(), now);
     engine.arrived(received);
     return new InboundDelivery(engine, channel, received, size, now);
   }

@@ -67,9 +67,7 @@ final class PullQueue implements ConsumerEngine.Receiver {
     } finally {
       engine.lock.unlock();
     }
-    if (engine.prefetch().isChanged()) {
-      engine.prefetch().updateChannel();
-    }
+    engine.prefetch().updateChannelIfChanged();
     return next == null ? null : next.get(0);
   }
 

@@ -82,8 +82,7 @@ final class UnsettledDeliveries {
   private final int[] counts = new int[Stage.values().length];
   private final long[] outcomes = new long[Outcome.values().length];
   private final ArrayDeque<InboundDelivery> ready = new ArrayDeque<>();
-  private long bytes;
-  private long failedBytes;
+  private final long[] bytes = new long[Stage.values().length];
   private long received;
   private long retriedLocally;
 
@@ -237,12 +236,17 @@ final class UnsettledDeliveries {
 
   /** Returns the payload bytes of the messages that are waiting or in a handler. */
   long bytes() {
-    return bytes;
+    return bytes[Stage.WAITING.ordinal()] + bytes[Stage.HANDLING.ordinal()];
   }
 
   /** Returns the payload bytes of the messages that {@link #failed} counts. */
   long failedBytes() {
-    return failedBytes;
+    return bytes[Stage.FAILED.ordinal()] + bytes[Stage.DELAYED.ordinal()];
+  }
+
+  /** Returns the payload bytes of the unacknowledged messages that are not in a handler. */
+  long waitingBytes() {
+    return bytes[Stage.WAITING.ordinal()] + failedBytes();
   }
 
   long received() {
@@ -260,10 +264,6 @@ final class UnsettledDeliveries {
 
   private void adjustCounts(InboundDelivery d, Stage stage, int change) {
     counts[stage.ordinal()] += change;
-    if (stage == Stage.FAILED || stage == Stage.DELAYED) {
-      failedBytes += (long) change * d.size;
-    } else if (stage != Stage.SETTLED_IN_HANDLER) {
-      bytes += (long) change * d.size;
-    }
+    bytes[stage.ordinal()] += (long) change * d.size;
   }
 }

@@ -71,7 +71,7 @@ public interface Broker {
    *     subscription type
    * @param handlers how many handlers may run at once
    * @param prefetch the first value for {@link ReceiveLink#setPrefetch}
-   * @param maxPrefetch the largest value for {@link ReceiveLink#setPrefetch}
+   * @param maxPrefetch the most messages that wait although they could start
    * @param maxBytes the maximum total payload size of the messages that wait for a handler, in
    *     bytes. The same limit applies separately to the messages in handlers
    * @param retryDelays the delays between attempts to handle a message, ascending; may be empty

@@ -42,10 +42,12 @@ public interface ReceiveLink {
    * acknowledgements that are sent together. The prefetch count must never be 0, which means "no
    * limit".
    *
-   * <p>Only one thread at a time calls this method. The engine changes {@code messages} at most
-   * once in {@link Traits#resizeEvery}, and by at least {@link Traits#resizeBy}.
+   * <p>Only one thread at a time calls this method. The engine lowers {@code messages} at most once
+   * in {@link Traits#resizeEvery}, and by at least {@link Traits#resizeBy}. It raises it at once by
+   * that share, and by less after that time.
    *
-   * @param messages from 1 to the request's {@code maxPrefetch}
+   * @param messages at least 1. It exceeds the request's {@code maxPrefetch} if messages wait for
+   *     their key or their retry
    * @param polled how many of the waiting messages the engine has already polled
    */
   void setPrefetch(int messages, int polled);
@@ -185,8 +187,7 @@ public interface ReceiveLink {
    * The capabilities of a channel.
    *
    * @param resizable whether {@link #setPrefetch} has an effect after the first call
-   * @param resizeEvery the minimum interval between changes of the prefetch, except for the first
-   *     change
+   * @param resizeEvery the minimum time from a change of the prefetch to a lower value
    * @param resizeBy the smallest change, as a share of the prefetch; from 0 to below 1
    * @param requeues whether single messages can be requeued. False if that would break the required
    *     order

@@ -1,0 +1,74 @@
+package io.floatvalve.internal.consume;
+
+import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveLink.Traits;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the wanted prefetch to the channel, on one thread at a time and without the engine's lock.
+ */
+final class PrefetchUpdater {
+  /**
+   * The arguments of {@link ReceiveLink#setPrefetch} and {@link ReceiveLink#limitUnacknowledged}.
+   */
+  record Wanted(ConsumerChannel channel, int prefetch, int polled, int limit) {}
+
+  private final Supplier<@Nullable Wanted> source;
+  private final Consumer<Throwable> onFailure;
+  private final AtomicInteger pendingCalls = new AtomicInteger();
+  private @Nullable Wanted applied;
+  private long changedNanos;
+
+  PrefetchUpdater(Supplier<@Nullable Wanted> source, Consumer<Throwable> onFailure) {
+    this.source = source;
+    this.onFailure = onFailure;
+  }
+
+  void update() {
+    if (pendingCalls.getAndIncrement() != 0) {
+      return; // another thread runs the loop below, and repeats it for this call
+    }
+    int calls = 1;
+    do {
+      try {
+        Wanted wanted = source.get();
+        if (wanted != null && !wanted.channel.isLost()) {
+          apply(wanted);
+        }
+      } catch (Throwable e) { // such as an OutOfMemoryError of an adapter
+        applied = null; // the next call sets all values again
+        onFailure.accept(e);
+      }
+      calls = pendingCalls.addAndGet(-calls);
+    } while (calls != 0);
+  }
+
+  private void apply(Wanted wanted) {
+    Wanted before = applied != null && applied.channel == wanted.channel ? applied : null;
+    ReceiveLink link = wanted.channel.link();
+    if (wanted.limit != (before == null ? Integer.MAX_VALUE : before.limit)) {
+      link.limitUnacknowledged(wanted.limit);
+    }
+    long now = System.nanoTime();
+    int prefetch = before == null ? 0 : before.prefetch;
+    boolean changes = isWorthAChange(link.traits(), prefetch, wanted.prefetch, now);
+    if (changes) {
+      prefetch = wanted.prefetch;
+      changedNanos = now;
+    }
+    if (changes || before == null || wanted.polled != before.polled) {
+      link.setPrefetch(prefetch, wanted.polled);
+    }
+    applied = new Wanted(wanted.channel, prefetch, wanted.polled, wanted.limit);
+  }
+
+  /** Handlers wait for a higher prefetch, so only a lower or slightly higher one is delayed. */
+  private boolean isWorthAChange(Traits traits, int from, int to, long now) {
+    boolean large = Math.abs(to - from) >= traits.resizeBy() * from;
+    boolean due = now - changedNanos >= traits.resizeEvery().toNanos();
+    return to > from ? large || due : to < from && large && due;
+  }
+}

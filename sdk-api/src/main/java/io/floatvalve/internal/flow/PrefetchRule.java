@@ -1,0 +1,230 @@
+package io.floatvalve.internal.flow;
+
+/**
+ * Decides how many messages a consumer wants in this process beside those in its handlers. The
+ * number grows while a handler is free and no received message may start. It shrinks while messages
+ * wait that could start. It is the sum of two parts:
+ *
+ * <ol>
+ *   <li><b>Ahead</b>: messages that could start, so that a handler need not wait for the network.
+ *       They are at most the work of half a second, because other consumers can handle the rest
+ *       sooner.
+ *   <li><b>Reserve</b>: room for blocked messages, which wait for their key or their retry. They
+ *       cannot feed a free handler, and the broker sends what is behind them only if they have
+ *       room.
+ * </ol>
+ *
+ * <p>The payloads of both parts together stay within the memory limit. Not thread-safe.
+ */
+public final class PrefetchRule {
+  private static final long MILLISECOND = 1_000_000;
+  private static final long SECOND = 1_000 * MILLISECOND;
+
+  private static final int MIN_AHEAD = 2;
+  private static final int FIRST_AHEAD = 4; // until a handler has finished
+  private static final int USUAL_AHEAD = 64; // enough for a broker nearby, so that changes are rare
+  private static final int FEW_HANDLERS = 16;
+  private static final double MAX_AHEAD_NANOS = 500 * MILLISECOND;
+  private static final double MAX_IDLE_SHARE = 0.05;
+  private static final double MAX_GROWTH = 8;
+  private static final long GROW_EVERY_NANOS = 90 * MILLISECOND;
+  private static final long SHRINK_EVERY_NANOS = SECOND;
+
+  private static final int RESERVE_PER_BLOCKED = 3;
+
+  /** Pulsar stops at 50,000 unacknowledged messages by default, and AMQP at 65,535. */
+  private static final int MAX_RESERVE = 30_000;
+
+  private static final int LOWEST_RESERVE_LIMIT = 1_000;
+  private static final int BYTES_PER_MESSAGE =
+      1_024; // the heap that a message needs beside its payload
+  private static final long RECOVERY_NANOS = 2 * 3_600 * SECOND;
+
+  private final int maxAhead;
+  private final int usualAhead;
+  private final int maxReserve;
+  private final long maxBytes;
+  private final MessageSize size = new MessageSize();
+  private final HandlerSpeed speed = new HandlerSpeed();
+
+  private int ahead;
+  private int firstAhead;
+  private int reserve;
+  private int reserveLimit;
+  private long overdueNanos;
+  private Sample last = new Sample(0, 0, 0, false, false);
+  private long received;
+
+  // Since the last decision whether to grow.
+  private long growNanos;
+  private long receivedBefore;
+  private double idleNanos;
+  private double idleShare; // of the handlers that wait for a message now
+  private long idleSinceNanos;
+  private boolean steady; // false after a change or a lull, whose effects must pass first
+
+  // Since the last decision whether to shrink.
+  private long shrinkNanos;
+  private int fewestStartable = Integer.MAX_VALUE;
+  private int mostBlocked;
+
+  /**
+   * The state of a consumer.
+   *
+   * @param blocked how many received messages may not start
+   * @param polledBytes the payload bytes of the polled messages that are not in handlers
+   * @param bufferedBytes the payload bytes of the messages that are not polled yet
+   * @param stuck whether all handlers have been busy with the same messages for a second
+   * @param overdue whether a message has waited for half of the broker's consumer timeout
+   */
+  public record Sample(
+      int blocked, long polledBytes, long bufferedBytes, boolean stuck, boolean overdue) {}
+
+  /** Creates the rule for a consumer whose handlers take {@code inHandlers} messages at once. */
+  public PrefetchRule(int inHandlers, int maxAhead, long maxBytes, long now) {
+    this.maxAhead = maxAhead;
+    this.maxBytes = maxBytes;
+    usualAhead = Math.min(maxAhead, Math.max(USUAL_AHEAD, inHandlers));
+    maxReserve =
+        (int) Math.max(LOWEST_RESERVE_LIMIT, Math.min(MAX_RESERVE, maxBytes / BYTES_PER_MESSAGE));
+    ahead = usualAhead;
+    firstAhead = Math.min(FIRST_AHEAD, MessageSize.maxMessagesOfUnknownSize(maxBytes));
+    reserveLimit = maxReserve;
+    growNanos = now;
+    shrinkNanos = now;
+  }
+
+  /** Returns how many messages that could start are wanted. */
+  public int ahead() {
+    double limit =
+        last.stuck
+            ? 0
+            : speed.isKnown() ? Math.ceil(speed.messagesIn(MAX_AHEAD_NANOS)) : firstAhead;
+    return (int) Math.max(MIN_AHEAD, Math.min(ahead, limit));
+  }
+
+  /** Returns how many messages are wanted, of which at most {@code maxStartable} could start. */
+  public int wanted(int maxStartable) {
+    int startable = Math.min(ahead(), maxStartable);
+    int fitting = fitting(maxBytes - last.polledBytes, Integer.MAX_VALUE / 2);
+    return Math.min(
+        startable + Math.min(reserve, reserveLimit), last.blocked + Math.max(MIN_AHEAD, fitting));
+  }
+
+  /** Returns how many further messages fit into {@code bytes}; from 1 to {@code max}. */
+  public int fitting(long bytes, int max) {
+    return last.bufferedBytes > maxBytes ? 1 : size.maxMessages(bytes, max);
+  }
+
+  /** Returns whether the consumer may look for a message behind those that are blocked. */
+  public boolean hasRoom(int blocked, long polledBytes) {
+    return blocked == 0 || (blocked < reserveLimit && polledBytes < maxBytes);
+  }
+
+  /** Returns whether the handlers need more than a second for this many waiting messages. */
+  public boolean isTooMany(int startable) {
+    return startable > ahead()
+        && (last.stuck || (speed.isKnown() && startable > speed.messagesIn(SECOND)));
+  }
+
+  /** Returns the average time of a call of the handler; 0 if unknown. */
+  public double handlerNanos() {
+    return speed.handlerNanos();
+  }
+
+  /** Records that a free handler got a message, and that {@code startable} others are waiting. */
+  public void received(long now, int bytes, int startable) {
+    received++;
+    size.record(bytes);
+    fewestStartable = Math.min(fewestStartable, startable);
+    setIdle(now, 0);
+  }
+
+  /** Records the time of a message in its handler, of which {@code atOnce} could run. */
+  public void handled(long now, long nanos, int atOnce) {
+    speed.record(now, nanos, atOnce);
+  }
+
+  /**
+   * Records that the handlers have room for {@code free} of {@code all} messages, and none may
+   * start.
+   */
+  public void starved(long now, int free, int all, int blocked) {
+    setIdle(now, free / (double) all);
+    fewestStartable = 0;
+    mostBlocked = Math.max(mostBlocked, blocked);
+    if (blocked > reserve) {
+      reserve = RESERVE_PER_BLOCKED * blocked;
+    }
+    if (!speed.isKnown() && free > FEW_HANDLERS && received >= firstAhead) {
+      firstAhead = (int) Math.max(firstAhead, Math.min(free, MAX_GROWTH * received));
+    }
+  }
+
+  private void setIdle(long now, double share) {
+    idleNanos += idleShare * Math.max(0, now - idleSinceNanos);
+    idleSinceNanos = now;
+    idleShare = share;
+  }
+
+  /** Must be called about every 50 ms while messages arrive. */
+  public void tick(long now, Sample sample) {
+    limitReserve(now, sample);
+    last = sample;
+    mostBlocked = Math.max(mostBlocked, sample.blocked);
+    if (now - growNanos >= GROW_EVERY_NANOS) {
+      grow(now);
+    }
+    if (now - shrinkNanos >= SHRINK_EVERY_NANOS) {
+      shrink(now);
+    }
+  }
+
+  /**
+   * Handlers are also idle if few messages are published. So the result is at most what has really
+   * arrived in half a second.
+   */
+  private void grow(long now) {
+    setIdle(now, idleShare);
+    double nanos = (double) (now - growNanos);
+    double idle = idleNanos / nanos;
+    long arrived = received - receivedBefore;
+    int before = ahead;
+    if (steady && idle > MAX_IDLE_SHARE) {
+      double factor = 2 / Math.max(2 / MAX_GROWTH, 1 - idle);
+      double useful = Math.min(maxAhead, arrived * MAX_AHEAD_NANOS / nanos);
+      ahead = (int) Math.max(ahead, Math.min(ahead * factor, useful));
+    }
+    if (arrived == 0 && nanos < MAX_AHEAD_NANOS) {
+      return; // the broker may be far away, so the period continues
+    }
+    steady = arrived > 0 && ahead == before;
+    growNanos = now;
+    receivedBefore = received;
+    idleNanos = 0;
+  }
+
+  private void shrink(long now) {
+    if (fewestStartable != Integer.MAX_VALUE && fewestStartable > ahead / 4) {
+      ahead = Math.max(usualAhead, ahead - fewestStartable / 2);
+    }
+    reserve = Math.min(reserve, RESERVE_PER_BLOCKED * mostBlocked);
+    shrinkNanos = now;
+    fewestStartable = Integer.MAX_VALUE;
+    mostBlocked = 0;
+  }
+
+  /**
+   * At its consumer timeout, the broker takes all messages back and counts a delivery for each. So
+   * that this does not repeat, fewer blocked messages are received afterwards.
+   */
+  private void limitReserve(long now, Sample sample) {
+    if (sample.overdue && !last.overdue && sample.blocked > USUAL_AHEAD) {
+      reserveLimit = sample.blocked / 4;
+      overdueNanos = now;
+    } else if (reserveLimit < maxReserve && now - overdueNanos > RECOVERY_NANOS) {
+      reserveLimit = Math.min(maxReserve, 2 * reserveLimit);
+      overdueNanos = now;
+    }
+  }
+}
