@@ -52,13 +52,13 @@ class EventLoopTest {
               received.add(e);
             });
 
-    for (int i = 0; i < 2_000; i++) {
+    for (int i = 0; i < 11_000; i++) {
       loop.accept(event(i));
     }
     go.countDown();
 
-    assertThat(loop.dropped()).isBetween(2_000L - 1_026, 2_000L - 1_024);
-    await().until(() -> received.size() + loop.dropped() == 2_000);
+    assertThat(loop.dropped()).isBetween(998L, 1_000L);
+    await().until(() -> received.size() + loop.dropped() == 11_000);
     loop.close();
   }
 }

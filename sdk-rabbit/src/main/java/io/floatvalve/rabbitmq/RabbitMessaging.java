@@ -108,8 +108,8 @@ public interface RabbitMessaging extends Messaging {
 
     /**
      * Adds a listener for events. Listeners get one event at a time, in order, on a background
-     * thread that may differ from call to call. While 1,024 events wait for slow listeners, further
-     * events are only logged.
+     * thread that may differ from call to call. While 10,000 events wait for slow listeners,
+     * further events are only logged.
      */
     Builder onEvent(Consumer<Event> listener);
 

@@ -45,15 +45,12 @@ final class ConsumerEngine {
      */
     void replaceBusyPoller(long now);
 
-    /** Caller must hold the lock. */
     int runningHandlers();
 
-    /** Returns how many messages the running handlers have. Caller must hold the lock. */
+    /** Returns how many messages the running handlers have. */
     int inHandlers();
 
-    /**
-     * Returns the total running time of all handlers since the start. Caller must hold the lock.
-     */
+    /** Returns the total running time of all handlers since the start. */
     long busyNanos(long now);
 
     /** Returns how long a submitted task has been waiting for the executor. */
@@ -301,32 +298,36 @@ final class ConsumerEngine {
     }
   }
 
-  // Callers of the following methods must hold the lock.
-
   UnsettledDeliveries unsettled() {
+    assert lock.isHeldByCurrentThread();
     return unsettled;
   }
 
   boolean isStopped() {
+    assert lock.isHeldByCurrentThread();
     return paused || draining || closed;
   }
 
   /** Returns the open channel if messages may be received from it; otherwise null. */
   @Nullable ConsumerChannel receivingChannel() {
+    assert lock.isHeldByCurrentThread();
     return started && !draining && !closed ? channel() : null;
   }
 
   /** Returns whether waiting messages may be requeued, so that other consumers can receive them. */
   boolean mayRequeue() {
+    assert lock.isHeldByCurrentThread();
     return settings.ordering() == Ordering.NONE && !paused && !draining;
   }
 
   /** Returns how many polled messages wait for a handler. */
   int waiting() {
+    assert lock.isHeldByCurrentThread();
     return unsettled.count(Stage.WAITING) + selector.waitingCount();
   }
 
   ConsumerLatency latencyRecorder() {
+    assert lock.isHeldByCurrentThread();
     ConsumerLatency known = latency;
     if (known == null) {
       known = new ConsumerLatency(lock);
@@ -337,10 +338,12 @@ final class ConsumerEngine {
 
   /** Returns the recorded latencies; null before the first message. */
   @Nullable ConsumerLatency latencyRecorderOrNull() {
+    assert lock.isHeldByCurrentThread();
     return latency;
   }
 
   ConsumerStatus.State state(@Nullable ConsumerChannel channel) {
+    assert lock.isHeldByCurrentThread();
     if (closed) {
       return ConsumerStatus.State.CLOSED;
     }
@@ -358,13 +361,12 @@ final class ConsumerEngine {
 
   /** Must be called when a message was polled from the channel. */
   void arrived(Received message) {
+    assert lock.isHeldByCurrentThread();
     statistics.countArrival(message);
     if (!active) {
       active = true;
     }
   }
-
-  // Callers of the following methods need not hold the lock.
 
   /** Makes the receiver check for messages. */
   void wake() {

@@ -46,13 +46,13 @@ final class ConsumerStatistics {
     this.clockDifferenceNanos = clockDifference(now);
   }
 
-  // Callers of the following methods must hold the engine's lock.
-
   void countOpenedChannel() {
+    assert engine.lock.isHeldByCurrentThread();
     channels++;
   }
 
   void countArrival(Received message) {
+    assert engine.lock.isHeldByCurrentThread();
     long stored = message.storedMillis();
     long millis = stored == 0 ? message.publishedMillis() : stored;
     long arrived = message.arrivedNanos();
@@ -72,10 +72,9 @@ final class ConsumerStatistics {
   }
 
   void recordMaxUnsettledReached(long now) {
+    assert engine.lock.isHeldByCurrentThread();
     maxUnsettledReachedNanos = now;
   }
-
-  // Any thread may call the following methods.
 
   void countFailedCopy() {
     copiesFailed.incrementAndGet();
@@ -194,14 +193,14 @@ final class ConsumerStatistics {
     }
   }
 
-  // Callers of the following methods must hold the engine's lock.
-
   RateWatch rates() {
+    assert engine.lock.isHeldByCurrentThread();
     return rates;
   }
 
   /** Returns the failed attempts to handle messages since the last successful attempt. */
   Failing failing(long now) {
+    assert engine.lock.isHeldByCurrentThread();
     return failures.current(now, engine.unsettled().count(Outcome.ACKNOWLEDGED));
   }
 }

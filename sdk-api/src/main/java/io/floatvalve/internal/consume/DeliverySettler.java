@@ -121,10 +121,11 @@ final class DeliverySettler {
   }
 
   /**
-   * Must be called when a handler is done with a message. Caller must hold the lock. If {@code
-   * d.decision} is set, the caller must afterwards pass it to the {@link FailureHandler}.
+   * Must be called when a handler is done with a message. If {@code d.decision} is set, the caller
+   * must afterwards pass it to the {@link FailureHandler}.
    */
   void handlerDone(InboundDelivery d, long now) {
+    assert engine.lock.isHeldByCurrentThread();
     unsettled.leaveHandler(d);
     recordHandled(d, now);
     Outcome outcome = d.outcome;
@@ -140,9 +141,10 @@ final class DeliverySettler {
 
   /**
    * Removes a delivery from {@code unsettled}, and counts its outcome. Sends nothing to the broker.
-   * Messages that had to wait for this delivery can now be handled. Caller must hold the lock.
+   * Messages that had to wait for this delivery can now be handled.
    */
   void remove(InboundDelivery d, Outcome outcome) {
+    assert engine.lock.isHeldByCurrentThread();
     unsettled.remove(d, outcome);
     InboundDelivery next = keys.release(d);
     if (next != null) {
@@ -214,9 +216,10 @@ final class DeliverySettler {
 
   /**
    * Removes all deliveries from {@code unsettled}, because the channel was lost. Their messages can
-   * no longer be acknowledged, and the broker redelivers them. Caller must hold the lock.
+   * no longer be acknowledged, and the broker redelivers them.
    */
   void settleAllAsLost() {
+    assert engine.lock.isHeldByCurrentThread();
     engine.selector().clear();
     engine.failures().clear();
     InboundDelivery next;

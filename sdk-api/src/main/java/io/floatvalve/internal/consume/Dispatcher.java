@@ -125,16 +125,19 @@ final class Dispatcher implements ConsumerEngine.Receiver {
 
   @Override
   public int inHandlers() {
+    assert engine.lock.isHeldByCurrentThread();
     return inHandlers;
   }
 
   @Override
   public int runningHandlers() {
+    assert engine.lock.isHeldByCurrentThread();
     return runningHandlers;
   }
 
   @Override
   public long busyNanos(long now) {
+    assert engine.lock.isHeldByCurrentThread();
     long nanos = now - busySince;
     if (nanos > 0) { // negative if another thread had the lock after `now` was read
       busyNanos += nanos * runningHandlers * engine.maxInHandlers() / concurrency;

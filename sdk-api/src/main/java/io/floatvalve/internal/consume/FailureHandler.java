@@ -290,11 +290,9 @@ final class FailureHandler {
     anyWaiting = first != null;
   }
 
-  /**
-   * Forgets all waiting messages, because the channel was lost and the broker redelivers them.
-   * Caller must hold the lock.
-   */
+  /** Forgets all waiting messages, because the channel was lost and the broker redelivers them. */
   void clear() {
+    assert engine.lock.isHeldByCurrentThread();
     waiting.clear();
     anyWaiting = false;
   }

@@ -25,10 +25,9 @@ final class HandlerWaits {
     this.changed = engine.lock.newCondition();
   }
 
-  /**
-   * Must be called when a handler has finished or a message was settled. Caller must hold the lock.
-   */
+  /** Must be called when a handler has finished or a message was settled. */
   void wakeWaitingThreads() {
+    assert engine.lock.isHeldByCurrentThread();
     changed.signalAll();
   }
 

@@ -212,10 +212,9 @@ final class MessageSelector {
     }
   }
 
-  /**
-   * Returns whether {@link #next} would probably return another message. Caller must hold the lock.
-   */
+  /** Returns whether {@link #next} would probably return another message. */
   boolean hasMore() {
+    assert engine.lock.isHeldByCurrentThread();
     ConsumerChannel channel = engine.channel();
     return unsettled.ready() > 0
         || waitingMessage != null

@@ -191,7 +191,6 @@ final class PrefetchController {
         engine.isPullConsumer() ? unsettled.count(Stage.HANDLING) : settings.maxInHandlers());
     if (handlerNanos != rule.handlerNanos()) {
       handlerNanos = rule.handlerNanos();
-      updateIfMoreAreWanted();
     }
   }
 

@@ -21,7 +21,8 @@ public final class PrefetchRule {
   private static final long SECOND = 1_000 * MILLISECOND;
 
   private static final int MIN_AHEAD = 2;
-  private static final int FIRST_AHEAD = 4; // until a handler has finished
+  private static final int FIRST_AHEAD = 4;
+  private static final int ENOUGH_HANDLED = 8; // the first messages may be fast by chance
   private static final int USUAL_AHEAD = 64; // enough for a broker nearby, so that changes are rare
   private static final int FEW_HANDLERS = 16;
   private static final double MAX_AHEAD_NANOS = 500 * MILLISECOND;
@@ -54,6 +55,7 @@ public final class PrefetchRule {
   private long overdueNanos;
   private Sample last = new Sample(0, 0, 0, false, false);
   private long received;
+  private long handled;
 
   // Since the last decision whether to grow.
   private long growNanos;
@@ -96,11 +98,11 @@ public final class PrefetchRule {
 
   /** Returns how many messages that could start are wanted. */
   public int ahead() {
-    double limit =
-        last.stuck
-            ? 0
-            : speed.isKnown() ? Math.ceil(speed.messagesIn(MAX_AHEAD_NANOS)) : firstAhead;
-    return (int) Math.max(MIN_AHEAD, Math.min(ahead, limit));
+    double limit = handled < ENOUGH_HANDLED ? Math.min(ahead, firstAhead) : ahead;
+    if (speed.isKnown()) {
+      limit = Math.min(limit, Math.ceil(speed.messagesIn(MAX_AHEAD_NANOS)));
+    }
+    return last.stuck ? MIN_AHEAD : (int) Math.max(MIN_AHEAD, limit);
   }
 
   /** Returns how many messages are wanted, of which at most {@code maxStartable} could start. */
@@ -142,6 +144,7 @@ public final class PrefetchRule {
 
   /** Records the time of a message in its handler, of which {@code atOnce} could run. */
   public void handled(long now, long nanos, int atOnce) {
+    handled++;
     speed.record(now, nanos, atOnce);
   }
 
@@ -156,7 +159,7 @@ public final class PrefetchRule {
     if (blocked > reserve) {
       reserve = RESERVE_PER_BLOCKED * blocked;
     }
-    if (!speed.isKnown() && free > FEW_HANDLERS && received >= firstAhead) {
+    if (handled < ENOUGH_HANDLED && free > FEW_HANDLERS && received >= firstAhead) {
       firstAhead = (int) Math.max(firstAhead, Math.min(free, MAX_GROWTH * received));
     }
   }

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -43,31 +42,18 @@ final class ConsumerPrefetchTest extends ConsumerFixture {
   }
 
   @Test
-  void firstPrefetchChange_isImmediate_andTheSecondIsDelayed() {
+  void prefetch_risesAtOnce_butFallsOnlyAfterTheInterval() {
     broker.resizeEvery = Duration.ofHours(1);
-    consumer().concurrency(3).start(delivery -> {});
+    Semaphore permits = new Semaphore(200);
+    consumer().concurrency(3).start(delivery -> permits.acquire());
+    broker.publish(100);
+    await().atMost(LIMIT).until(() -> metric("prefetch") > 4);
 
-    AtomicInteger published = new AtomicInteger();
-    // Handles 64 messages. Then the handlers run out of messages, so the consumer raises its
-    // prefetch.
-    Runnable handleSome =
-        () -> {
-          broker.publish(64);
-          awaitAcked(published.addAndGet(64));
-        };
-    await()
-        .atMost(LIMIT)
-        .until(
-            () -> {
-              handleSome.run();
-              return broker.channel().prefetchChanges().size() == 2;
-            });
-    for (int i = 0; i < 20; i++) {
-      handleSome.run();
-    }
-    List<Integer> changes = broker.channel().prefetchChanges();
-    assertThat(changes).hasSize(2);
-    assertThat(changes.get(1)).isGreaterThan(changes.get(0));
+    broker.publish(2_000);
+    await().atMost(LIMIT).until(() -> messages("requeued") > 0);
+
+    assertThat(broker.channel().prefetchChanges()).isSorted();
+    permits.release(2_000);
   }
 
   @Test

@@ -110,7 +110,7 @@ public final class FakeConsumeBroker implements Broker {
     synchronized (this) {
       for (int id = 0; id < count; id++) {
         Stored stored = new Stored(id, new byte[bytes], null);
-        stored.deliveries = 1;
+        stored.deliveries = 2;
         backlog.put(id, stored);
       }
     }
