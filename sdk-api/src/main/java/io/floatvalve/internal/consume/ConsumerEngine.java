@@ -4,6 +4,7 @@ import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
 import io.floatvalve.internal.health.Explanation;
+import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.rate.Usage;
@@ -12,6 +13,8 @@ import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink.Observation;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import io.floatvalve.internal.spi.StartupWait;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -84,6 +87,7 @@ final class ConsumerEngine {
   private final FailureHandler failures;
   private final ConsumerStatistics statistics;
   private final ConsumerWatch watch;
+  private final IdleHandlers idleHandlers;
   private final SlowHandlers slowHandlers;
   private final ChannelRecovery recovery;
   private final ConsumerCloser closer;
@@ -114,6 +118,7 @@ final class ConsumerEngine {
     this.failures = new FailureHandler(this, settings, timer);
     this.statistics = new ConsumerStatistics(this, settings, now);
     this.watch = new ConsumerWatch(this, settings, timer, statistics, now);
+    this.idleHandlers = new IdleHandlers(settings, selector, keys);
     this.slowHandlers = new SlowHandlers(this, settings.timeouts().handlerWarning());
     this.recovery = new ChannelRecovery(this, broker, settings, timer, recoveryThreads, startup);
     this.closer = new ConsumerCloser(this, unsettled);
@@ -395,6 +400,7 @@ final class ConsumerEngine {
     idleTicks = 0;
     slowHandlers.reportSlowHandlers(now);
     Observation observation = observe(channel);
+    sampleIdleHandlers(now, current, observation);
     watch.detectStall(now, channel, observation);
     if (channel != null && observation != null && current != null) {
       prefetch.adapt(now, channel, observation, current);
@@ -403,6 +409,44 @@ final class ConsumerEngine {
       }
       recovery.replaceBeforeConsumerTimeout(channel, now);
     }
+  }
+
+  private void sampleIdleHandlers(
+      long now, @Nullable Receiver current, @Nullable Observation observation) {
+    lock.lock();
+    try {
+      if (current == null || observation == null || pulls || isStopped()) {
+        idleHandlers.sample(now, 0, 0);
+      } else {
+        idleHandlers.sample(
+            now, settings.concurrency() - current.runningHandlers(), observation.waiting());
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns the problems that the parts of the engine and the adapter have noticed themselves. */
+  List<Finding> reportedFindings(long now) {
+    List<Finding> all = new ArrayList<>();
+    ConsumerChannel channel = channel();
+    if (channel != null && !channel.isLost()) {
+      channel
+          .link()
+          .findings()
+          .forEach(
+              each ->
+                  all.add(
+                      new Finding(
+                          each.code(), each.problem(), List.of(each.source()), each.advice())));
+    }
+    lock.lock();
+    try {
+      idleHandlers.finding(now).ifPresent(all::add);
+    } finally {
+      lock.unlock();
+    }
+    return all;
   }
 
   private static @Nullable Observation observe(@Nullable ConsumerChannel channel) {

@@ -238,6 +238,7 @@ final class ConsumerWatch {
         Timing.of(base.latencies, "started-handled"),
         overdue,
         failing,
+        engine.reportedFindings(now),
         receiver == null ? NotStarted.NONE : receiver.notStarted(now),
         Duration.ofNanos(timer.longestPause(now)),
         throttle,

@@ -111,6 +111,10 @@ final class KeyOrder {
     return release(d);
   }
 
+  int withWaitingMessages() {
+    return (int) keys.values().stream().filter(key -> !key.waiting.isEmpty()).count();
+  }
+
   boolean isAnyBusy() {
     return !keys.isEmpty();
   }

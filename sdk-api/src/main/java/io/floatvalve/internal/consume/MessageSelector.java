@@ -49,6 +49,15 @@ final class MessageSelector {
     return waitingMessage == null ? 0 : 1;
   }
 
+  /** Returns whether a message waits only for a handler or a rate limit. */
+  boolean hasReady() {
+    return isOffered() || unsettled.ready() > 0;
+  }
+
+  boolean isOutOfRoom() {
+    return atLimit;
+  }
+
   int inOpenBatch() {
     return batch.messages().size();
   }
@@ -150,7 +159,7 @@ final class MessageSelector {
   }
 
   private boolean canMoreJoin() {
-    return isOffered() || unsettled.ready() > 0 || !isAtLimit();
+    return hasReady() || !isAtLimit();
   }
 
   private @Nullable InboundDelivery nextStartable(long now) {

@@ -64,6 +64,7 @@ final class ConsumerRules {
     for (Function<ConsumerSnapshot, Optional<Finding>> rule : RULES) {
       rule.apply(s).ifPresent(found::add);
     }
+    found.addAll(s.reported());
     if (found.isEmpty()) {
       stalledForUnknownReason(s).ifPresent(found::add);
     }

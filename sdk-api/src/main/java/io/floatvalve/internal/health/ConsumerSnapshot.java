@@ -3,6 +3,7 @@ package io.floatvalve.internal.health;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param broker the broker's product name and address
  * @param handlingBefore the earlier handling times, without those of the last seconds
  * @param overdue messages that have been in handlers for much longer than usual
+ * @param reported problems that the engine or the adapter has noticed itself
  * @param longestPause the longest pause of this process in the last seconds, such as a garbage
  *     collection; zero if there was none
  * @param throttle whether the broker seems to limit the rate of deliveries
@@ -29,6 +31,7 @@ public record ConsumerSnapshot(
     Timing handlingBefore,
     Overdue overdue,
     Failing failing,
+    List<Finding> reported,
     NotStarted notStarted,
     Duration longestPause,
     Throttle throttle,

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.spi;
 
+import io.floatvalve.Health;
 import io.floatvalve.Message;
 import java.time.Duration;
 import java.time.Instant;
@@ -91,6 +92,11 @@ public interface ReceiveLink {
    * Returns measurements. Called 20 times a second while messages arrive, otherwise once a second.
    */
   Observation observe();
+
+  /** Returns the current problems that only the adapter knows. Their source is a queue or topic. */
+  default List<Health.Finding> findings() {
+    return List.of();
+  }
 
   /** Returns the consumer's name at the broker, or a prefix of it; empty if unknown. */
   default String name() {

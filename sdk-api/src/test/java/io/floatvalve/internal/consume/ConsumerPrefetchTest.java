@@ -3,6 +3,7 @@ package io.floatvalve.internal.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.floatvalve.Message;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
@@ -139,5 +140,26 @@ final class ConsumerPrefetchTest extends ConsumerFixture {
 
     awaitAcked(200);
     assertThat(violations).isEmpty();
+  }
+
+  @Test
+  void messagesBehindABlockedKey_areLimited_andReported() {
+    Semaphore permits = new Semaphore(0);
+    consumer()
+        .orderedBy(Message::key)
+        .memoryLimit(2_000 << 10)
+        .start(delivery -> permits.acquire());
+    broker.publish(10_000, 10, id -> "one");
+
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(
+            () ->
+                assertThat(findings())
+                    .anyMatch(each -> each.problem().contains("2000 messages wait behind 1 key")));
+    assertThat(broker.channel().unacknowledged()).isLessThan(4_100);
+    permits.release(10_000);
+    awaitAcked(10_000);
+    await().atMost(LIMIT).until(() -> findings().isEmpty());
   }
 }

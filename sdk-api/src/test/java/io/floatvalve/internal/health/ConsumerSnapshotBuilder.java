@@ -133,6 +133,7 @@ final class ConsumerSnapshotBuilder {
         earlierHandling,
         overdue,
         failing,
+        List.of(),
         notStarted,
         processPause,
         throttle,

@@ -1,0 +1,70 @@
+package io.floatvalve.internal.consume;
+
+import static io.floatvalve.internal.health.TextFormat.count;
+import static io.floatvalve.internal.health.TextFormat.time;
+
+import io.floatvalve.internal.health.Finding;
+import io.floatvalve.internal.spi.Ordering;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Notices that handlers stay free although messages wait. Guarded by the engine's lock. */
+final class IdleHandlers {
+  private static final long LASTING_NANOS = 3_000_000_000L;
+  private static final int MANY_BLOCKED = 10;
+
+  private final ConsumerSettings settings;
+  private final MessageSelector selector;
+  private final KeyOrder keys;
+  private long sinceNanos;
+  private int free; // 0 if the handlers are not idle
+
+  IdleHandlers(ConsumerSettings settings, MessageSelector selector, KeyOrder keys) {
+    this.settings = settings;
+    this.selector = selector;
+    this.keys = keys;
+  }
+
+  /** Records how many handlers could start now, and how many messages wait in the channel. */
+  void sample(long now, int freeHandlers, int buffered) {
+    if (free == 0) {
+      sinceNanos = now;
+    }
+    boolean messagesWait =
+        settings.ordering() != Ordering.TOTAL
+            && !selector.hasReady()
+            && ((keys.isAnyBusy() && selector.blocked() >= MANY_BLOCKED)
+                || (selector.isOutOfRoom() && buffered > 0));
+    free = messagesWait && 4 * freeHandlers >= settings.concurrency() ? freeHandlers : 0;
+  }
+
+  Optional<Finding> finding(long now) {
+    if (free == 0 || now - sinceNanos < LASTING_NANOS) {
+      return Optional.empty();
+    }
+    int busyKeys = keys.withWaitingMessages();
+    String limit = settings.prefetch() == 0 ? "memoryLimit" : "prefetch or memoryLimit";
+    List<String> evidence = new ArrayList<>();
+    evidence.add("handlers have been free for " + time(Duration.ofNanos(now - sinceNanos)));
+    if (selector.isAtLimit()) {
+      evidence.add("the consumer has no room for further messages");
+    }
+    return Optional.of(
+        new Finding(
+            "handlers-idle",
+            free
+                + " of "
+                + settings.concurrency()
+                + " handlers are free, because "
+                + (busyKeys > 0
+                    ? selector.blocked() + " messages wait behind " + count(busyKeys, "key")
+                    : "the messages that are in handlers or wait for a retry fill " + limit),
+            evidence,
+            busyKeys > 0
+                ? "make the handler faster for these keys, dead-letter a message that keeps failing, or"
+                    + " use finer keys"
+                : "raise " + limit + " if the heap allows it"));
+  }
+}
