@@ -28,6 +28,7 @@ public final class PrefetchRule {
   private static final double MAX_AHEAD_NANOS = 500 * MILLISECOND;
   private static final double MAX_IDLE_SHARE = 0.05;
   private static final double MAX_GROWTH = 8;
+  private static final double RATE_DECAY = 0.75;
   private static final long GROW_EVERY_NANOS = 90 * MILLISECOND;
   private static final long SHRINK_EVERY_NANOS = SECOND;
 
@@ -56,6 +57,7 @@ public final class PrefetchRule {
   private Sample last = new Sample(0, 0, 0, false, false);
   private long received;
   private long handled;
+  private double arrivalsPerNano; // falls slowly, because a distant broker sends in bursts
 
   // Since the last decision whether to grow.
   private long growNanos;
@@ -192,10 +194,11 @@ public final class PrefetchRule {
     double nanos = (double) (now - growNanos);
     double idle = idleNanos / nanos;
     long arrived = received - receivedBefore;
+    arrivalsPerNano = Math.max(arrived / nanos, arrivalsPerNano * RATE_DECAY);
     int before = ahead;
     if (steady && idle > MAX_IDLE_SHARE) {
       double factor = 2 / Math.max(2 / MAX_GROWTH, 1 - idle);
-      double useful = Math.min(maxAhead, arrived * MAX_AHEAD_NANOS / nanos);
+      double useful = Math.min(maxAhead, arrivalsPerNano * MAX_AHEAD_NANOS);
       ahead = (int) Math.max(ahead, Math.min(ahead * factor, useful));
     }
     if (arrived == 0 && nanos < MAX_AHEAD_NANOS) {
