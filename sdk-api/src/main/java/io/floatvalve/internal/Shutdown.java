@@ -44,7 +44,7 @@ final class Shutdown {
     boolean interrupted = Thread.interrupted(); // an interrupt does not stop closing
     try {
       if (!closing.getAndSet(true)) {
-        complete = closeAll(timeout);
+        closeAll(timeout);
       } else if (!consumers.isCalledByHandler() && !publishers.isInCallback()) {
         awaitClosed(timeout);
       }
@@ -56,7 +56,7 @@ final class Shutdown {
     }
   }
 
-  private boolean closeAll(Duration timeout) {
+  private void closeAll(Duration timeout) {
     Runnable waitForHandlersAgain = consumers.ignoreHandlersOfCaller();
     Runnable waitForCallbacksAgain = publishers.excludeCallerFromFlush();
     try {
@@ -66,7 +66,7 @@ final class Shutdown {
       consumers.closeWithin(timeUntil(deadline));
       broker.close(timeUntil(deadline));
       log.close();
-      return handled && published;
+      complete = handled && published;
     } finally {
       waitForCallbacksAgain.run();
       waitForHandlersAgain.run();

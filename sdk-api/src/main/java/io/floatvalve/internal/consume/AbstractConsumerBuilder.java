@@ -280,7 +280,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
     within("maxWait", maxWait, Duration.ZERO, Duration.ofHours(1));
     ConsumerSettings settings = settings(handlers(), withinPrefetch(maxMessages), maxWait);
     refuseIf(ordered, "ordered() handles one message at a time. For batches, use orderedBy(...)");
-    return consumers.start(settings, chain().batches(handler));
+    return consumers.start(settings, chain().batches(handler, consumers::runShortlyLater));
   }
 
   @Override

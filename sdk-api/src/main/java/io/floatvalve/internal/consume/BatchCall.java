@@ -8,10 +8,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,15 +24,20 @@ final class BatchCall<T> {
   private final HandlerChain<T> chain;
   private final BatchHandler<T> handler;
   private final Thread worker = Thread.currentThread();
+  private final @Nullable Executor shortlyLater; // null without interceptors
+  private volatile boolean
+      afterNext; // whether the worker is in an interceptor that has called `next`
 
   // Guarded by the lock of this object, because an interceptor may continue on another thread.
   private List<Member<T>> gathered = new ArrayList<>();
-  private boolean working = true; // whether a thread will pass `gathered` to the handler
+  private boolean intercepting = true;
+  private boolean handling; // whether a thread is passing `gathered` to the handler
 
   /** Keys whose further messages must wait, because an earlier one is not handled yet. */
   private final Set<KeyOrder.Key> stoppedKeys = Collections.synchronizedSet(new HashSet<>());
 
-  BatchCall(HandlerChain<T> chain, BatchHandler<T> handler) {
+  BatchCall(HandlerChain<T> chain, BatchHandler<T> handler, @Nullable Executor shortlyLater) {
+    this.shortlyLater = shortlyLater;
     this.chain = chain;
     this.handler = handler;
   }
@@ -41,17 +45,39 @@ final class BatchCall<T> {
   /** Returns a stage that completes when each message is handled, or has its {@link Decision}. */
   CompletionStage<?> run(List<InboundDelivery> messages) {
     List<CompletableFuture<?>> open = new ArrayList<>(messages.size());
+    watchInterceptors();
     for (InboundDelivery each : messages) {
       Delivery<T> decoded = decodeInOrder(each, stoppedKeys);
       if (decoded != null) {
-        open.add(intercept(new Member<>(each, decoded, new Result<>())));
+        open.add(intercept(new Member<>(each, decoded, new CompletableFuture<>())));
       }
     }
-    handleGathered(true);
+    synchronized (this) {
+      intercepting = false;
+    }
+    handleGathered();
     open.removeIf(CompletableFuture::isDone);
     return open.isEmpty()
         ? Dispatcher.DONE
         : CompletableFuture.allOf(open.toArray(CompletableFuture<?>[]::new));
+  }
+
+  /**
+   * An interceptor may wait for the result of {@code next}. Another thread then calls the handler.
+   */
+  private synchronized void watchInterceptors() {
+    if (shortlyLater == null || !intercepting) {
+      return;
+    }
+    shortlyLater.execute(
+        () -> {
+          Thread.State state = worker.getState();
+          if (afterNext && (state == Thread.State.WAITING || state == Thread.State.TIMED_WAITING)) {
+            Thread.currentThread().setContextClassLoader(worker.getContextClassLoader());
+            handleGathered();
+          }
+          watchInterceptors();
+        });
   }
 
   private @Nullable Delivery<T> decodeInOrder(InboundDelivery d, Set<KeyOrder.Key> stopped) {
@@ -79,13 +105,18 @@ final class BatchCall<T> {
     } catch (Throwable e) { // the code of the application can throw anything
       stage = CompletableFuture.failedFuture(e);
     }
+    afterNext = false;
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
     var unused =
         stage.handle(
             (value, failure) -> {
               if (failure != null) {
                 stop(member.received, stoppedKeys);
-                member.received.fail(failure);
+                if (!(failure instanceof NotHandled
+                    || (failure instanceof CompletionException
+                        && failure.getCause() instanceof NotHandled))) {
+                  member.received.fail(failure);
+                }
               }
               return done.complete(null);
             });
@@ -102,25 +133,33 @@ final class BatchCall<T> {
   private CompletionStage<?> gather(Member<T> first) {
     // An interceptor may call `next` again after a failure.
     Member<T> member =
-        first.result.isDone() ? new Member<>(first.received, first.decoded, new Result<>()) : first;
+        first.result.isDone()
+            ? new Member<>(first.received, first.decoded, new CompletableFuture<>())
+            : first;
     boolean late;
     synchronized (this) {
       gathered.add(member);
-      late = !working;
-      working = true;
+      late = !intercepting;
+      afterNext = true;
     }
     if (late) {
-      handleGathered(true);
+      handleGathered();
     }
     return member.result;
   }
 
-  private void handleGathered(boolean last) {
+  private void handleGathered() {
+    synchronized (this) {
+      if (handling) {
+        return;
+      }
+      handling = true;
+    }
     while (true) {
       List<Member<T>> batch;
       synchronized (this) {
         if (gathered.isEmpty()) {
-          working &= !last;
+          handling = false;
           return;
         }
         batch = gathered;
@@ -140,8 +179,10 @@ final class BatchCall<T> {
     Set<KeyOrder.Key> stopped = new HashSet<>();
     for (Member<T> each : batch) {
       InboundDelivery d = each.received;
-      Throwable failure =
-          d.isUndecided() && decodeInOrder(d, stopped) != null ? call(List.of(each)) : null;
+      Throwable failure = null;
+      if (d.isUndecided()) {
+        failure = decodeInOrder(d, stopped) != null ? call(List.of(each)) : new NotHandled();
+      }
       if (failure != null || d.comesAgain()) {
         stop(d, stopped);
       }
@@ -168,36 +209,12 @@ final class BatchCall<T> {
     }
   }
 
-  /** An interceptor that waits for this future blocks the worker, so waiting calls the handler. */
-  private final class Result<V> extends CompletableFuture<V> {
-    @Override
-    public <U> CompletableFuture<U> newIncompleteFuture() {
-      return new Result<>();
-    }
+  /** Ends the stage of the interceptors for a message that the handler did not receive again. */
+  private static final class NotHandled extends Exception {
+    private static final long serialVersionUID = 1;
 
-    @Override
-    public V join() {
-      beforeWaiting();
-      return super.join();
-    }
-
-    @Override
-    public V get() throws InterruptedException, ExecutionException {
-      beforeWaiting();
-      return super.get();
-    }
-
-    @Override
-    public V get(long timeout, TimeUnit unit)
-        throws InterruptedException, ExecutionException, TimeoutException {
-      beforeWaiting();
-      return super.get(timeout, unit);
-    }
-
-    private void beforeWaiting() {
-      if (!isDone() && Thread.currentThread() == worker) {
-        handleGathered(false);
-      }
+    NotHandled() {
+      super("the batch failed, and the message is handled later", null, false, false);
     }
   }
 }

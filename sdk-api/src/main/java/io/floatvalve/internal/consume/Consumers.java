@@ -125,6 +125,11 @@ public final class Consumers {
     return timeouts;
   }
 
+  /** Runs a task that may block, after 2 ms. */
+  void runShortlyLater(Runnable task) {
+    timer.runAfter(() -> handlerThreads.execute(task), 2_000_000);
+  }
+
   void unregister(ConsumerEngine engine) {
     consumers.remove(engine);
   }

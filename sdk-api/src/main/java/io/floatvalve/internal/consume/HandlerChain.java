@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -48,8 +49,9 @@ final class HandlerChain<T> {
                     handler.apply(delivery), "the handler must return a stage")));
   }
 
-  Dispatcher.Handler batches(BatchHandler<T> handler) {
-    return messages -> new BatchCall<>(this, handler).run(messages);
+  Dispatcher.Handler batches(BatchHandler<T> handler, Executor shortlyLater) {
+    return messages ->
+        new BatchCall<>(this, handler, interceptor == null ? null : shortlyLater).run(messages);
   }
 
   private Dispatcher.Handler single(LastStep<T> last) {

@@ -225,8 +225,9 @@ final class MessageSelector {
   boolean hasMore() {
     assert engine.lock.isHeldByCurrentThread();
     ConsumerChannel channel = engine.channel();
-    return unsettled.ready() > 0
-        || waitingMessage != null
+    // At a limit, the channel was not polled to its end, so it does not announce the next message.
+    return hasReady()
+        || atLimit
         || (channel != null && !channel.isLost() && channel.link().waiting() > 0);
   }
 

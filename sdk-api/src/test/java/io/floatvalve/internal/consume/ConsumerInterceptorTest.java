@@ -215,4 +215,35 @@ final class ConsumerInterceptorTest extends ConsumerFixture {
     awaitAcked(5);
     assertThat(handled).containsExactlyElementsOf(upTo(5));
   }
+
+  @Test
+  void interceptor_mayWaitThroughAnotherFuture() {
+    intercept(
+        (id, next) -> {
+          CompletableFuture<?> stage = next.call().toCompletableFuture();
+          CompletableFuture.allOf(stage).join();
+          return stage;
+        });
+
+    handleBatchOfFive(ConsumerInterceptorTest::failOnThree);
+
+    assertOnlyThreeWasRetried();
+  }
+
+  @Test
+  void stageOfAMessageBehindAFailure_doesNotSucceed() {
+    Queue<Integer> succeeded = new ConcurrentLinkedQueue<>();
+    intercept((id, next) -> next.call().thenRun(() -> succeeded.add(id)));
+    Duration never = Duration.ofHours(1);
+    consumer()
+        .orderedBy(Message::key)
+        .retryDelays(never)
+        .startBatch(5, never, ConsumerInterceptorTest::failOnThree);
+
+    broker.publish(5);
+
+    awaitAcked(3);
+    assertThat(messaging.pause(LIMIT)).isTrue();
+    assertThat(succeeded).containsExactly(0, 1, 2);
+  }
 }

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Checks that a free handler gets the next message immediately, without waiting for a timer. */
 final class DispatcherTest extends ConsumerFixture {
   private static final int WORKERS = 4;
-  private static final int SMALL_PREFETCH = 15;
+  private static final int SMALL_PREFETCH = 16;
 
   /** A latch for each running handler, by message id. */
   private final Map<Integer, CountDownLatch> running = new ConcurrentHashMap<>();
@@ -188,5 +188,22 @@ final class DispatcherTest extends ConsumerFixture {
 
     await().atMost(LIMIT).untilAsserted(() -> assertThat(broker.acked()).hasSize(21));
     assertThat(broker.acked()).doesNotContainAnyElementsOf(Arrays.asList(0, 1, 99));
+  }
+
+  @Test
+  void newKey_isHandledImmediately_afterTheBufferWasFull() throws Exception {
+    startConsumer(byKey().prefetch(WORKERS + 16));
+    for (int i = 1; i <= 17; i++) {
+      int received = i;
+      publishWithKey("busy");
+      await().atMost(LIMIT).until(() -> metric("received") == received);
+    }
+    awaitRunningHandlers(0, 1);
+    finishHandler(0);
+    awaitRunningHandlers(1, 1);
+
+    publishWithKey("other");
+
+    awaitRunningHandlers(2, 2);
   }
 }

@@ -1,6 +1,7 @@
 package io.floatvalve.testkit.contract;
 
 import static io.floatvalve.testkit.contract.Waits.awaitOpen;
+import static io.floatvalve.testkit.contract.Waits.eventually;
 import static io.floatvalve.testkit.contract.Waits.inBackground;
 import static io.floatvalve.testkit.contract.Waits.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -60,5 +61,23 @@ interface ConsumerLimitsContract {
     release.countDown();
 
     assertThat(outcome(paused)).isTrue();
+  }
+
+  @Test
+  default void orderedConsumer_holdsItsWholePrefetch(Fixture fixture) throws Exception {
+    fixture.publish("m", 40);
+    CountDownLatch release = fixture.latch();
+
+    MessageConsumer consumer =
+        fixture.consumer().ordered().prefetch(16).start(delivery -> release.await());
+
+    eventually(
+        () ->
+            assertThat(fixture.consumerMetrics())
+                .returns(1, ConsumerMetrics::inHandlers)
+                .returns(15, ConsumerMetrics::waiting));
+    release.countDown();
+    fixture.awaitAcknowledged(40);
+    fixture.closeAndAssertAllAcknowledged(consumer);
   }
 }
