@@ -95,6 +95,8 @@
     <test.excluded>slow,long</test.excluded>
     <!-- The time after which a test without @Timeout fails. -->
     <test.timeout>5m</test.timeout>
+    <!-- The test classes of a module that do not pass Error Prone, separated by "|". Add none. -->
+    <test.unanalysed/>
     <!-- With a fixed order, a slow test class never runs last by chance. -->
     <test.order>alphabetical</test.order>
   </properties>
@@ -407,6 +409,17 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
+        <configuration>
+          <java>
+            <includes>
+              <include>src/*/java/**/*.java</include>
+              <!-- These folders do not inherit from this POM. -->
+              <include>examples/orders/src/**/*.java</include>
+              <include>testing/spring-boot/src/**/*.java</include>
+              <include>testing/release-check/**/*.java</include>
+            </includes>
+          </java>
+        </configuration>
       </plugin>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
@@ -414,7 +427,7 @@
     </plugins>
   </build>
   <profiles>
-    <!-- Static analysis of the main code, which takes most of the compile time. "mvn -Dfast package"
+    <!-- Static analysis, which takes most of the compile time. "mvn -Dfast package"
          builds without it, and without checking the format. -->
     <profile>
       <id>analysis</id>
@@ -447,6 +460,23 @@
                         <groupId>com.uber.nullaway</groupId>
                         <artifactId>nullaway</artifactId>
                         <version>${nullaway.version}</version>
+                      </path>
+                    </annotationProcessorPaths>
+                  </configuration>
+                </execution>
+                <execution>
+                  <id>default-testCompile</id>
+                  <configuration>
+                    <compilerArgs combine.children="append">
+                      <arg>-XDcompilePolicy=simple</arg>
+                      <arg>--should-stop=ifError=FLOW</arg>
+                      <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/(${test.unanalysed})[.]java</arg>
+                    </compilerArgs>
+                    <annotationProcessorPaths>
+                      <path>
+                        <groupId>com.google.errorprone</groupId>
+                        <artifactId>error_prone_core</artifactId>
+                        <version>${error-prone.version}</version>
                       </path>
                     </annotationProcessorPaths>
                   </configuration>

@@ -14,6 +14,7 @@
     <module.name>io.floatvalve.examples</module.name>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <test.unanalysed>DocumentationTest|EverydayTasksTest</test.unanalysed>
   </properties>
   <dependencies>
     <dependency>

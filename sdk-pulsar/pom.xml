@@ -14,6 +14,7 @@
     <test.forks>3</test.forks>
     <pulsar.oldest.version>4.0.11</pulsar.oldest.version>
     <test.order>reversealphabetical</test.order> <!-- starts the slow contract tests early -->
+    <test.unanalysed>BrokerFixture|MessageMapperTest|PrefetchIncidentsTest|PublisherIncidentsTest|PulsarMessagingTest|RedeliveryIncidentsTest</test.unanalysed>
   </properties>
   <dependencies>
     <dependency>

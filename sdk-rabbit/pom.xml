@@ -13,6 +13,7 @@
     <module.name>io.floatvalve.rabbitmq</module.name>
     <test.forks>3</test.forks>
     <test.order>reversealphabetical</test.order> <!-- starts the slow contract tests early -->
+    <test.unanalysed>BrokerLimitsTest|PublisherIncidentsTest|ThreadsTest</test.unanalysed>
   </properties>
   <dependencies>
     <dependency>

@@ -11,6 +11,7 @@
   <description>Queues in memory, for unit tests without a broker.</description>
   <properties>
     <module.name>io.floatvalve.test</module.name>
+    <test.unanalysed>InMemoryMessagingTest</test.unanalysed>
   </properties>
   <dependencies>
     <dependency>

@@ -18,6 +18,7 @@
     <spring-boot.version>4.1.1</spring-boot.version>
     <!-- The version that this version of Spring Boot uses. -->
     <spring-rabbit.version>4.1.1</spring-rabbit.version>
+    <test.unanalysed>PagesTest|PulsarClientTasks|SpringRabbitTasks|Tasks</test.unanalysed>
   </properties>
   <dependencies>
     <dependency>

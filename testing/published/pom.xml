@@ -13,6 +13,7 @@
   <properties>
     <module.name>io.floatvalve.published</module.name>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <test.unanalysed>PublicApiTest</test.unanalysed>
   </properties>
   <dependencies>
     <!-- The tests check the published modules. So Maven must build these modules before. -->

@@ -96,7 +96,7 @@ final class MessagingCloseTest {
               .thenRun(
                   () -> {
                     try {
-                      int arrived = bothRunning.await();
+                      bothRunning.await();
                     } catch (Exception e) {
                       throw new IllegalStateException(e);
                     }
@@ -122,17 +122,18 @@ final class MessagingCloseTest {
             });
 
     broker.consuming.publish(1);
-    publisher
-        .publishAsync(new byte[1])
-        .thenRun(
-            () -> {
-              try {
-                int unused = bothRunning.await();
-              } catch (Exception e) {
-                throw new IllegalStateException(e);
-              }
-              closeMessaging();
-            });
+    var unusedCallback =
+        publisher
+            .publishAsync(new byte[1])
+            .thenRun(
+                () -> {
+                  try {
+                    int unused = bothRunning.await();
+                  } catch (Exception e) {
+                    throw new IllegalStateException(e);
+                  }
+                  closeMessaging();
+                });
     // Confirm after `thenRun`. Otherwise, the callback would run in the thread of this test.
     broker.publishing.confirm(1);
 
