@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq;
 
-
 import com.rabbitmq.client.ConnectionFactory;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;

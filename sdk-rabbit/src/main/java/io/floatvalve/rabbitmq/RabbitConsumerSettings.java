@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq;
 
-
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.rabbitmq.Brokers.builder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -25,7 +24,7 @@ final class AmqpConnectionTest {
 
   AmqpConnectionTest() throws IOException {
     server = ScriptedAmqpServer.start();
-    settings = builder(server.uri());
+    settings = Brokers.builder(server.uri());
   }
 
   @AfterEach

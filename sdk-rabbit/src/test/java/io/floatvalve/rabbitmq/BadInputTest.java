@@ -1,7 +1,6 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.answersWithin;
-import static io.floatvalve.rabbitmq.Brokers.builder;
 import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -125,7 +124,7 @@ class BadInputTest {
     String uri = "amqp://somebody:" + SECRET + "@127.0.0.1:" + node.port();
 
     BrokerException e =
-        catchThrowableOfType(BrokerException.class, () -> connectOnce(builder(uri)));
+        catchThrowableOfType(BrokerException.class, () -> connectOnce(Brokers.builder(uri)));
 
     assertThat(e.kind()).isEqualTo(BrokerException.Kind.REFUSED);
     assertThat(e).hasMessageContaining("127.0.0.1:" + node.port());
@@ -137,7 +136,7 @@ class BadInputTest {
   @Test
   void exception_namesATooLongPasswordAsPossibleCause() {
     MessagingBuilder settings =
-        builder("amqp://127.0.0.1:" + node.port()).credentials("guest", SECRET.repeat(600));
+        Brokers.builder("amqp://127.0.0.1:" + node.port()).credentials("guest", SECRET.repeat(600));
 
     BrokerException e = catchThrowableOfType(BrokerException.class, () -> connectOnce(settings));
 
@@ -156,7 +155,7 @@ class BadInputTest {
       BrokerException e =
           catchThrowableOfType(
               BrokerException.class,
-              () -> connectOnce(builder("amqp://guest:" + SECRET + "@127.0.0.1:" + port)));
+              () -> connectOnce(Brokers.builder("amqp://guest:" + SECRET + "@127.0.0.1:" + port)));
 
       assertThat(e.kind()).isEqualTo(BrokerException.Kind.UNREACHABLE);
       assertThat(e).hasMessageContaining("127.0.0.1:" + port);
@@ -175,7 +174,7 @@ class BadInputTest {
   void silentServer_isReportedAsUnreachable() throws Exception {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       MessagingBuilder settings =
-          builder("amqp://127.0.0.1:" + silent.getLocalPort())
+          Brokers.builder("amqp://127.0.0.1:" + silent.getLocalPort())
               .connectionFactory(factory -> factory.setConnectionTimeout(1_000))
               .connectionFactory(answersWithin(Duration.ofSeconds(1)));
       long start = System.nanoTime();
@@ -192,7 +191,8 @@ class BadInputTest {
   void unknownHost_isReportedAsUnreachable() {
     BrokerException e =
         catchThrowableOfType(
-            BrokerException.class, () -> connectOnce(builder("amqp://no-such-host.invalid:5672")));
+            BrokerException.class,
+            () -> connectOnce(Brokers.builder("amqp://no-such-host.invalid:5672")));
 
     assertThat(e.kind()).isEqualTo(BrokerException.Kind.UNREACHABLE);
     assertThat(e).hasMessageContaining("no-such-host.invalid");

@@ -2,7 +2,6 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.answersWithin;
 import static io.floatvalve.rabbitmq.Brokers.broker;
-import static io.floatvalve.rabbitmq.Brokers.builder;
 import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -50,7 +49,7 @@ class ConnectingTest {
     try (Socket closed = closedPort()) {
       String address = address(closed);
 
-      BrokerException e = failure(builder("amqp://user:" + S3CRET + "@" + address));
+      BrokerException e = failure(Brokers.builder("amqp://user:" + S3CRET + "@" + address));
 
       assertThat(e.kind()).isEqualTo(Kind.UNREACHABLE);
       assertThat(e).hasMessage("cannot connect to RabbitMQ at " + address + ": Connection refused");
@@ -59,7 +58,7 @@ class ConnectingTest {
 
   @Test
   void unknownHost_isReportedAsUnreachable() {
-    BrokerException e = failure(builder("amqp://no-such-host.invalid"));
+    BrokerException e = failure(Brokers.builder("amqp://no-such-host.invalid"));
 
     assertThat(e.kind()).isEqualTo(Kind.UNREACHABLE);
     assertThat(e).hasMessageContaining("no-such-host.invalid:5672: ");
@@ -69,7 +68,7 @@ class ConnectingTest {
   void silentServer_isReportedAsUnreachableAfterTheTimeout() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       MessagingBuilder settings =
-          builder("amqp://127.0.0.1:" + silent.getLocalPort())
+          Brokers.builder("amqp://127.0.0.1:" + silent.getLocalPort())
               .connectionFactory(answersWithin(Duration.ofMillis(200)));
       long start = System.nanoTime();
 
@@ -84,7 +83,7 @@ class ConnectingTest {
   @Test
   @NeedsRabbit
   void wrongPassword_isRefused(RabbitNode node) {
-    MessagingBuilder settings = builder(node.uri()).credentials("guest", S3CRET);
+    MessagingBuilder settings = Brokers.builder(node.uri()).credentials("guest", S3CRET);
 
     BrokerException e = failure(settings);
 
@@ -95,7 +94,7 @@ class ConnectingTest {
   @Test
   @NeedsRabbit
   void unknownVirtualHost_isReportedAsNotFound(RabbitNode node) {
-    BrokerException e = failure(builder("amqp://127.0.0.1:" + node.port() + "/nowhere"));
+    BrokerException e = failure(Brokers.builder("amqp://127.0.0.1:" + node.port() + "/nowhere"));
 
     assertThat(e.kind()).isEqualTo(Kind.NOT_FOUND);
     assertThat(e).hasMessageContaining("nowhere");
@@ -105,7 +104,7 @@ class ConnectingTest {
   @NeedsRabbit
   void failureOfTheCredentialsSupplier_isReported(RabbitNode node) {
     MessagingBuilder settings =
-        builder(node.uri())
+        Brokers.builder(node.uri())
             .credentials(
                 "guest",
                 () -> {
@@ -122,7 +121,7 @@ class ConnectingTest {
   @NeedsRabbit
   void secondAddress_isUsedIfTheFirstFails(RabbitNode node) throws IOException {
     try (Socket unusable = closedPort()) {
-      String broker = connectOnce(builder("amqp://" + address(unusable), node.uri()));
+      String broker = connectOnce(Brokers.builder("amqp://" + address(unusable), node.uri()));
 
       assertThat(broker).endsWith(" at 127.0.0.1:" + node.port());
     }
@@ -135,7 +134,7 @@ class ConnectingTest {
       String one = address(first);
       String two = address(second);
 
-      assertThatThrownBy(() -> connectOnce(builder("amqp://" + one, "amqp://" + two)))
+      assertThatThrownBy(() -> connectOnce(Brokers.builder("amqp://" + one, "amqp://" + two)))
           .hasMessageContaining(one + ": Connection refused")
           .hasMessageContaining(two + ": Connection refused");
     }

@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.rabbitmq.Brokers.builder;
 import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -69,7 +68,7 @@ class ConnectionFaultsTest {
               }
             })) {
       MessagingBuilder settings =
-          builder("amqps://127.0.0.1:" + server.getLocalPort())
+          Brokers.builder("amqps://127.0.0.1:" + server.getLocalPort())
               .connectionFactory(factory -> factory.setConnectionTimeout(1_000));
 
       assertThatThrownBy(() -> connectOnce(settings))
@@ -80,7 +79,7 @@ class ConnectionFaultsTest {
   @Test
   void loadBalancerWithoutBroker_isReportedAsUnreachable() throws Exception {
     try (ServerSocket server = listen(socket -> socket.getInputStream().read(new byte[10_000]))) {
-      MessagingBuilder settings = builder("amqps://127.0.0.1:" + server.getLocalPort());
+      MessagingBuilder settings = Brokers.builder("amqps://127.0.0.1:" + server.getLocalPort());
 
       BrokerException e = catchThrowableOfType(BrokerException.class, () -> connectOnce(settings));
 

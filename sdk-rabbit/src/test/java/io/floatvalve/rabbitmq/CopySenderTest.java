@@ -1,7 +1,6 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.answersWithin;
-import static io.floatvalve.rabbitmq.Brokers.builder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -27,7 +26,7 @@ class CopySenderTest {
     server = ScriptedAmqpServer.start();
     connection =
         new SharedConnection(
-            builder(server.uri())
+            Brokers.builder(server.uri())
                 .connectionFactory(answersWithin(Duration.ofSeconds(3)))
                 .connectionSettings(),
             "test",

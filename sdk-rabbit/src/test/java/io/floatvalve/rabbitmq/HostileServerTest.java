@@ -1,7 +1,6 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.answersWithin;
-import static io.floatvalve.rabbitmq.Brokers.builder;
 import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.US_ASCII;
@@ -211,7 +210,7 @@ class HostileServerTest {
   void serverThatSendsRandomBytes_isReportedInTime(long seed) throws Exception {
     try (RandomBytesServer garbage = new RandomBytesServer(new Random(seed))) {
       MessagingBuilder settings =
-          builder("amqp://user:s3cret@127.0.0.1:" + garbage.port())
+          Brokers.builder("amqp://user:s3cret@127.0.0.1:" + garbage.port())
               .connectionFactory(factory -> factory.setConnectionTimeout(2_000))
               .connectionFactory(answersWithin(Duration.ofSeconds(1)));
       long start = System.nanoTime();

@@ -1,7 +1,6 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.broker;
-import static io.floatvalve.rabbitmq.Brokers.builder;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -43,7 +42,7 @@ class PublishChannelTest {
   private final String queue;
 
   PublishChannelTest(RabbitNode node) throws Exception {
-    broker = broker(builder(node.uri()));
+    broker = broker(Brokers.builder(node.uri()));
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(node.uri());
     connection = factory.newConnection();

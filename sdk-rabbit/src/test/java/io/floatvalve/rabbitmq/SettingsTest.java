@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.rabbitmq.Brokers.builder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -8,7 +7,7 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 
 class SettingsTest {
-  private final MessagingBuilder settings = builder("amqp://localhost");
+  private final MessagingBuilder settings = Brokers.builder("amqp://localhost");
 
   @Test
   void defaults_areTheDocumentedOnes() {
@@ -26,7 +25,8 @@ class SettingsTest {
   @Test
   void exceptionForInvalidValue_containsTheRangeAndTheValue() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> builder("amqp://localhost/" + "v".repeat(256)).connectionSettings())
+        .isThrownBy(
+            () -> Brokers.builder("amqp://localhost/" + "v".repeat(256)).connectionSettings())
         .withMessageStartingWith("virtualHost must be at most 255 bytes in UTF-8, has 256");
     assertThatIllegalArgumentException()
         .isThrownBy(() -> settings.name("c".repeat(256)).connectionSettings())
@@ -38,7 +38,8 @@ class SettingsTest {
         .isThrownBy(() -> settings.credentials("u", "p".repeat(7_001)).connectionSettings())
         .withMessage("password must be at most 7000 bytes in UTF-8, has 7001");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> builder("amqp://" + "u".repeat(256) + "@localhost").connectionSettings())
+        .isThrownBy(
+            () -> Brokers.builder("amqp://" + "u".repeat(256) + "@localhost").connectionSettings())
         .withMessage("username must be at most 255 bytes in UTF-8, has 256");
   }
 
@@ -52,16 +53,17 @@ class SettingsTest {
   @Test
   void exceptionForContradictoryAddresses_containsNoPassword() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> builder("amqp://a/one", "amqp://b/two").connectionSettings())
+        .isThrownBy(() -> Brokers.builder("amqp://a/one", "amqp://b/two").connectionSettings())
         .withMessageContaining("'one' and 'two'");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> builder("amqp://u:s3cret1@a", "amqp://u:s3cret2@b").connectionSettings())
+        .isThrownBy(
+            () -> Brokers.builder("amqp://u:s3cret1@a", "amqp://u:s3cret2@b").connectionSettings())
         .satisfies(e -> assertThat(e.getMessage()).doesNotContain("s3cret"));
   }
 
   @Test
   void credentialsInOneAddress_applyToAll() {
-    var several = builder("amqp://a", "amqp://u:p@b/vh", "amqp://c").connectionSettings();
+    var several = Brokers.builder("amqp://a", "amqp://u:p@b/vh", "amqp://c").connectionSettings();
 
     assertThat(several.credentials()).isEqualTo(new Credentials("u", "p"));
     assertThat(several.virtualHost()).isEqualTo("vh");
@@ -70,7 +72,7 @@ class SettingsTest {
 
   @Test
   void password_isNotPrinted() {
-    var secret = builder("amqp://user:s3cret@localhost").connectionSettings();
+    var secret = Brokers.builder("amqp://user:s3cret@localhost").connectionSettings();
 
     assertThat(secret.toString()).doesNotContain("s3cret");
     assertThat(secret.credentials().toString()).doesNotContain("s3cret");

@@ -1,7 +1,6 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.broker;
-import static io.floatvalve.rabbitmq.Brokers.builder;
 
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
@@ -21,7 +20,7 @@ final class SubscriptionFixture implements AutoCloseable, ReceiveLink.Listener {
   final List<String> events = new CopyOnWriteArrayList<>();
 
   SubscriptionFixture(RabbitNode node) {
-    broker = broker(builder(node.uri()));
+    broker = broker(Brokers.builder(node.uri()));
   }
 
   ReceiveLink open(String queue, int handlers, long maxBytes, RabbitConsumerSettings settings) {

@@ -1,7 +1,6 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.broker;
-import static io.floatvalve.rabbitmq.Brokers.builder;
 import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -61,7 +60,7 @@ class TlsTest {
   }
 
   private static MessagingBuilder at(int port, SSLContext context) {
-    return builder("amqps://localhost:" + port).sslContext(context);
+    return Brokers.builder("amqps://localhost:" + port).sslContext(context);
   }
 
   /** Checks that a publisher can connect and receives confirms. */
@@ -207,12 +206,12 @@ class TlsTest {
 
   @Test
   void plainConnectionToATlsPort_isReported() {
-    BrokerException e = refusal(builder("amqp://localhost:" + node.tlsPort()));
+    BrokerException e = refusal(Brokers.builder("amqp://localhost:" + node.tlsPort()));
 
     assertThat(e.kind()).isEqualTo(Kind.INVALID);
     assertThat(e).hasMessageContaining("this port uses TLS, use amqps://");
     try (TlsProxy tlsProxy = tlsProxy(TRUSTED_AUTHORITY.issue("localhost"))) {
-      refusal(builder("amqp://localhost:" + tlsProxy.port()));
+      refusal(Brokers.builder("amqp://localhost:" + tlsProxy.port()));
     }
   }
 }

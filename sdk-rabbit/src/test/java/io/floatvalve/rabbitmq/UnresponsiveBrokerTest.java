@@ -2,7 +2,6 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.answersWithin;
 import static io.floatvalve.rabbitmq.Brokers.broker;
-import static io.floatvalve.rabbitmq.Brokers.builder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -50,7 +49,7 @@ class UnresponsiveBrokerTest {
   void connectToBroker() {
     broker =
         broker(
-            builder(node.uri())
+            Brokers.builder(node.uri())
                 .connectionFactory(factory -> factory.setRequestedHeartbeat(5))
                 .connectionFactory(answersWithin(Duration.ofSeconds(3))));
   }
