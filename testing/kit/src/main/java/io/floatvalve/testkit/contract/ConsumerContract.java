@@ -7,6 +7,7 @@ public abstract class ConsumerContract extends Contract
         RetryContract,
         OrderContract,
         PrefetchContract,
+        FlowContract,
         PauseContract,
         PullContract,
         BatchContract,
