@@ -121,6 +121,11 @@ final class PulsarUnderTest implements BrokerUnderTest {
   }
 
   @Override
+  public boolean refillsAtHalf() {
+    return true;
+  }
+
+  @Override
   public boolean resendsByItself() {
     return true;
   }

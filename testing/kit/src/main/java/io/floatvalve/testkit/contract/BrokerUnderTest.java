@@ -75,6 +75,14 @@ public interface BrokerUnderTest extends AutoCloseable {
     return true;
   }
 
+  /**
+   * Returns whether the client library asks for more messages only when half of the waiting ones
+   * have started.
+   */
+  default boolean refillsAtHalf() {
+    return false;
+  }
+
   /** Kills the broker, and waits until it has ended. */
   void kill();
 

@@ -75,7 +75,7 @@ interface ConsumerLimitsContract {
         () ->
             assertThat(fixture.consumerMetrics())
                 .returns(1, ConsumerMetrics::inHandlers)
-                .returns(15, ConsumerMetrics::waiting));
+                .returns(fixture.broker.refillsAtHalf() ? 14 : 15, ConsumerMetrics::waiting));
     release.countDown();
     fixture.awaitAcknowledged(40);
     fixture.closeAndAssertAllAcknowledged(consumer);
