@@ -98,9 +98,11 @@ final class PartitionConsumer {
    * prefetch.
    */
   boolean isActive() {
-    return !isRetryTopic
-        || depth() > 0
-        || System.nanoTime() - lastArrivalNanos < RECENT_ARRIVAL_NANOS;
+    return !isRetryTopic || hasRecentMessages();
+  }
+
+  boolean hasRecentMessages() {
+    return depth() > 0 || System.nanoTime() - lastArrivalNanos < RECENT_ARRIVAL_NANOS;
   }
 
   /** Returns whether the broker counts redeliveries. */

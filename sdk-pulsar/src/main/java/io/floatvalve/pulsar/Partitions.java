@@ -26,7 +26,6 @@ final class Partitions {
   private int permits; // 0 until `setPrefetch` is called
   private int polled;
   private int buffered;
-  private int active;
   private boolean paused;
   private long pausedNanos;
   private boolean stopped;
@@ -119,35 +118,54 @@ final class Partitions {
   }
 
   /**
-   * Distributes the prefetch again if {@code buffered} or the number of active partitions has
-   * changed.
+   * Distributes the prefetch again, because other partitions may have messages now.
    *
    * @param buffered how many messages are in the buffer of {@link SubscriptionConsumer}
    */
-  synchronized void redistributePrefetchIfNeeded(int buffered) {
-    if (this.buffered != buffered || countActive() != active) {
-      this.buffered = buffered;
-      distributePrefetch();
-    }
+  synchronized void redistributePrefetch(int buffered) {
+    this.buffered = buffered;
+    distributePrefetch();
   }
 
-  /** Distributes the prefetch among the active partitions. Caller must hold the lock. */
+  /**
+   * Distributes the prefetch among the active partitions. Those with messages also get what the
+   * idle ones have not requested yet. Caller must hold the lock.
+   */
   private void distributePrefetch() {
     if (permits == 0) {
       return;
     }
-    active = countActive();
-    int total = Math.max(1, permits - polled - buffered);
-    int at = 0;
+    List<PartitionConsumer> busy = new ArrayList<>();
+    List<PartitionConsumer> idle = new ArrayList<>();
+    // Permits cannot be withdrawn, so only equal shares stay within a fixed limit.
+    boolean fixed = maxUnacknowledged != Integer.MAX_VALUE;
     for (PartitionConsumer each : all) {
-      if (each.isActive()) {
-        int share = total / active + (at < total % active ? 1 : 0);
-        each.setPrefetch(Math.max(1, share));
-        at++;
-      } else {
+      if (!each.isActive()) {
         // One permit is enough for the first new message, which makes the partition active again.
         each.setPrefetch(1);
+      } else if (fixed || each.hasRecentMessages()) {
+        busy.add(each);
+      } else {
+        idle.add(each);
       }
+    }
+    int total = Math.max(1, permits - polled - buffered);
+    if (busy.isEmpty()) {
+      shareEqually(total, idle);
+      return;
+    }
+    int equalShare = total / (busy.size() + idle.size());
+    for (PartitionConsumer each : idle) {
+      each.setPrefetch(Math.max(1, Math.min(each.size(), equalShare)));
+      total -= each.size();
+    }
+    shareEqually(Math.max(total, equalShare * busy.size()), busy);
+  }
+
+  private static void shareEqually(int total, List<PartitionConsumer> partitions) {
+    int count = partitions.size();
+    for (int i = 0; i < count; i++) {
+      partitions.get(i).setPrefetch(Math.max(1, total / count + (i < total % count ? 1 : 0)));
     }
   }
 
@@ -187,14 +205,6 @@ final class Partitions {
   /** Returns whether requests for messages have been paused for at least this duration. */
   synchronized boolean isPausedFor(long nanos) {
     return paused && System.nanoTime() - pausedNanos >= nanos;
-  }
-
-  private int countActive() {
-    int count = 0;
-    for (PartitionConsumer each : all) {
-      count += each.isActive() ? 1 : 0;
-    }
-    return count;
   }
 
   /** Returns how many messages all receive queues contain. */

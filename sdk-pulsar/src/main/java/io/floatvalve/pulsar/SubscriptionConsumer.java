@@ -239,7 +239,7 @@ final class SubscriptionConsumer implements ReceiveLink {
   }
 
   private void runPeriodicTasks() {
-    partitions.redistributePrefetchIfNeeded(bufferedCount);
+    partitions.redistributePrefetch(bufferedCount);
     partitions.pauseIfLimitReached(0);
     if (partitions.isPausedFor(REQUEUE_AFTER_NANOS) && waiting() > 0) {
       // The application has reached its limit of unacknowledged messages. So waiting messages are
@@ -330,7 +330,7 @@ final class SubscriptionConsumer implements ReceiveLink {
         bufferedCount = keep;
         // The following loop moves up to `keep` messages to `buffer`. They still count as
         // prefetched.
-        partitions.redistributePrefetchIfNeeded(keep);
+        partitions.redistributePrefetch(keep);
       }
       int requeued = 0;
       PartitionConsumer[] all = partitions.all();

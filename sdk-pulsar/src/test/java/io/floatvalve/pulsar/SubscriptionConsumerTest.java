@@ -60,6 +60,42 @@ final class SubscriptionConsumerTest {
   }
 
   @Test
+  void higherPrefetch_goesToThePartitionThatHasMessages(PulsarNode node) throws Exception {
+    try (BrokerFixture fixture = new BrokerFixture(node)) {
+      String topic = topic("uneven");
+      node.rest().createPartitionedTopic(topic, 8);
+      fixture.send(topic + "-partition-3", 0, 100);
+      ReceiveLink link = fixture.openWithoutRetries(topic);
+      link.setPrefetch(8, 0);
+      await().atMost(TIMEOUT).until(link::waiting, waiting -> waiting == 1);
+
+      link.setPrefetch(64, 0);
+
+      await().atMost(TIMEOUT).until(link::waiting, waiting -> waiting == 64 - 7);
+      assertThat(fixture.tap.permitsGranted()).isEqualTo(64);
+      fixture.send(topic + "-partition-5", 100, 200);
+      await().atMost(TIMEOUT).until(link::waiting, waiting -> waiting == 64 - 7 + (64 - 6) / 2);
+    }
+  }
+
+  @Test
+  void permits_areSentWhenHalfOfThePrefetchIsUsed(PulsarNode node) throws Exception {
+    try (BrokerFixture fixture = new BrokerFixture(node)) {
+      String topic = topic("half");
+      fixture.send(topic, 0, 40);
+      ReceiveLink link = fixture.openWithoutRetries(topic);
+      link.setPrefetch(15, 0);
+
+      fixture.receive(link, 8).forEach(link::ack);
+
+      await().atMost(TIMEOUT).until(() -> fixture.tap.messagesSent() >= 22);
+      assertThat(fixture.tap.frames(PulsarFrame.Flow.class))
+          .extracting(PulsarFrame.Flow::permits)
+          .containsExactly(15, 7);
+    }
+  }
+
+  @Test
   void prefetch_canBeRaisedAndLowered(PulsarNode node) throws Exception {
     try (BrokerFixture fixture = new BrokerFixture(node)) {
       String topic = topic("resize");
