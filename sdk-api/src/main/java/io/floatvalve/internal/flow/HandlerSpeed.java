@@ -25,7 +25,7 @@ final class HandlerSpeed {
     mostAtOnce = Math.max(mostAtOnce, atOnce);
     boolean ended = now - startNanos >= PERIOD_NANOS;
     // Handlers that continue after a hang need their messages before the period ends.
-    boolean muchFaster = count > atOnce && 2 * totalNanos < handlerNanos * count;
+    boolean muchFaster = count > atOnce && mostAtOnce * (count / totalNanos) > 2 * perNano;
     if (ended || muchFaster || !isKnown()) {
       handlerNanos = totalNanos / count;
       perNano = mostAtOnce / handlerNanos;

@@ -27,6 +27,7 @@ public final class PrefetchRule {
   private static final int FEW_HANDLERS = 16;
   private static final double MAX_AHEAD_NANOS = 500 * MILLISECOND;
   private static final double MAX_IDLE_SHARE = 0.05;
+  private static final double CLEAR_IDLE_SHARE = 0.25;
   private static final double MAX_GROWTH = 8;
   private static final double RATE_DECAY = 0.75;
   private static final long GROW_EVERY_NANOS = 90 * MILLISECOND;
@@ -65,7 +66,7 @@ public final class PrefetchRule {
   private double idleNanos;
   private double idleShare; // of the handlers that wait for a message now
   private long idleSinceNanos;
-  private boolean steady; // false after a change or a lull, whose effects must pass first
+  private boolean steady; // false after a change or a lull, which may explain a small idle share
 
   // Since the last decision whether to shrink.
   private long shrinkNanos;
@@ -196,8 +197,9 @@ public final class PrefetchRule {
     long arrived = received - receivedBefore;
     arrivalsPerNano = Math.max(arrived / nanos, arrivalsPerNano * RATE_DECAY);
     int before = ahead;
-    if (steady && idle > MAX_IDLE_SHARE) {
-      double factor = 2 / Math.max(2 / MAX_GROWTH, 1 - idle);
+    if (idle > (steady ? MAX_IDLE_SHARE : CLEAR_IDLE_SHARE) && receivedBefore > 0) {
+      // More than the missing share, because a broker sends more efficiently in larger groups.
+      double factor = Math.min(MAX_GROWTH, Math.pow(1 - idle, -4));
       double useful = Math.min(maxAhead, arrivalsPerNano * MAX_AHEAD_NANOS);
       ahead = (int) Math.max(ahead, Math.min(ahead * factor, useful));
     }
