@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.consume.ConsumerDefaults;
 import io.floatvalve.internal.health.TextFormat;
+import io.floatvalve.internal.publish.BytesPublisherBuilder;
 import io.floatvalve.internal.publish.PublisherSettings;
 import io.floatvalve.internal.spi.Address;
 import java.io.IOException;
@@ -21,13 +22,13 @@ final class DefaultsPageTest {
 
   @Test
   void documentedDefaultsOfPublishers_matchTheCode() throws IOException {
-    PublisherSettings settings = PublisherSettings.to(QUEUE);
+    PublisherSettings settings = BytesPublisherBuilder.defaults();
 
     assertThat(defaults("Publisher"))
         .containsEntry("timeout", TextFormat.time(settings.timeout()))
         .containsEntry("resendUnconfirmed", "" + settings.resendUnconfirmed())
         .containsEntry("blockIfQueueFull", "" + settings.blockIfQueueFull())
-        .containsEntry("maxInFlight", number(settings.window().max()))
+        .containsEntry("maxInFlight", number(settings.maxInFlight()))
         .containsEntry("memoryLimit", number(settings.memoryLimit() >> 20) + " MiB");
   }
 

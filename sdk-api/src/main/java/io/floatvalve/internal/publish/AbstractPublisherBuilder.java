@@ -1,5 +1,7 @@
 package io.floatvalve.internal.publish;
 
+import static io.floatvalve.internal.util.Bounds.within;
+
 import io.floatvalve.Codec;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Publisher;
@@ -7,6 +9,7 @@ import io.floatvalve.PublisherBuilder;
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +23,14 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   private final Publishers publishers;
   private final Codec<T> codec;
   private final @Nullable Interceptor interceptor;
-  private PublisherSettings settings;
+  private final Address address;
+  private String name;
+  private Duration timeout = Duration.ofSeconds(30);
+  private boolean resendUnconfirmed;
+  private List<RateLimit> rateLimits = List.of();
+  private int maxInFlight = 10_000;
+  private long memoryLimit = 64L << 20;
+  private boolean blockIfQueueFull = true;
 
   /**
    * Creates a builder with the default settings.
@@ -33,10 +43,8 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
     this.publishers = Objects.requireNonNull(publishers, "publishers");
     this.codec = Objects.requireNonNull(codec, "codec");
     this.interceptor = interceptor;
-    this.settings =
-        PublisherSettings.to(address)
-            .withOpenTimeout(publishers.timeouts().open())
-            .withStallWarning(publishers.timeouts().stallWarning());
+    this.address = Objects.requireNonNull(address, "address");
+    this.name = address.name();
   }
 
   /** Returns the broker-specific settings, or null. */
@@ -46,56 +54,76 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
 
   /** Returns the maximum payload size in bytes. */
   protected int maxMessageBytes() {
-    return settings.maxMessageBytes();
+    return 16 << 20;
   }
 
   // The cast is safe, because this object is a B.
   @SuppressWarnings("unchecked")
-  private B with(PublisherSettings changed) {
-    settings = changed;
+  private B self() {
     return (B) this;
   }
 
   @Override
   public B name(String name) {
-    return with(settings.withName(name));
+    this.name = Objects.requireNonNull(name, "name");
+    return self();
   }
 
   @Override
   public B timeout(Duration timeout) {
-    return with(settings.withTimeout(timeout));
+    this.timeout = within("timeout", timeout, Duration.ofMillis(1), Duration.ofDays(1));
+    return self();
   }
 
   @Override
   public B resendUnconfirmed(boolean resend) {
-    return with(settings.withResendUnconfirmed(resend));
+    resendUnconfirmed = resend;
+    return self();
   }
 
   @Override
   public B rateLimit(RateLimit... limits) {
-    return with(settings.withRateLimits(limits));
+    for (RateLimit each : Objects.requireNonNull(limits, "limits")) {
+      Objects.requireNonNull(each, "limits");
+    }
+    rateLimits = List.of(limits);
+    return self();
   }
 
   @Override
   public B maxInFlight(int messages) {
-    return with(settings.withWindow(WindowPolicy.adaptive().withMax(messages)));
+    maxInFlight = within("maxInFlight", messages, 1, 1 << 20);
+    return self();
   }
 
   @Override
   public B memoryLimit(long bytes) {
-    return with(settings.withMemoryLimit(bytes));
+    memoryLimit = within("memoryLimit", bytes, 1, 1L << 40);
+    return self();
   }
 
   @Override
   public B blockIfQueueFull(boolean block) {
-    return with(settings.withBlockIfQueueFull(block));
+    blockIfQueueFull = block;
+    return self();
   }
 
   @Override
   public Publisher<T> open() {
-    PublisherSettings all =
-        settings.withNative(nativeSettings()).withMaxMessageBytes(maxMessageBytes());
-    return new CodecPublisher<>(
-        settings.address().name(), publishers.open(all), codec, interceptor);
+    return new CodecPublisher<>(address.name(), publishers.open(settings()), codec, interceptor);
+  }
+
+  PublisherSettings settings() {
+    return new PublisherSettings(
+        address,
+        name,
+        timeout,
+        resendUnconfirmed,
+        rateLimits,
+        maxInFlight,
+        memoryLimit,
+        blockIfQueueFull,
+        maxMessageBytes(),
+        nativeSettings());
   }
 }

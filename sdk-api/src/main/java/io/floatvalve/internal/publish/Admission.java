@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * while a thread waits.
  */
 final class Admission {
+  /** The number of messages at which the send queue is full. */
+  static final int MAX_QUEUED = 1_000;
+
   private final PublisherEngine engine;
   private final PublisherSettings settings;
   private final SendQueue queue;
@@ -101,7 +104,7 @@ final class Admission {
    */
   private boolean hasRoom(int bytes, int ahead) {
     long used = usedBytes();
-    return queue.size() + ahead < settings.maxQueued()
+    return queue.size() + ahead < MAX_QUEUED
         && (used == 0 || used + bytes <= settings.memoryLimit());
   }
 
@@ -118,7 +121,7 @@ final class Admission {
     // Waking a thread after each message would cost two thread switches per message. So wait until
     // the queue is half empty, or until the timer wakes the threads.
     if (waiters > 0
-        && queue.size() <= settings.maxQueued() / 2
+        && queue.size() <= MAX_QUEUED / 2
         && usedBytes() <= settings.memoryLimit() / 2) {
       room.signalAll();
     }

@@ -175,7 +175,7 @@ final class ChannelRecovery {
                     settings.address(),
                     next.generation,
                     settings.nativeSettings(),
-                    settings.openTimeout()),
+                    publishers.timeouts().open()),
                 next);
     boolean unneeded;
     engine.lock();

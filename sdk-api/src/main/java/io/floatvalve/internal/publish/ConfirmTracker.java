@@ -31,7 +31,7 @@ final class ConfirmTracker implements PublishLink.Listener {
 
   private final PublisherEngine engine;
   private final InFlightWindow<PendingPublish> window;
-  private final @Nullable AdaptiveWindow adaptiveWindow; // null if the limit is fixed
+  private final AdaptiveWindow adaptiveWindow;
   private final AnswerCounts counts;
   private volatile @Nullable PublishLink link;
 
@@ -67,11 +67,9 @@ final class ConfirmTracker implements PublishLink.Listener {
     this.generation = generation;
     this.counts = counts;
     PublisherSettings settings = engine.settings();
-    this.window = new InFlightWindow<>(settings.window().max(), settings.memoryLimit());
-    this.adaptiveWindow = settings.window().algorithm();
-    if (adaptiveWindow != null) {
-      window.setLimit(adaptiveWindow.limit());
-    }
+    this.window = new InFlightWindow<>(settings.maxInFlight(), settings.memoryLimit());
+    this.adaptiveWindow = new AdaptiveWindow(settings.maxInFlight());
+    window.setLimit(adaptiveWindow.limit());
   }
 
   void setLink(PublishLink opened) {
@@ -139,9 +137,7 @@ final class ConfirmTracker implements PublishLink.Listener {
    */
   void restoreWindowIfUnanswered(long now) {
     assert engine.holdsLock();
-    if (adaptiveWindow != null) {
-      window.setLimit(adaptiveWindow.restoreIfUnanswered(now, window.next() - 1));
-    }
+    window.setLimit(adaptiveWindow.restoreIfUnanswered(now, window.next() - 1));
   }
 
   /**
@@ -163,7 +159,7 @@ final class ConfirmTracker implements PublishLink.Listener {
       if (left > 0) {
         next = Math.min(next, left);
       } else {
-        PublishOutcome end = outcomeWithoutAnswer(pending, Reason.TIMEOUT, detail, now);
+        PublishOutcome end = outcomeWithoutAnswer(pending, Reason.TIMEOUT, detail);
         engine.decider().setOutcome(pending, end, now);
       }
     }
@@ -183,9 +179,7 @@ final class ConfirmTracker implements PublishLink.Listener {
     PendingPublish pending = window.removeOldest(Long.MAX_VALUE);
     while (pending != null) {
       if (!pending.decided()) { // otherwise its timeout has already expired
-        engine
-            .decider()
-            .attemptEnded(pending, outcomeWithoutAnswer(pending, reason, detail, now), now);
+        engine.decider().attemptEnded(pending, outcomeWithoutAnswer(pending, reason, detail), now);
         count++;
       }
       pending = window.removeOldest(Long.MAX_VALUE);
@@ -193,13 +187,11 @@ final class ConfirmTracker implements PublishLink.Listener {
     return count;
   }
 
-  private PublishOutcome outcomeWithoutAnswer(
-      PendingPublish pending, Reason reason, String detail, long now) {
+  private static PublishOutcome outcomeWithoutAnswer(
+      PendingPublish pending, Reason reason, String detail) {
     // The outcome of a returned message is known without a confirm.
     Returned returned = pending.returned;
-    PublishOutcome end = returned == null ? new Unknown(pending.message, reason, detail) : returned;
-    engine.latencies().recordAttempt(end.kind(), now - pending.sentNanos);
-    return end;
+    return returned == null ? new Unknown(pending.message, reason, detail) : returned;
   }
 
   // The client library calls the following methods. It does not hold the engine's lock.
@@ -321,11 +313,11 @@ final class ConfirmTracker implements PublishLink.Listener {
     PublishOutcome end = pending.returned;
     if (end == null && confirmed) {
       end = receipt == null ? CONFIRMED : new Confirmed(receipt);
+      engine.latencies().recordConfirmTime(now - pending.sentNanos);
     } else if (end == null) {
       end = new Nacked(pending.message, reason == null ? "the broker gave no reason" : reason);
       engine.throttling().checkForLimit(reason);
     }
-    engine.latencies().recordAttempt(end.kind(), now - pending.sentNanos);
     engine.decider().attemptEnded(pending, end, now);
   }
 
@@ -341,12 +333,10 @@ final class ConfirmTracker implements PublishLink.Listener {
       return;
     }
     engine.answered(now, settled, (long) (latencyNanos / settled), window.size());
-    if (adaptiveWindow != null) {
-      long sent = window.next() - 1;
-      boolean waiting = engine.hasMessageToSend();
-      window.setLimit(
-          adaptiveWindow.answered(now, settled, latencyNanos, sent, sent - window.size(), waiting));
-    }
+    long sent = window.next() - 1;
+    boolean waiting = engine.hasMessageToSend();
+    window.setLimit(
+        adaptiveWindow.answered(now, settled, latencyNanos, sent, sent - window.size(), waiting));
   }
 
   @Override
@@ -414,7 +404,7 @@ final class ConfirmTracker implements PublishLink.Listener {
           engine
               .decider()
               .attemptEnded(
-                  pending, outcomeWithoutAnswer(pending, Reason.CONNECTION_LOST, detail, now), now);
+                  pending, outcomeWithoutAnswer(pending, Reason.CONNECTION_LOST, detail), now);
         });
   }
 

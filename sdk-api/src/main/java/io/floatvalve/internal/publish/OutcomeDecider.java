@@ -95,7 +95,10 @@ final class OutcomeDecider {
         pending.failedAttempts == null ? outcome : pending.failedAttempts.combine(outcome);
     pending.waiterCompletes = pending.waiter != null && pending.getNumberOfDependents() == 0;
     pending.setOutcome(all);
-    countOutcome(all, now - pending.intendedNanos);
+    outcomes.count(all);
+    if (all.kind() == Kind.CONFIRMED) {
+      engine.latencies().recordPublishTime(now - pending.intendedNanos);
+    }
     if (!pending.waiterCompletes) {
       if (last == null) {
         first = pending;
@@ -105,12 +108,6 @@ final class OutcomeDecider {
       last = pending;
     }
     waits.wakeWaiters(pending);
-  }
-
-  void countOutcome(PublishOutcome outcome, long latencyNanos) {
-    assert engine.holdsLock();
-    outcomes.count(outcome);
-    engine.latencies().recordOutcome(outcome.kind(), latencyNanos);
   }
 
   /**

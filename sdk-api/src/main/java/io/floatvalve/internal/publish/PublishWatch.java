@@ -67,7 +67,7 @@ final class PublishWatch {
       boolean same = answers == newest.answers;
       samples.add(
           status.nanos(),
-          new Sample(outcomes, answers, same ? newest.latencies : latency.snapshot(0)));
+          new Sample(outcomes, answers, same ? newest.latencies : latency.snapshot()));
     }
     if (status.nanos() - lastMinute.getLast().nanos >= MINUTE_NANOS / 6) {
       lastMinute.add(outcomes);
@@ -112,7 +112,7 @@ final class PublishWatch {
     long now = status.nanos();
     Sample base = samples.twoSecondsAgo(now);
     Outcomes minute = lastMinute.getFirst();
-    LatencySnapshot all = latency.snapshot(0);
+    LatencySnapshot all = latency.snapshot();
     LatencySnapshot recent = all.since(base.latencies);
     return new PublisherSnapshot(
         displayName,

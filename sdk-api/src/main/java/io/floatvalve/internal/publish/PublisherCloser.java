@@ -12,7 +12,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +23,6 @@ final class PublisherCloser {
 
   private final PublisherEngine engine;
   private final Publishers publishers;
-  private final PublisherSettings settings;
   private final SendQueue queue;
   private final OutcomeCounter outcomes;
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -32,7 +30,6 @@ final class PublisherCloser {
   PublisherCloser(PublisherEngine engine, SendQueue queue, OutcomeCounter outcomes) {
     this.engine = engine;
     this.publishers = engine.publishers();
-    this.settings = engine.settings();
     this.queue = queue;
     this.outcomes = outcomes;
   }
@@ -111,10 +108,9 @@ final class PublisherCloser {
   /**
    * Closes the publisher. Waits for the outcomes of its messages.
    *
-   * @param timeout the maximum time to wait; null for the publish timeout
    * @return false if messages had no outcome when the timeout expired
    */
-  boolean closeWithin(@Nullable Duration timeout) {
+  boolean closeWithin(Duration timeout) {
     boolean excludedFromFlush = OutcomeDispatcher.excludeCallerFromFlush();
     try {
       return closeAndWait(timeout);
@@ -125,8 +121,8 @@ final class PublisherCloser {
     }
   }
 
-  private boolean closeAndWait(@Nullable Duration timeout) {
-    long deadline = Publishers.deadline(timeout == null ? settings.timeout() : timeout);
+  private boolean closeAndWait(Duration timeout) {
+    long deadline = Publishers.deadline(timeout);
     boolean complete = true;
     boolean first;
     engine.lock();

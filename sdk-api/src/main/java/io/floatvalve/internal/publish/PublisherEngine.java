@@ -68,7 +68,7 @@ public final class PublisherEngine implements AutoCloseable {
     this.settings = settings;
     this.name = "publisher '" + settings.name() + "'";
     this.timeoutNanos = settings.timeout().toNanos();
-    this.watch = new PublishWatch(latency, settings.stallWarning(), now);
+    this.watch = new PublishWatch(latency, publishers.timeouts().stallWarning(), now);
     this.outcomes = new OutcomeCounter(now);
     this.throttling = new RateWatch(name, true, settings.rateLimits(), now, Publishers.TICK_NANOS);
     RateLimits limits = new RateLimits(settings.rateLimits());
@@ -137,7 +137,7 @@ public final class PublisherEngine implements AutoCloseable {
         runHere = sending.tryStartOnCaller();
       } else {
         pending.setOutcome(refused);
-        decider.countOutcome(refused, System.nanoTime() - intendedNanos);
+        outcomes.count(refused);
       }
     } finally {
       unlock();
@@ -377,16 +377,15 @@ public final class PublisherEngine implements AutoCloseable {
 
   @Override
   public void close() {
-    boolean unused = closeWithin(null);
+    boolean unused = closeWithin(settings.timeout());
   }
 
   /**
    * Closes the publisher. Waits for the outcomes of its messages.
    *
-   * @param timeout the maximum time to wait; null for the publish timeout
    * @return false if messages had no outcome when the timeout expired
    */
-  public boolean closeWithin(@Nullable Duration timeout) {
+  public boolean closeWithin(Duration timeout) {
     return closer.closeWithin(timeout);
   }
 
@@ -407,7 +406,7 @@ public final class PublisherEngine implements AutoCloseable {
 
   /** Returns the latencies since the publisher was opened. */
   public LatencySnapshot latency() {
-    return report.latency();
+    return latency.snapshot();
   }
 
   @Override

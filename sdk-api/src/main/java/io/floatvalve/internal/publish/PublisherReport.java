@@ -6,7 +6,6 @@ import io.floatvalve.internal.health.Peaks;
 import io.floatvalve.internal.health.PublisherSnapshot.Current;
 import io.floatvalve.internal.health.RateWatch;
 import io.floatvalve.internal.health.Throttle;
-import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.rate.Usage;
 import java.time.Duration;
 import java.util.List;
@@ -20,7 +19,6 @@ final class PublisherReport {
   private final SendQueue queue;
   private final OutcomeCounter outcomes;
   private final RateWatch throttling;
-  private final PublishLatency latency;
   private final PublishWatch watch;
 
   PublisherReport(
@@ -35,7 +33,6 @@ final class PublisherReport {
     this.queue = queue;
     this.outcomes = outcomes;
     this.throttling = throttling;
-    this.latency = engine.latencies();
     this.watch = watch;
   }
 
@@ -48,7 +45,8 @@ final class PublisherReport {
     }
   }
 
-  PublisherStatus status(long now) { // caller must hold the lock
+  PublisherStatus status(long now) {
+    assert engine.holdsLock();
     ConfirmTracker open = engine.channel();
     ConfirmTracker channel = engine.recovery().latest();
     InFlightWindow<PendingPublish> window = channel.window();
@@ -91,12 +89,14 @@ final class PublisherReport {
         engine.state() == PublisherState.BLOCKED ? channel.blockedNanos : now);
   }
 
-  private long oldestInFlightNanos(long now) { // caller must hold the lock
+  private long oldestInFlightNanos(long now) {
+    assert engine.holdsLock();
     PendingPublish oldest = engine.recovery().latest().oldest();
     return oldest == null ? 0 : Math.max(0, now - oldest.sentNanos);
   }
 
-  private PublisherStatus.Flow flow() { // caller must hold the lock
+  private PublisherStatus.Flow flow() {
+    assert engine.holdsLock();
     if (engine.state() == PublisherState.BLOCKED
         || engine.state() == PublisherState.CLOSING_BLOCKED) {
       return PublisherStatus.Flow.BLOCKED;
@@ -138,11 +138,11 @@ final class PublisherReport {
   private Current current(PublisherStatus status) {
     return new Current(
         status.queued(),
-        settings.maxQueued(),
+        Admission.MAX_QUEUED,
         status.waiters(),
         status.inFlight(),
         status.window(),
-        settings.window().max(),
+        settings.maxInFlight(),
         status.confirmedAfterOldest(),
         status.span(),
         status.oldestInFlight(),
@@ -151,30 +151,6 @@ final class PublisherReport {
         status.reopened(),
         status.lastLoss(),
         status.refusal());
-  }
-
-  /** Returns the latencies since the publisher was opened. */
-  LatencySnapshot latency() {
-    return latency.snapshot(oldestNanos());
-  }
-
-  /** Returns the age of the oldest message without an outcome; 0 if there is none. */
-  private long oldestNanos() {
-    engine.lock();
-    try {
-      long now = System.nanoTime();
-      long oldest = queue.ageAt(now);
-      InFlightWindow<PendingPublish> window = engine.recovery().latest().window();
-      for (long s = window.oldest(); s < window.next(); s++) {
-        PendingPublish each = window.get(s);
-        if (each != null && !each.decided()) {
-          return Math.max(oldest, now - each.intendedNanos);
-        }
-      }
-      return oldest;
-    } finally {
-      engine.unlock();
-    }
   }
 
   /** Returns the recent message rates, to compare them with the rate limits. */

@@ -23,7 +23,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -208,19 +207,11 @@ public final class Publishers {
   }
 
   /**
-   * Closes all publishers. Each waits for its outcomes, but not longer than its publish timeout.
-   */
-  public void close() {
-    boolean unused = closeWithin(null);
-  }
-
-  /**
    * Closes all publishers at the same time, then ends the threads.
    *
-   * @param timeout the maximum time; null for the publish timeout of each publisher
    * @return false if messages had no outcome when the timeout expired
    */
-  public boolean closeWithin(@Nullable Duration timeout) {
+  public boolean closeWithin(Duration timeout) {
     AtomicBoolean complete = new AtomicBoolean(true);
     synchronized (this) {
       if (closed) {

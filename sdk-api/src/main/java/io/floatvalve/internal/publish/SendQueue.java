@@ -154,15 +154,6 @@ final class SendQueue {
     return pending;
   }
 
-  /** Returns the nanoseconds since the intended publish time of the oldest message, or 0. */
-  long ageAt(long now) {
-    long oldest = head == null ? 0 : now - head.intendedNanos;
-    for (PendingPublish each : delayed) {
-      oldest = Math.max(oldest, now - each.intendedNanos);
-    }
-    return oldest;
-  }
-
   void addAllTo(List<PendingPublish> into) {
     for (PendingPublish p = head; p != null; p = p.next) {
       into.add(p);

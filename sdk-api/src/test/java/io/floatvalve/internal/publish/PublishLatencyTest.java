@@ -4,12 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
+import io.floatvalve.Latency;
+import io.floatvalve.Latency.Stage;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
-import io.floatvalve.internal.latency.LatencySnapshot;
-import io.floatvalve.internal.latency.LatencySnapshot.Stage;
-import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
@@ -25,23 +24,26 @@ class PublishLatencyTest {
 
   private final FakePublishBroker broker = new FakePublishBroker();
   private final Publishers publishers = new Publishers(broker, event -> {});
-  private final PublisherSettings settings = PublisherSettings.to(Address.queue("q"));
+
+  private BytesPublisherBuilder builder() {
+    return new BytesPublisherBuilder(publishers);
+  }
 
   @AfterEach
   void closePublishers() {
     publishers.closeWithin(Duration.ZERO);
   }
 
-  private static long count(LatencySnapshot latency, String stage) {
-    return latency.stage(stage).map(Stage::count).orElse(0L);
+  private static long count(Latency latency, Stage stage) {
+    return latency.histogram(stage).getTotalCount();
   }
 
   @Test
-  void eachOutcome_hasItsOwnLatency() throws Exception {
-    PublisherEngine publisher = publishers.open(settings);
+  void onlyConfirmedMessages_haveAPublishLatency() throws Exception {
+    var publisher = builder().open();
     FakePublishBroker.FakeChannel channel = broker.nextChannel();
     for (int i = 0; i < 4; i++) {
-      var unused = publisher.publish(MESSAGE);
+      var unused = publisher.publishAsync(MESSAGE);
     }
     await().atMost(LIMIT).until(() -> channel.messages.size() == 4);
     channel.listener.confirmed(1, false, null);
@@ -50,57 +52,41 @@ class PublishLatencyTest {
     channel.listener.confirmed(3, false, null);
     channel.listener.lost(false, "caused by the test");
     publisher.close();
-    var unused = publisher.publish(MESSAGE);
+    var unused = publisher.publishAsync(MESSAGE);
 
-    LatencySnapshot latency = publisher.latency();
-    assertThat(latency.stages().keySet())
-        .containsExactly(
-            "queued-sent",
-            "sent-confirmed",
-            "sent-returned",
-            "sent-nacked",
-            "sent-unknown",
-            "due-confirmed",
-            "due-returned",
-            "due-nacked",
-            "due-unknown",
-            "due-notsent");
-    latency
-        .stages()
-        .forEach(
-            (name, stage) ->
-                assertThat(stage.count()).as(name).isEqualTo(name.equals("queued-sent") ? 4 : 1));
+    Latency latency = publisher.latency();
+    assertThat(count(latency, Stage.SEND_QUEUE)).isEqualTo(4);
+    assertThat(count(latency, Stage.CONFIRM)).isEqualTo(1);
+    assertThat(count(latency, Stage.PUBLISH)).isEqualTo(1);
   }
 
   @Test
   void latency_isMeasuredFromThePlannedSendTime() throws Exception {
     broker.confirmImmediately = true;
-    PublisherEngine publisher = publishers.open(settings);
+    var publisher = builder().open();
     long fiftyMinutes = TimeUnit.MINUTES.toNanos(50);
 
-    publisher.publish(MESSAGE, System.nanoTime() - fiftyMinutes).get(30, TimeUnit.SECONDS);
-    LatencySnapshot first = publisher.latency();
-    publisher.publish(MESSAGE, System.nanoTime() + fiftyMinutes).get(30, TimeUnit.SECONDS);
-    publisher.publish(MESSAGE).get(30, TimeUnit.SECONDS);
+    publisher.publishAsync(MESSAGE, System.nanoTime() - fiftyMinutes).get(30, TimeUnit.SECONDS);
+    Latency first = publisher.latency();
+    publisher.publishAsync(MESSAGE, System.nanoTime() + fiftyMinutes).get(30, TimeUnit.SECONDS);
+    publisher.publishAsync(MESSAGE).get(30, TimeUnit.SECONDS);
 
-    assertThat(first.stage("due-confirmed").orElseThrow().nanosAt(50))
+    assertThat(first.histogram(Stage.PUBLISH).getValueAtPercentile(50))
         .isCloseTo(fiftyMinutes, within(fiftyMinutes / 50));
-    assertThat(first.stage("sent-confirmed").orElseThrow().maxNanos())
-        .isLessThan(fiftyMinutes / 10);
-    Stage rest = publisher.latency().since(first).stage("due-confirmed").orElseThrow();
-    assertThat(rest.count()).isEqualTo(2);
-    assertThat(rest.negative()).as("negative latencies").isZero();
-    assertThat(rest.maxNanos()).isLessThan(fiftyMinutes / 10);
+    assertThat(first.histogram(Stage.CONFIRM).getMaxValue()).isLessThan(fiftyMinutes / 10);
+    var rest = publisher.latency().since(first).histogram(Stage.PUBLISH);
+    assertThat(rest.getTotalCount()).isEqualTo(2);
+    assertThat(rest.getMaxValue()).isLessThan(fiftyMinutes / 10);
   }
 
   @Test
   void delayByAFullSendQueue_isPartOfTheLatency() throws Exception {
-    PublisherEngine publisher = publishers.open(settings.withMaxInFlight(1).withMaxQueued(1));
+    var publisher = builder().maxInFlight(1).memoryLimit(20).open();
     FakePublishBroker.FakeChannel channel = broker.nextChannel();
-    var unused = publisher.publish(MESSAGE);
+    var unused = publisher.publishAsync(MESSAGE);
     await().atMost(LIMIT).until(() -> channel.messages.size() == 1);
-    var queued = publisher.publish(MESSAGE);
-    Thread waits = new Thread(() -> publisher.publish(MESSAGE));
+    var queued = publisher.publishAsync(MESSAGE);
+    Thread waits = new Thread(() -> publisher.publishAsync(MESSAGE));
     waits.start();
     await().atMost(LIMIT).until(() -> waits.getState() == Thread.State.TIMED_WAITING);
     long began = System.nanoTime();
@@ -110,28 +96,10 @@ class PublishLatencyTest {
     queued.get(30, TimeUnit.SECONDS);
     waits.join();
 
-    await().atMost(LIMIT).until(() -> count(publisher.latency(), "due-confirmed") == 3);
-    assertThat(publisher.latency().stage("due-confirmed").orElseThrow().nanosAt(1))
+    await().atMost(LIMIT).until(() -> count(publisher.latency(), Stage.PUBLISH) == 3);
+    assertThat(publisher.latency().histogram(Stage.PUBLISH).getValueAtPercentile(1))
         .as("the lowest latency, which includes the wait for the first confirm")
         .isGreaterThan(20_000_000);
-  }
-
-  @Test
-  void ageOfTheOldestMessage_isReported() throws Exception {
-    PublisherEngine publisher = publishers.open(settings.withMaxInFlight(1));
-    FakePublishBroker.FakeChannel channel = broker.nextChannel();
-    assertThat(publisher.latency().oldestUnsettled()).isZero();
-
-    var unused = publisher.publish(MESSAGE, System.nanoTime() - 1_000_000_000L);
-    await().atMost(LIMIT).until(() -> channel.messages.size() == 1);
-    var queued = publisher.publish(MESSAGE, System.nanoTime() - 3_000_000_000L);
-    assertThat(publisher.latency().oldestUnsettled()).isGreaterThan(Duration.ofSeconds(3));
-    channel.listener.confirmed(1, false, null);
-    await().atMost(LIMIT).until(() -> channel.messages.size() == 2);
-    channel.listener.confirmed(2, false, null);
-    queued.get(30, TimeUnit.SECONDS);
-
-    assertThat(publisher.latency().oldestUnsettled()).isZero();
   }
 
   /**
@@ -141,14 +109,15 @@ class PublishLatencyTest {
   @Test
   void latencyOfADay_isCountedAsTheMaximum() throws Exception {
     broker.confirmImmediately = true;
-    PublisherEngine publisher = publishers.open(settings);
+    var publisher = builder().open();
     long day = TimeUnit.DAYS.toNanos(1);
 
     PublishOutcome outcome =
-        publisher.publish(MESSAGE, System.nanoTime() - day).get(30, TimeUnit.SECONDS);
+        publisher.publishAsync(MESSAGE, System.nanoTime() - day).get(30, TimeUnit.SECONDS);
 
     assertThat(outcome.kind()).isEqualTo(Kind.CONFIRMED);
-    assertThat(publisher.latency().stage("due-confirmed").orElseThrow().clamped()).isEqualTo(1);
+    assertThat(publisher.latency().histogram(Stage.PUBLISH).getMaxValue())
+        .isCloseTo(day / 24, within(day / 1_000));
   }
 
   /**
@@ -157,7 +126,7 @@ class PublishLatencyTest {
    */
   @Test
   void blockedPublisher_recordsTheDelayOfAllMessages() throws Exception {
-    PublisherEngine publisher = publishers.open(settings.withMaxInFlight(1));
+    var publisher = builder().maxInFlight(1).open();
     FakePublishBroker.FakeChannel channel = broker.nextChannel();
     int messages = 2_000;
     long period = 1_000_000;
@@ -171,7 +140,7 @@ class PublishLatencyTest {
       }
       boolean frozen = i == 1_000;
       broker.confirmImmediately = !frozen;
-      var outcome = publisher.publish(MESSAGE, due);
+      var outcome = publisher.publishAsync(MESSAGE, due);
       if (frozen) {
         long end = due + 200 * period;
         while (System.nanoTime() < end || channel.messages.size() <= i) {
@@ -184,16 +153,16 @@ class PublishLatencyTest {
     }
     Arrays.sort(response);
 
-    Stage due = publisher.latency().stage("due-confirmed").orElseThrow();
-    Stage sent = publisher.latency().stage("sent-confirmed").orElseThrow();
-    assertThat(due.count()).isEqualTo(messages);
-    assertThat(sent.count()).isEqualTo(messages);
-    assertThat(due.nanosAt(95)).isGreaterThan(80_000_000);
-    assertThat((double) due.nanosAt(95))
+    var due = publisher.latency().histogram(Stage.PUBLISH);
+    var sent = publisher.latency().histogram(Stage.CONFIRM);
+    assertThat(due.getTotalCount()).isEqualTo(messages);
+    assertThat(sent.getTotalCount()).isEqualTo(messages);
+    assertThat(due.getValueAtPercentile(95)).isGreaterThan(80_000_000);
+    assertThat((double) due.getValueAtPercentile(95))
         .as("95th percentile of the latency, compared with the measurement of the caller")
         .isLessThanOrEqualTo(response[(int) (messages * 0.95)] * 1.02);
-    assertThat(sent.nanosAt(95))
+    assertThat(sent.getValueAtPercentile(95))
         .as("time from sending to the confirm")
-        .isLessThan(due.nanosAt(95) / 2);
+        .isLessThan(due.getValueAtPercentile(95) / 2);
   }
 }

@@ -15,7 +15,6 @@ import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.PublishOutcome.Unconfirmed;
 import io.floatvalve.PublishOutcome.Unknown;
-import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.StartupWait;
@@ -40,6 +39,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -63,8 +63,8 @@ class PublisherEngineTest {
     publishers.closeWithin(Duration.ofMillis(100));
   }
 
-  private static PublisherSettings settings() {
-    return PublisherSettings.to(Address.queue("q"));
+  private BytesPublisherBuilder builder() {
+    return new BytesPublisherBuilder(publishers);
   }
 
   private static Message text(String text) {
@@ -99,9 +99,9 @@ class PublisherEngineTest {
 
   @Test
   void confirm_completesTheFuture() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
-    var future = publisher.publish(text("a"));
+    var future = publisher.publishAsync(text("a"));
     channel.awaitSent(1);
     assertThat(future).isNotDone();
 
@@ -112,9 +112,9 @@ class PublisherEngineTest {
 
   @Test
   void multipleConfirm_confirmsAllMessagesUpToItsNumber() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var channel = broker.nextChannel();
-    List<CompletableFuture<PublishOutcome>> futures = publishMany(publisher, 10);
+    List<CompletableFuture<PublishOutcome>> futures = publishMany(publisher::publish, 10);
     channel.awaitSent(10);
 
     channel.listener.confirmed(7, true, null);
@@ -130,9 +130,9 @@ class PublisherEngineTest {
 
   @Test
   void messageRefusedByTheClientLibrary_isReportedAsNotSent() throws Exception {
-    var publisher = publishers.open(settings().withWindow(WindowPolicy.fixed(2)));
+    var publisher = builder().maxInFlight(2).openEngine();
     var channel = broker.nextChannel();
-    List<CompletableFuture<PublishOutcome>> futures = publishMany(publisher, 4);
+    List<CompletableFuture<PublishOutcome>> futures = publishMany(publisher::publish, 4);
     channel.awaitSent(2);
 
     channel.listener.notSent(1, PublishLink.Unsent.TOO_LARGE, "6 MB");
@@ -152,7 +152,7 @@ class PublisherEngineTest {
 
   @Test
   void messagesInFlight_areKept_whileTheChannelReconnects() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var channel = broker.nextChannel();
     var inFlight = publisher.publish(text("sent"));
     channel.awaitSent(1);
@@ -172,10 +172,10 @@ class PublisherEngineTest {
 
   @Test
   void message_isReportedAsNotSent_ifThereIsNoConnection() throws Exception {
-    var publisher = publishers.open(settings().withTimeout(Duration.ofMillis(300)));
+    var publisher = builder().timeout(Duration.ofMillis(300)).open();
     broker.nextChannel().listener.disconnected("connection reset");
 
-    NotSent waited = (NotSent) outcome(publisher.publish(text("waits too long")));
+    NotSent waited = (NotSent) outcome(publisher.publishAsync(text("waits too long")));
 
     assertThat(waited.reason()).isEqualTo(Reason.NO_CONNECTION);
     assertThat(waited.detail()).contains("connection reset");
@@ -183,10 +183,10 @@ class PublisherEngineTest {
 
   @Test
   void waitingForAConfirm_sendsBufferedMessagesImmediately() throws Exception {
-    var publisher = publishers.open(settings().withWindow(WindowPolicy.fixed(1)));
+    var publisher = builder().maxInFlight(1).open();
     var channel = broker.nextChannel();
-    var first = publisher.publish(text("first"));
-    var second = publisher.publish(text("second"));
+    var first = publisher.publishAsync(text("first"));
+    var second = publisher.publishAsync(text("second"));
     channel.awaitSent(1);
     assertThat(channel.hurryCalls).isZero();
 
@@ -203,9 +203,9 @@ class PublisherEngineTest {
 
   @Test
   void adaptiveWindow_restartsFrom16_onANewChannel() throws Exception {
-    var publisher = publishers.open(settings().withMaxQueued(2_000).withBlockIfQueueFull(false));
+    var publisher = builder().blockIfQueueFull(false).openEngine();
     var channel = broker.nextChannel();
-    publishMany(publisher, 2_000);
+    publishMany(publisher::publish, 2_000);
     channel.awaitSent(16);
     assertThat(publisher.status().inFlight()).isEqualTo(16);
 
@@ -226,29 +226,10 @@ class PublisherEngineTest {
   }
 
   @Test
-  void fixedWindow_doesNotChange() throws Exception {
-    var publisher =
-        publishers.open(settings().withWindow(WindowPolicy.fixed(16)).withMaxQueued(2_000));
-    var channel = broker.nextChannel();
-    publishMany(publisher, 1_000);
-    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(200);
-
-    await()
-        .pollInterval(Duration.ofMillis(3))
-        .until(
-            () -> {
-              channel.listener.confirmed(0, true, null);
-              return System.nanoTime() > end;
-            });
-
-    assertThat(publisher.status().window()).isEqualTo(16);
-  }
-
-  @Test
   void multipleConfirm_doesNotChangeEarlierNacks() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var channel = broker.nextChannel();
-    List<CompletableFuture<PublishOutcome>> futures = publishMany(publisher, 6);
+    List<CompletableFuture<PublishOutcome>> futures = publishMany(publisher::publish, 6);
     channel.awaitSent(6);
 
     channel.listener.nacked(2, false, null);
@@ -265,7 +246,7 @@ class PublisherEngineTest {
 
   @Test
   void confirmsForUnknownMessages_areCountedAndIgnored() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var channel = broker.nextChannel();
     var future = publisher.publish(text("a"));
     channel.awaitSent(1);
@@ -285,10 +266,10 @@ class PublisherEngineTest {
 
   @Test
   void returnedMessage_isReportedAfterItsConfirm() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
     Message message = text("a");
-    var future = publisher.publish(message);
+    var future = publisher.publishAsync(message);
     channel.awaitSent(1);
 
     channel.listener.returned(1, 312, "NO_ROUTE", "", "q");
@@ -300,10 +281,10 @@ class PublisherEngineTest {
 
   @Test
   void returnedMessage_isReportedIfItsConfirmIsLost() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
-    var future = publisher.publish(text("a"));
-    var other = publisher.publish(text("b"));
+    var future = publisher.publishAsync(text("a"));
+    var other = publisher.publishAsync(text("b"));
     channel.awaitSent(2);
 
     channel.listener.returned(1, 312, "NO_ROUTE", "", "q");
@@ -315,9 +296,9 @@ class PublisherEngineTest {
 
   @Test
   void outcomeIsUnknown_ifTheChannelIsLostBeforeTheConfirm() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var first = broker.nextChannel();
-    List<CompletableFuture<PublishOutcome>> old = publishMany(publisher, 5);
+    List<CompletableFuture<PublishOutcome>> old = publishMany(publisher::publish, 5);
     first.awaitSent(5);
 
     first.listener.lost(false, "404");
@@ -344,11 +325,11 @@ class PublisherEngineTest {
 
   @Test
   void messagesQueuedWhileReconnecting_areSentInOrder() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var first = broker.nextChannel();
     broker.refuseConnections = true;
     first.listener.lost(true, "connection reset");
-    var futures = publishMany(publisher, 20);
+    var futures = publishMany(publisher::publish, 20);
     await().until(() -> events.stream().anyMatch(e -> e.text().contains("cannot connect")));
     assertThat(publisher.status().state()).isEqualTo(PublisherStatus.State.RECOVERING);
 
@@ -365,24 +346,23 @@ class PublisherEngineTest {
 
   @Test
   void messageThatTimesOutInTheQueue_isReportedWithTheReason() throws Exception {
-    var publisher =
-        publishers.open(settings().withTimeout(Duration.ofMillis(50)).withMaxInFlight(1));
+    var publisher = builder().timeout(Duration.ofMillis(50)).maxInFlight(1).open();
     var channel = broker.nextChannel();
     await()
         .until(
             () -> {
               // On a busy machine, this message can time out in the send queue. If it does, the
               // test publishes another one.
-              var unused = publisher.publish(text("in flight"));
+              var unused = publisher.publishAsync(text("in flight"));
               return channel.sent.poll(40, TimeUnit.MILLISECONDS) != null;
             });
 
-    assertThat(notSent(publisher.publish(text("a")))).isEqualTo(Reason.TIMEOUT);
+    assertThat(notSent(publisher.publishAsync(text("a")))).isEqualTo(Reason.TIMEOUT);
     channel.listener.blocked("low on memory");
-    assertThat(notSent(publisher.publish(text("b")))).isEqualTo(Reason.CONNECTION_BLOCKED);
+    assertThat(notSent(publisher.publishAsync(text("b")))).isEqualTo(Reason.CONNECTION_BLOCKED);
     broker.refuseConnections = true;
     channel.listener.lost(true, "connection reset");
-    assertThat(notSent(publisher.publish(text("c")))).isEqualTo(Reason.NO_CONNECTION);
+    assertThat(notSent(publisher.publishAsync(text("c")))).isEqualTo(Reason.NO_CONNECTION);
     assertThat(channel.messages).hasSize(1);
   }
 
@@ -394,7 +374,7 @@ class PublisherEngineTest {
 
   @Test
   void blockedConnection_sendsNothingUntilUnblocked() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var channel = broker.nextChannel();
     assertThat(publisher.status().flow()).isEqualTo(PublisherStatus.Flow.UNKNOWN);
     channel.listener.blocked("low on disk");
@@ -414,8 +394,7 @@ class PublisherEngineTest {
 
   @Test
   void outcomeIsUnknown_ifNoConfirmArrivesBeforeTheTimeout() throws Exception {
-    var publisher =
-        publishers.open(settings().withTimeout(Duration.ofSeconds(3)).withMaxInFlight(1));
+    var publisher = builder().timeout(Duration.ofSeconds(3)).maxInFlight(1).openEngine();
     var channel = broker.nextChannel();
     var first = publisher.publish(text("a"));
     channel.awaitSent(1);
@@ -436,9 +415,9 @@ class PublisherEngineTest {
   @Test
   @Tag("slow")
   void silentChannel_isReplaced_andPublishingContinues() throws Exception {
-    var publisher = publishers.open(settings().withTimeout(Duration.ofMillis(100)));
+    var publisher = builder().timeout(Duration.ofMillis(100)).open();
     var silent = broker.nextChannel();
-    var first = publisher.publish(text("a"));
+    var first = publisher.publishAsync(text("a"));
     silent.awaitSent(1);
 
     assertThat(((Unknown) outcome(first)).reason()).isEqualTo(Reason.TIMEOUT);
@@ -448,14 +427,14 @@ class PublisherEngineTest {
 
     // On a busy machine, a message can time out before it is confirmed. If it does, the test
     // publishes another one.
-    await().until(() -> outcome(publisher.publish(text("b"))).kind() == Kind.CONFIRMED);
+    await().until(() -> outcome(publisher.publishAsync(text("b"))).kind() == Kind.CONFIRMED);
     assertThat(next.request.generation()).isGreaterThan(silent.request.generation());
     assertThat(events).anyMatch(e -> e.text().contains("the broker does not answer"));
   }
 
   @Test
   void silentChannel_isNotReplaced_whileTheConnectionIsBlocked() throws Exception {
-    var publisher = publishers.open(settings().withTimeout(Duration.ofMillis(1_500)));
+    var publisher = builder().timeout(Duration.ofMillis(1_500)).openEngine();
     var channel = broker.nextChannel();
     channel.onSent = sequence -> channel.listener.blocked("low on memory");
     var first = publisher.publish(text("a"));
@@ -474,13 +453,13 @@ class PublisherEngineTest {
 
   @Test
   void failedWrite_replacesTheChannel() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
-    var first = publisher.publish(text("a"));
+    var first = publisher.publishAsync(text("a"));
     channel.awaitSent(1);
     channel.failure = new IOException("broken pipe");
 
-    var second = publisher.publish(text("b"));
+    var second = publisher.publishAsync(text("b"));
 
     assertThat(((Unknown) outcome(first)).reason()).isEqualTo(Reason.CONNECTION_LOST);
     assertThat(((Unknown) outcome(second)).detail()).contains("broken pipe");
@@ -491,7 +470,7 @@ class PublisherEngineTest {
   @Test
   void messagesAfterAFailedWrite_areSentOnTheNextChannel() throws Exception {
     broker.sendsImmediately = true;
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var channel = broker.nextChannel();
     var sendBlocked = new CountDownLatch(1);
     channel.sendBlocked = sendBlocked;
@@ -523,26 +502,26 @@ class PublisherEngineTest {
   @Test
   @Tag("slow")
   void messagesTimeOut_whileAWriteIsBlocked() throws Exception {
-    var publisher = publishers.open(settings().withTimeout(Duration.ofMillis(500)));
+    var publisher = builder().timeout(Duration.ofMillis(500)).open();
     var channel = broker.nextChannel();
     broker.confirmImmediately = true;
     channel.sendBlocked = new CountDownLatch(1);
-    var first = publisher.publish(text("a"));
-    var second = publisher.publish(text("b"));
+    var first = publisher.publishAsync(text("a"));
+    var second = publisher.publishAsync(text("b"));
 
     assertThat(((Unknown) outcome(first)).reason()).isEqualTo(Reason.TIMEOUT);
     assertThat(((NotSent) outcome(second)).reason()).isEqualTo(Reason.TIMEOUT);
     broker.nextChannel(); // the engine replaces the channel, which ends the blocked write
 
-    assertThat(outcome(publisher.publish(text("c"))).kind()).isEqualTo(Kind.CONFIRMED);
+    assertThat(outcome(publisher.publishAsync(text("c"))).kind()).isEqualTo(Kind.CONFIRMED);
   }
 
   @Test
   void invalidMessage_isRefused_andOthersAreConfirmed() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
-    var bad = publisher.publish(Message.builder(new byte[1]).messageId("unsendable").build());
-    var good = publisher.publish(text("good"));
+    var bad = publisher.publishAsync(Message.builder(new byte[1]).messageId("unsendable").build());
+    var good = publisher.publishAsync(text("good"));
     channel.awaitSent(1);
     channel.listener.confirmed(1, false, null);
 
@@ -555,26 +534,24 @@ class PublisherEngineTest {
 
   @Test
   void outcomeOfATooLargeMessage_containsItsSizeAndTheLimit() throws Exception {
-    var publisher = publishers.open(settings().withMaxMessageBytes(10));
+    var publisher = builder().open();
 
-    var future = publisher.publish(Message.of(new byte[11]));
+    var future = publisher.publishAsync(Message.of(new byte[(16 << 20) + 1]));
 
     assertThat(future).isDone();
-    assertThat(((NotSent) outcome(future)).detail()).contains("11").contains("10");
+    assertThat(((NotSent) outcome(future)).detail()).contains("16777217").contains("16777216");
     assertThat(((NotSent) outcome(future)).reason()).isEqualTo(Reason.TOO_LARGE);
   }
 
   @Test
   void fullSendQueue_refusesMessages_ifBlockIfQueueFullIsDisabled() throws Exception {
-    var publisher =
-        publishers.open(settings().withMaxInFlight(1).withMaxQueued(2).withBlockIfQueueFull(false));
+    var publisher = builder().maxInFlight(1).blockIfQueueFull(false).open();
     var channel = broker.nextChannel();
-    publisher.publish(text("in flight"));
+    publisher.publishAsync(text("in flight"));
     channel.awaitSent(1);
-    publisher.publish(text("queued"));
-    publisher.publish(text("queued"));
+    publishMany(publisher::publishAsync, Admission.MAX_QUEUED);
 
-    var refused = publisher.publish(text("a"));
+    var refused = publisher.publishAsync(text("a"));
 
     assertThat(refused).isDone();
     assertThat(((NotSent) outcome(refused)).reason()).isEqualTo(Reason.QUEUE_FULL);
@@ -582,13 +559,11 @@ class PublisherEngineTest {
 
   @Test
   void timeoutAtAFullSendQueue_isReportedWithItsCause() throws Exception {
-    var publisher =
-        publishers.open(
-            settings().withMaxInFlight(1).withMaxQueued(1).withTimeout(Duration.ofMillis(200)));
+    var publisher = builder().maxInFlight(1).timeout(Duration.ofMillis(200)).open();
     var channel = broker.nextChannel();
     channel.listener.blocked("low on memory");
-    var queued = publisher.publish(text("queued"));
-    var waiting = publisher.publish(text("waits for room"));
+    var queued = publishMany(publisher::publishAsync, Admission.MAX_QUEUED).get(0);
+    var waiting = publisher.publishAsync(text("waits for room"));
 
     assertThat(notSent(queued)).isEqualTo(Reason.CONNECTION_BLOCKED);
     assertThat(outcome(waiting)).isInstanceOf(NotSent.class);
@@ -597,21 +572,19 @@ class PublisherEngineTest {
 
   @Test
   void memoryLimit_includesQueuedAndUnconfirmedMessages() throws Exception {
-    var publisher =
-        publishers.open(
-            settings().withMemoryLimit(100).withMaxInFlight(1).withBlockIfQueueFull(false));
+    var publisher = builder().memoryLimit(100).maxInFlight(1).blockIfQueueFull(false).open();
     var channel = broker.nextChannel();
-    publisher.publish(Message.of(new byte[60]));
+    publisher.publishAsync(Message.of(new byte[60]));
     channel.awaitSent(1);
-    var fits = publisher.publish(Message.of(new byte[40]));
-    var tooMuch = publisher.publish(Message.of(new byte[1]));
+    var fits = publisher.publishAsync(Message.of(new byte[40]));
+    var tooMuch = publisher.publishAsync(Message.of(new byte[1]));
 
     assertThat(((NotSent) outcome(tooMuch)).reason()).isEqualTo(Reason.QUEUE_FULL);
     channel.listener.confirmed(1, false, null);
     channel.awaitSent(1);
     channel.listener.confirmed(2, false, null);
     assertThat(outcome(fits)).isEqualTo(new Confirmed());
-    var large = publisher.publish(Message.of(new byte[1_000]));
+    var large = publisher.publishAsync(Message.of(new byte[1_000]));
     channel.awaitSent(1);
     channel.listener.confirmed(3, false, null);
     assertThat(outcome(large))
@@ -621,10 +594,10 @@ class PublisherEngineTest {
 
   @Test
   void manyNackedMessages_areReportedInOneOrTwoEvents() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
     channel.onSent = sequence -> channel.listener.nacked(sequence, false, "the queue is full");
-    var futures = publishMany(publisher, 100);
+    var futures = publishMany(publisher::publishAsync, 100);
     for (var future : futures) {
       assertThat(outcome(future)).isInstanceOf(Nacked.class);
     }
@@ -653,7 +626,7 @@ class PublisherEngineTest {
             });
     try {
       broker.confirmImmediately = true;
-      var publisher = publishersWithoutThreads.open(settings());
+      var publisher = new BytesPublisherBuilder(publishersWithoutThreads).openEngine();
       List<CompletableFuture<PublishOutcome>> all = new ArrayList<>();
       for (int i = 0; i < 10; i++) {
         all.add(publisher.publish(text("m")).thenApply(outcome -> outcome));
@@ -669,7 +642,7 @@ class PublisherEngineTest {
 
   @Test
   void refusedReconnect_isTriedAgain() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var first = broker.nextChannel();
     for (BrokerException.Kind kind :
         List.of(
@@ -686,7 +659,7 @@ class PublisherEngineTest {
     }
     broker.confirmImmediately = true;
 
-    assertThat(outcome(publisher.publish(text("a")))).isEqualTo(new Confirmed());
+    assertThat(outcome(publisher.publishAsync(text("a")))).isEqualTo(new Confirmed());
   }
 
   private long refusals() {
@@ -695,10 +668,10 @@ class PublisherEngineTest {
 
   @Test
   void interruptInOneCallback_doesNotAffectTheNext() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
     List<CompletableFuture<Boolean>> interrupted = new ArrayList<>();
-    for (var future : publishMany(publisher, 10)) {
+    for (var future : publishMany(publisher::publishAsync, 10)) {
       interrupted.add(
           future.thenApply(
               outcome -> {
@@ -718,12 +691,12 @@ class PublisherEngineTest {
 
   @Test
   void publish_waitsWhileTheSendQueueIsFull() throws Exception {
-    var publisher = publishers.open(settings().withMaxInFlight(1).withMaxQueued(1));
+    var publisher = builder().maxInFlight(1).open();
     var channel = broker.nextChannel();
-    publisher.publish(text("in flight"));
+    publisher.publishAsync(text("in flight"));
     channel.awaitSent(1);
-    publisher.publish(text("queued"));
-    var future = runUntilWaiting(() -> publisher.publish(text("waits")));
+    publishMany(publisher::publishAsync, Admission.MAX_QUEUED);
+    var future = runUntilWaiting(() -> publisher.publishAsync(text("waits")));
     assertThat(future).isNotDone();
 
     broker.confirmImmediately = true;
@@ -734,17 +707,17 @@ class PublisherEngineTest {
 
   @Test
   void interruptedPublish_isNotSent_andKeepsTheInterrupt() throws Exception {
-    var publisher = publishers.open(settings().withMaxInFlight(1).withMaxQueued(1));
+    var publisher = builder().maxInFlight(1).open();
     var channel = broker.nextChannel();
-    publisher.publish(text("in flight"));
+    publisher.publishAsync(text("in flight"));
     channel.awaitSent(1);
-    publisher.publish(text("queued"));
+    publishMany(publisher::publishAsync, Admission.MAX_QUEUED);
     var outcome = new CompletableFuture<PublishOutcome>();
     var interrupted = new AtomicReference<Boolean>();
     Thread caller =
         new Thread(
             () -> {
-              outcome.complete(publisher.publish(text("waits")).join());
+              outcome.complete(publisher.publishAsync(text("waits")).join());
               interrupted.set(Thread.currentThread().isInterrupted());
             });
     caller.start();
@@ -784,9 +757,9 @@ class PublisherEngineTest {
 
   @Test
   void severalWaitingThreads_allGetTheOutcome() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
-    var future = publisher.publish(text("a"));
+    var future = publisher.publishAsync(text("a"));
     channel.awaitSent(1);
     List<CompletableFuture<Object>> all =
         List.of(
@@ -804,7 +777,7 @@ class PublisherEngineTest {
 
   @Test
   void future_isDoneWhenFlushReturns() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var channel = broker.nextChannel();
     for (int i = 1; i <= 50; i++) {
       var future = publisher.publish(text("a"));
@@ -823,9 +796,9 @@ class PublisherEngineTest {
 
   @Test
   void callback_neverRunsOnTheThreadThatReceivesConfirms() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
-    var future = publisher.publish(text("a"));
+    var future = publisher.publishAsync(text("a"));
     channel.awaitSent(1);
     var ranOn = future.thenApply(o -> Thread.currentThread());
     CompletableFuture<Object> waits = runUntilWaitingOrEnded(future::join);
@@ -839,9 +812,9 @@ class PublisherEngineTest {
 
   @Test
   void callback_runs_afterACallerStoppedWaiting() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
-    var future = publisher.publish(text("a"));
+    var future = publisher.publishAsync(text("a"));
     channel.awaitSent(1);
     assertThatThrownBy(() -> future.get(1, TimeUnit.MILLISECONDS))
         .isInstanceOf(TimeoutException.class);
@@ -857,10 +830,10 @@ class PublisherEngineTest {
 
   @Test
   void waitingThread_wakesUp_ifAnotherThreadCompletesTheFuture() throws Exception {
-    var publisher = publishers.open(settings());
-    var byValue = publisher.publish(text("a"));
-    var byCancel = publisher.publish(text("b"));
-    var byTimeout = publisher.publish(text("c"));
+    var publisher = builder().open();
+    var byValue = publisher.publishAsync(text("a"));
+    var byCancel = publisher.publishAsync(text("b"));
+    var byTimeout = publisher.publishAsync(text("c"));
     CompletableFuture<Object> value = runUntilWaitingOrEnded(byValue::join);
     CompletableFuture<Object> cancelled = runUntilWaitingOrEnded(byCancel::join);
     CompletableFuture<Object> timedOut = runUntilWaitingOrEnded(byTimeout::join);
@@ -877,7 +850,7 @@ class PublisherEngineTest {
 
   @Test
   void waitingThread_getsAnOutcome_ifNoConfirmArrives() throws Exception {
-    var publisher = publishers.open(settings().withTimeout(Duration.ofMillis(50)));
+    var publisher = builder().timeout(Duration.ofMillis(50)).openEngine();
     var channel = broker.nextChannel();
     var lost = publisher.publish(text("a"));
     channel.awaitSent(1);
@@ -889,7 +862,7 @@ class PublisherEngineTest {
     CompletableFuture<Object> waitsForAnswer = runUntilWaitingOrEnded(silent::join);
     assertThat(waitsForAnswer.get(10, TimeUnit.SECONDS)).isInstanceOf(Unknown.class);
 
-    var slow = publishers.open(settings().withTimeout(Duration.ofMinutes(1)));
+    var slow = builder().timeout(Duration.ofMinutes(1)).openEngine();
     var open = slow.publish(text("c"));
     CompletableFuture<Object> waitsForClose = runUntilWaitingOrEnded(open::join);
     slow.closeWithin(Duration.ofMillis(100));
@@ -899,13 +872,13 @@ class PublisherEngineTest {
   @Test
   void callback_canPublishAndWaitForTheOutcome() throws Exception {
     broker.confirmImmediately = true;
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     List<CompletableFuture<Kind>> nested = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       nested.add(
           publisher
-              .publish(text("outer"))
-              .thenApply(o -> publisher.publish(text("inner")).join().kind()));
+              .publishAsync(text("outer"))
+              .thenApply(o -> publisher.publishAsync(text("inner")).join().kind()));
     }
 
     for (var each : nested) {
@@ -915,18 +888,20 @@ class PublisherEngineTest {
 
   @Test
   void blockedCallback_doesNotDelayOthers() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
     var release = new CountDownLatch(1);
     var stuck =
-        publisher.publish(text("stuck")).thenAccept(o -> assertThat(awaited(release)).isTrue());
+        publisher
+            .publishAsync(text("stuck"))
+            .thenAccept(o -> assertThat(awaited(release)).isTrue());
     channel.awaitSent(1);
     channel.listener.confirmed(1, false, null);
     broker.confirmImmediately = true;
 
     // `thenApply` adds a callback, which needs a thread of the publisher.
     for (int i = 0; i < 50; i++) {
-      assertThat(outcome(publisher.publish(text("next")).thenApply(o -> o)).kind())
+      assertThat(outcome(publisher.publishAsync(text("next")).thenApply(o -> o)).kind())
           .isEqualTo(Kind.CONFIRMED);
     }
     assertThat(stuck).isNotDone();
@@ -946,23 +921,23 @@ class PublisherEngineTest {
   @Test
   void exceptionInACallback_doesNotAffectOtherMessages() throws Exception {
     broker.confirmImmediately = true;
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var failed =
         publisher
-            .publish(text("a"))
+            .publishAsync(text("a"))
             .thenAccept(
                 o -> {
                   throw new StackOverflowError("caused by the test");
                 });
 
-    assertThat(outcome(publisher.publish(text("b"))).kind()).isEqualTo(Kind.CONFIRMED);
+    assertThat(outcome(publisher.publishAsync(text("b"))).kind()).isEqualTo(Kind.CONFIRMED);
     assertThatThrownBy(() -> failed.get(10, TimeUnit.SECONDS))
         .hasCauseInstanceOf(StackOverflowError.class);
   }
 
   @Test
   void publishInACallback_failsImmediately_ifTheSendQueueIsFull() throws Exception {
-    var publisher = publishers.open(settings().withMaxInFlight(1).withMaxQueued(1));
+    var publisher = builder().maxInFlight(1).openEngine();
     var channel = broker.nextChannel();
     var inner = new CompletableFuture<PublishOutcome>();
     var outer =
@@ -972,7 +947,7 @@ class PublisherEngineTest {
                 o -> {
                   publisher.publish(text("fills the window"));
                   awaitQueued(publisher, 0);
-                  publisher.publish(text("fills the queue"));
+                  publishMany(publisher::publish, Admission.MAX_QUEUED);
                   var unused = publisher.publish(text("no room")).thenAccept(inner::complete);
                 });
     channel.awaitSent(1);
@@ -989,7 +964,7 @@ class PublisherEngineTest {
 
   @Test
   void cancelledFuture_doesNotStopItsMessage() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var channel = broker.nextChannel();
     var future = publisher.publish(text("a"));
     channel.awaitSent(1);
@@ -1004,9 +979,9 @@ class PublisherEngineTest {
 
   @Test
   void flush_waitsOnlyForEarlierMessages() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var channel = broker.nextChannel();
-    publishMany(publisher, 3);
+    publishMany(publisher::publish, 3);
     channel.awaitSent(3);
     var drained = runUntilWaiting(() -> publisher.flush(Duration.ofSeconds(20)));
     assertThat(drained).isNotDone();
@@ -1022,9 +997,9 @@ class PublisherEngineTest {
 
   @Test
   void close_reportsSentMessagesAsUnknown_andQueuedOnesAsNotSent() throws Exception {
-    var publisher = publishers.open(settings().withMaxInFlight(2));
+    var publisher = builder().maxInFlight(2).openEngine();
     var channel = broker.nextChannel();
-    var futures = publishMany(publisher, 5);
+    var futures = publishMany(publisher::publish, 5);
     channel.awaitSent(2);
 
     publisher.closeWithin(Duration.ofMillis(100));
@@ -1044,9 +1019,9 @@ class PublisherEngineTest {
   @Test
   void close_afterAllConfirms_closesTheChannelNormally() throws Exception {
     broker.confirmImmediately = true;
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var channel = broker.nextChannel();
-    var futures = publishMany(publisher, 100);
+    var futures = publishMany(publisher::publish, 100);
 
     publisher.close();
     publisher.close();
@@ -1059,11 +1034,11 @@ class PublisherEngineTest {
 
   @Test
   void close_endsBlockedPublishCalls() throws Exception {
-    var publisher = publishers.open(settings().withMaxInFlight(1).withMaxQueued(1));
+    var publisher = builder().maxInFlight(1).openEngine();
     broker.nextChannel().awaitSent(0);
     publisher.publish(text("in flight"));
     await().until(() -> publisher.status().inFlight() == 1);
-    publisher.publish(text("queued"));
+    publishMany(publisher::publish, Admission.MAX_QUEUED);
     var waiting = runUntilWaiting(() -> publisher.publish(text("waits")).join());
     assertThat(waiting).isNotDone();
 
@@ -1077,7 +1052,7 @@ class PublisherEngineTest {
     broker.refuseConnections = true;
     broker.refusalKind = BrokerException.Kind.NOT_FOUND;
 
-    assertThatThrownBy(() -> publishers.open(settings()))
+    assertThatThrownBy(() -> builder().open())
         .isInstanceOf(BrokerException.class)
         .hasMessage("refused by the test");
   }
@@ -1087,7 +1062,7 @@ class PublisherEngineTest {
     broker.refuseConnections = true;
     broker.confirmImmediately = true;
 
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var early = publisher.publish(text("early"));
     assertThat(publisher.status().state()).isEqualTo(PublisherStatus.State.RECOVERING);
     broker.refuseConnections = false;
@@ -1106,20 +1081,20 @@ class PublisherEngineTest {
           }
         };
 
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
 
-    assertThat(outcome(publisher.publish(text("a"))).kind()).isEqualTo(Kind.CONFIRMED);
+    assertThat(outcome(publisher.publishAsync(text("a"))).kind()).isEqualTo(Kind.CONFIRMED);
   }
 
   @Test
   void twoPublishers_onOneThread_haveSeparateOutcomes() throws Exception {
-    var one = publishers.open(settings());
-    var two = publishers.open(settings());
+    var one = builder().open();
+    var two = builder().open();
     var channelOne = broker.nextChannel();
     var channelTwo = broker.nextChannel();
 
-    var first = one.publish(text("a"));
-    var second = two.publish(text("b"));
+    var first = one.publishAsync(text("a"));
+    var second = two.publishAsync(text("b"));
     channelOne.awaitSent(1);
     channelTwo.awaitSent(1);
     channelTwo.listener.confirmed(1, false, null);
@@ -1132,12 +1107,9 @@ class PublisherEngineTest {
   @ValueSource(ints = {1, 2, 3, 4})
   @Tag("slow")
   void eachMessage_hasOneOutcome_forRandomConfirms(int seed) throws Exception {
-    var settings = settings().withMaxInFlight(50).withMaxQueued(100).withMemoryLimit(4_000);
-    if (seed % 2 == 0) {
-      settings = settings.withResendUnconfirmed(true);
-    }
     broker.sendsImmediately = seed > 2;
-    var publisher = publishers.open(settings);
+    var publisher =
+        builder().maxInFlight(50).memoryLimit(4_000).resendUnconfirmed(seed % 2 == 0).openEngine();
     Thread reader = new Thread(() -> answerAtRandom(seed, publisher), "answers");
     reader.start();
     int threads = 4;
@@ -1231,19 +1203,19 @@ class PublisherEngineTest {
 
   @Test
   void thousandsOfWaitingCallbacks_allFinish() throws Exception {
-    var publisher = publishers.open(settings().withMaxQueued(10_000).withMaxInFlight(10_000));
-    var channel = broker.nextChannel();
     List<CompletableFuture<Kind>> nested = new ArrayList<>();
-    for (int i = 0; i < 3_000; i++) {
-      nested.add(
-          publisher
-              .publish(text("outer"))
-              .thenApply(o -> publisher.publish(text("inner")).join().kind()));
+    // Publishers share the threads for callbacks. A new channel sends 16 messages without a
+    // confirm.
+    for (int i = 0; i < 200; i++) {
+      var publisher = builder().open();
+      for (var outer : publishMany(publisher::publishAsync, 15)) {
+        nested.add(outer.thenApply(o -> publisher.publishAsync(text("inner")).join().kind()));
+      }
+      broker.nextChannel().awaitSent(15);
     }
-    channel.awaitSent(3_000);
 
     broker.confirmImmediately = true;
-    channel.listener.confirmed(3_000, true, null);
+    broker.channels.forEach(channel -> channel.listener.confirmed(0, true, null));
 
     for (var each : nested) {
       assertThat(each.get(30, TimeUnit.SECONDS)).isEqualTo(Kind.CONFIRMED);
@@ -1252,14 +1224,14 @@ class PublisherEngineTest {
 
   @Test
   void secondClose_waitsForTheFirst() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var channel = broker.nextChannel();
-    var futures = publishMany(publisher, 10);
+    var futures = publishMany(publisher::publish, 10);
     channel.awaitSent(10);
     var first = runUntilWaiting(publisher::close);
     await().until(() -> publisher.status().state() == PublisherStatus.State.CLOSING);
     var second = runUntilWaiting(publisher::close);
-    var third = runUntilWaiting(publishers::close);
+    var third = runUntilWaiting(() -> publishers.closeWithin(Duration.ofSeconds(30)));
     await().pollDelay(Duration.ofMillis(100)).until(() -> true);
     assertThat(second).isNotDone();
     assertThat(third).isNotDone();
@@ -1276,9 +1248,9 @@ class PublisherEngineTest {
 
   @Test
   void interruptedClose_stillWaitsForConfirms() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
-    var future = publisher.publish(text("a"));
+    var future = publisher.publishAsync(text("a"));
     channel.awaitSent(1);
     var interrupted = new CompletableFuture<Boolean>();
     Thread closer =
@@ -1301,7 +1273,7 @@ class PublisherEngineTest {
   @Test
   void errorWhileCheckingAMessage_doesNotAffectOtherMessages() throws Exception {
     broker.confirmImmediately = true;
-    var publisher = publishers.open(settings());
+    var publisher = builder().openEngine();
     var bad = publisher.publish(Message.builder(new byte[1]).messageId("overflow").build());
     var good = publisher.publish(text("good"));
 
@@ -1311,16 +1283,8 @@ class PublisherEngineTest {
   }
 
   @Test
-  void flush_acceptsAnUnlimitedTimeout() {
-    var publisher = publishers.open(settings());
-
-    assertThat(publisher.flush(Duration.ofSeconds(Long.MAX_VALUE))).isZero();
-    assertThat(publishers.drain(Duration.ofSeconds(Long.MAX_VALUE))).isZero();
-  }
-
-  @Test
   void nackedMessage_isResentIfRequested() throws Exception {
-    var publisher = publishers.open(settings().withResendUnconfirmed(true));
+    var publisher = builder().resendUnconfirmed(true).openEngine();
     var channel = broker.nextChannel();
     Message message = text("a");
     var future = publisher.publish(message);
@@ -1338,12 +1302,11 @@ class PublisherEngineTest {
 
   @Test
   void message_isReportedAsNacked_ifAllAttemptsAreNacked() throws Exception {
-    var publisher =
-        publishers.open(settings().withResendUnconfirmed(true).withTimeout(Duration.ofMillis(500)));
+    var publisher = builder().resendUnconfirmed(true).timeout(Duration.ofMillis(500)).open();
     var channel = broker.nextChannel();
     channel.onSent = sequence -> channel.listener.nacked(sequence, false, "full");
 
-    PublishOutcome outcome = outcome(publisher.publish(text("a")));
+    PublishOutcome outcome = outcome(publisher.publishAsync(text("a")));
 
     assertThat(outcome).isInstanceOf(Nacked.class);
     assertThat(channel.messages).hasSizeGreaterThan(1);
@@ -1351,9 +1314,9 @@ class PublisherEngineTest {
 
   @Test
   void nackedMessage_isNotResentByDefault() throws Exception {
-    var publisher = publishers.open(settings());
+    var publisher = builder().open();
     var channel = broker.nextChannel();
-    var future = publisher.publish(text("a"));
+    var future = publisher.publishAsync(text("a"));
     channel.awaitSent(1);
 
     channel.listener.nacked(1, false, null);
@@ -1363,8 +1326,7 @@ class PublisherEngineTest {
 
   @Test
   void timedOutMessage_isNotResent() throws Exception {
-    var publisher =
-        publishers.open(settings().withResendUnconfirmed(true).withTimeout(Duration.ofMillis(100)));
+    var publisher = builder().resendUnconfirmed(true).timeout(Duration.ofMillis(100)).openEngine();
     var channel = broker.nextChannel();
 
     assertThat(((Unknown) outcome(publisher.publish(text("a")))).reason())
@@ -1376,8 +1338,7 @@ class PublisherEngineTest {
 
   @Test
   void returnedMessage_isNotCountedAsConfirmed_afterItsTimeout() throws Exception {
-    var publisher =
-        publishers.open(settings().withResendUnconfirmed(true).withTimeout(Duration.ofMillis(100)));
+    var publisher = builder().resendUnconfirmed(true).timeout(Duration.ofMillis(100)).openEngine();
     var channel = broker.nextChannel();
     var future = publisher.publish(text("a"));
     assertThat(outcome(future)).isInstanceOf(Unknown.class);
@@ -1391,9 +1352,9 @@ class PublisherEngineTest {
 
   @Test
   void messagesOfAClosedChannel_areResentOneByOne() throws Exception {
-    var publisher = publishers.open(settings().withResendUnconfirmed(true));
+    var publisher = builder().resendUnconfirmed(true).open();
     var first = broker.nextChannel();
-    var futures = publishMany(publisher, 5);
+    var futures = publishMany(publisher::publishAsync, 5);
     first.awaitSent(5);
     AtomicInteger closedChannels = new AtomicInteger();
     broker.onOpen =
@@ -1422,9 +1383,9 @@ class PublisherEngineTest {
 
   @Test
   void messagesOfALostConnection_areResentFirst_inOrder() throws Exception {
-    var publisher = publishers.open(settings().withResendUnconfirmed(true).withMaxInFlight(3));
+    var publisher = builder().resendUnconfirmed(true).maxInFlight(3).openEngine();
     var first = broker.nextChannel();
-    var futures = publishMany(publisher, 6);
+    var futures = publishMany(publisher::publish, 6);
     first.awaitSent(3);
     broker.refuseConnections = true;
     first.listener.lost(true, "reset");
@@ -1443,7 +1404,7 @@ class PublisherEngineTest {
 
   @Test
   void outcomeIsUnknown_ifOneAttemptIsUnknownAndTheNextIsNacked() throws Exception {
-    var publisher = publishers.open(settings().withResendUnconfirmed(true));
+    var publisher = builder().resendUnconfirmed(true).openEngine();
     var first = broker.nextChannel();
     var future = publisher.publish(text("a"));
     first.awaitSent(1);
@@ -1459,7 +1420,7 @@ class PublisherEngineTest {
 
   @Test
   void nackedMessageWaitingForItsResend_isReportedAtClose() throws Exception {
-    var publisher = publishers.open(settings().withResendUnconfirmed(true));
+    var publisher = builder().resendUnconfirmed(true).openEngine();
     var channel = broker.nextChannel();
     var future = publisher.publish(text("a"));
     channel.onSent = sequence -> channel.listener.nacked(sequence, false, "full");
@@ -1472,10 +1433,10 @@ class PublisherEngineTest {
   }
 
   private static List<CompletableFuture<PublishOutcome>> publishMany(
-      PublisherEngine publisher, int count) {
+      Function<Message, CompletableFuture<PublishOutcome>> publish, int count) {
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      futures.add(publisher.publish(text("m" + i)));
+      futures.add(publish.apply(text("m" + i)));
     }
     return futures;
   }

@@ -8,7 +8,8 @@ import io.floatvalve.Message;
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;
-import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -26,9 +27,16 @@ final class PublisherExplainTest {
 
   private final FakePublishBroker broker = new FakePublishBroker();
   private final Queue<Event> events = new ConcurrentLinkedQueue<>();
-  private final Publishers publishers = new Publishers(broker, events::add);
-  private final PublisherSettings settings =
-      PublisherSettings.to(Address.queue("q")).withStallWarning(Duration.ofMillis(300));
+  private final Publishers publishers =
+      new Publishers(
+          broker,
+          events::add,
+          new StartupWait(),
+          Timeouts.DEFAULTS.withStallWarning(Duration.ofMillis(300)));
+
+  private BytesPublisherBuilder builder() {
+    return new BytesPublisherBuilder(publishers);
+  }
 
   @AfterEach
   void closePublishers() {
@@ -48,7 +56,7 @@ final class PublisherExplainTest {
   @Test
   @Tag("slow")
   void eachStall_isReportedOnce() throws Exception {
-    PublisherEngine publisher = publishers.open(settings);
+    PublisherEngine publisher = builder().openEngine();
     FakePublishBroker.FakeChannel channel = broker.nextChannel();
     publishMessages(publisher, 3);
     await().atMost(LIMIT).until(() -> stalls().size() == 1);
@@ -64,9 +72,9 @@ final class PublisherExplainTest {
 
   @Test
   void idlePublisher_isHealthy() throws Exception {
-    PublisherEngine idle = publishers.open(settings);
+    PublisherEngine idle = builder().openEngine();
     FakePublishBroker.FakeChannel channel = broker.nextChannel();
-    PublisherEngine stalled = publishers.open(settings.withStallWarning(Duration.ofSeconds(1)));
+    PublisherEngine stalled = builder().openEngine();
     publishMessages(stalled, 1);
 
     await().atMost(LIMIT).until(() -> !stalls().isEmpty());
@@ -79,9 +87,9 @@ final class PublisherExplainTest {
 
   @Test
   void missingConfirms_areReported() throws Exception {
-    PublisherEngine silent = publishers.open(settings);
+    PublisherEngine silent = builder().openEngine();
     broker.nextChannel();
-    PublisherEngine waiting = publishers.open(settings);
+    PublisherEngine waiting = builder().openEngine();
     FakePublishBroker.FakeChannel channel = broker.nextChannel();
     publishMessages(silent, 3);
     publishMessages(waiting, 15);
@@ -99,7 +107,7 @@ final class PublisherExplainTest {
 
   @Test
   void rateLimitReportedByTheBroker_isExplained() throws Exception {
-    PublisherEngine publisher = publishers.open(settings);
+    PublisherEngine publisher = builder().openEngine();
     FakePublishBroker.FakeChannel channel = broker.nextChannel();
     publishMessages(publisher, 1);
     await().atMost(LIMIT).until(() -> channel.messages.size() == 1);
@@ -119,8 +127,7 @@ final class PublisherExplainTest {
 
   @Test
   void nearlyReachedRateLimit_isReported() throws Exception {
-    PublisherEngine publisher =
-        publishers.open(settings.withRateLimits(RateLimit.messagesPerSecond(50)));
+    PublisherEngine publisher = builder().rateLimit(RateLimit.messagesPerSecond(50)).openEngine();
     FakePublishBroker.FakeChannel channel = broker.nextChannel();
     channel.onSent = sequence -> channel.listener.confirmed(sequence, false, null);
     // Publishes for four seconds, so that a short pause of this process does not matter.
@@ -136,7 +143,7 @@ final class PublisherExplainTest {
 
   @Test
   void blockedConnection_isReportedWithItsReason() throws Exception {
-    PublisherEngine publisher = publishers.open(settings);
+    PublisherEngine publisher = builder().openEngine();
     FakePublishBroker.FakeChannel channel = broker.nextChannel();
 
     channel.listener.blocked("low on memory");

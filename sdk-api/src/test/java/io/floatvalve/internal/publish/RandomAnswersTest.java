@@ -7,7 +7,6 @@ import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.Seeds;
-import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.PublishLink;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -69,11 +68,11 @@ final class RandomAnswersTest {
     Random random = new Random(seed);
     broker.sendsImmediately = true;
     PublisherEngine publisher =
-        publishers.open(
-            PublisherSettings.to(Address.queue("q"))
-                .withMaxInFlight(MAX_IN_FLIGHT)
-                .withMemoryLimit(MAX_BYTES)
-                .withTimeout(Duration.ofMinutes(30)));
+        new BytesPublisherBuilder(publishers)
+            .maxInFlight(MAX_IN_FLIGHT)
+            .memoryLimit(MAX_BYTES)
+            .timeout(Duration.ofMinutes(30))
+            .openEngine();
     FakePublishBroker.FakeChannel channel = broker.nextChannel();
     FakePublishBroker.@Nullable FakeChannel before = null;
 
@@ -117,7 +116,7 @@ final class RandomAnswersTest {
   private void publishIfPossible(PublisherEngine publisher, int bytes) {
     long oldest = withoutOutcome.isEmpty() ? nextSequence : withoutOutcome.firstKey();
     boolean room =
-        withoutOutcome.size() < MAX_IN_FLIGHT
+        withoutOutcome.size() < publisher.status().window()
             && nextSequence - oldest < 4L * MAX_IN_FLIGHT
             && (withoutOutcome.isEmpty() || bytes() + bytes <= MAX_BYTES);
     // The model does not simulate a send queue.

@@ -8,7 +8,6 @@ import io.floatvalve.PublishOutcome.Confirmed;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.RateLimit;
-import io.floatvalve.internal.spi.Address;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,8 +31,8 @@ final class RateLimitedPublisherTest {
     publishers.closeWithin(Duration.ofMillis(100));
   }
 
-  private static PublisherSettings settings(RateLimit... limits) {
-    return PublisherSettings.to(Address.queue("q")).withRateLimits(limits);
+  private BytesPublisherBuilder builder(RateLimit... limits) {
+    return new BytesPublisherBuilder(publishers).rateLimit(limits);
   }
 
   private static Message text(String text) {
@@ -55,7 +54,7 @@ final class RateLimitedPublisherTest {
   void rateLimitedMessages_areSentEvenlyAndInOrder(boolean atOnce) throws Exception {
     broker.confirmImmediately = true;
     broker.sendsImmediately = atOnce;
-    var publisher = publishers.open(settings(RateLimit.messagesPerSecond(100)));
+    var publisher = builder(RateLimit.messagesPerSecond(100)).openEngine();
     var channel = broker.nextChannel();
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     long start = System.nanoTime();
@@ -75,12 +74,10 @@ final class RateLimitedPublisherTest {
   @Test
   void messageDelayedByARateLimit_isNotSentAfterItsTimeout() throws Exception {
     broker.confirmImmediately = true;
-    var publisher =
-        publishers.open(
-            settings(RateLimit.messagesPerSecond(1)).withTimeout(Duration.ofMillis(300)));
+    var publisher = builder(RateLimit.messagesPerSecond(1)).timeout(Duration.ofMillis(300)).open();
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      futures.add(publisher.publish(text("" + i)));
+      futures.add(publisher.publishAsync(text("" + i)));
     }
 
     NotSent late = (NotSent) outcome(futures.get(2));
@@ -94,12 +91,11 @@ final class RateLimitedPublisherTest {
   void severalRateLimits_allApply() throws Exception {
     broker.confirmImmediately = true;
     var publisher =
-        publishers.open(
-            settings(RateLimit.messagesPerSecond(1_000_000), RateLimit.bytesPerSecond(1_000)));
+        builder(RateLimit.messagesPerSecond(1_000_000), RateLimit.bytesPerSecond(1_000)).open();
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     long start = System.nanoTime();
     for (int i = 0; i < 11; i++) {
-      futures.add(publisher.publish(Message.of(new byte[100])));
+      futures.add(publisher.publishAsync(Message.of(new byte[100])));
     }
 
     awaitConfirmed(futures);
@@ -110,10 +106,10 @@ final class RateLimitedPublisherTest {
   @Test
   void messageLargerThanTheByteRate_waitsLonger() throws Exception {
     broker.confirmImmediately = true;
-    var publisher = publishers.open(settings(RateLimit.bytesPerSecond(1_000)));
+    var publisher = builder(RateLimit.bytesPerSecond(1_000)).open();
     long start = System.nanoTime();
 
-    assertThat(outcome(publisher.publish(Message.of(new byte[1_500]))))
+    assertThat(outcome(publisher.publishAsync(Message.of(new byte[1_500]))))
         .isInstanceOf(Confirmed.class);
 
     assertThat(System.nanoTime() - start).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(1_400));
@@ -123,13 +119,13 @@ final class RateLimitedPublisherTest {
   void publishersWithTheSameRateLimit_shareIt() throws Exception {
     broker.confirmImmediately = true;
     RateLimit limit = RateLimit.messagesPerSecond(200);
-    var one = publishers.open(settings(limit));
-    var two = publishers.open(settings(limit));
+    var one = builder(limit).open();
+    var two = builder(limit).open();
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     long start = System.nanoTime();
     for (int i = 0; i < 100; i++) {
-      futures.add(one.publish(text("a")));
-      futures.add(two.publish(text("b")));
+      futures.add(one.publishAsync(text("a")));
+      futures.add(two.publishAsync(text("b")));
     }
 
     awaitConfirmed(futures);
@@ -140,12 +136,12 @@ final class RateLimitedPublisherTest {
   @Test
   void eachPartition_hasItsOwnRateLimit() throws Exception {
     broker.confirmImmediately = true;
-    var publisher = publishers.open(settings(RateLimit.messagesPerSecond(20).perPartition()));
+    var publisher = builder(RateLimit.messagesPerSecond(20).perPartition()).open();
     FakePublishBroker.FakeChannel channel = broker.nextChannel();
     channel.partitions = 2;
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
-      futures.add(publisher.publish(text("a")));
+      futures.add(publisher.publishAsync(text("a")));
     }
 
     awaitConfirmed(futures);
@@ -156,12 +152,13 @@ final class RateLimitedPublisherTest {
   @Test
   void deliverAfter_isReducedByTheTimeInTheQueue() throws Exception {
     broker.confirmImmediately = true;
-    var publisher = publishers.open(settings(RateLimit.messagesPerSecond(1)));
+    var publisher = builder(RateLimit.messagesPerSecond(1)).open();
     var channel = broker.nextChannel();
-    var first = publisher.publish(text("a"));
-    var later = publisher.publish(text("b").toBuilder().deliverAfter(Duration.ofHours(1)).build());
+    var first = publisher.publishAsync(text("a"));
+    var later =
+        publisher.publishAsync(text("b").toBuilder().deliverAfter(Duration.ofHours(1)).build());
     var over =
-        publisher.publish(text("c").toBuilder().deliverAfter(Duration.ofMillis(200)).build());
+        publisher.publishAsync(text("c").toBuilder().deliverAfter(Duration.ofMillis(200)).build());
 
     awaitConfirmed(List.of(first, later, over));
 

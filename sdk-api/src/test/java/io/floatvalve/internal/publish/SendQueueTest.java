@@ -3,7 +3,7 @@ package io.floatvalve.internal.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Message;
-import io.floatvalve.internal.spi.Address;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -17,12 +17,12 @@ class SendQueueTest {
 
   private final Publishers publishers = new Publishers(new FakePublishBroker(), event -> {});
   private final PublisherEngine owner =
-      new PublisherEngine(publishers, PublisherSettings.to(Address.queue("q")));
+      new PublisherEngine(publishers, BytesPublisherBuilder.defaults());
   private final SendQueue queue = new SendQueue();
 
   @AfterEach
   void closePublishers() {
-    publishers.close();
+    publishers.closeWithin(Duration.ZERO);
   }
 
   private PendingPublish message(int bytes, long called) {
@@ -90,16 +90,6 @@ class SendQueueTest {
     assertThat(expired).containsExactly(old, oldForLater);
     assertThat(removeAll()).containsExactly(young);
     assertThat(queue.removeExpired(0, expired::add)).isEqualTo(Long.MAX_VALUE);
-  }
-
-  @Test
-  void ageOfTheQueue_isTheAgeOfItsOldestMessage() {
-    assertThat(queue.ageAt(100)).isZero();
-
-    queue.add(message(1, 30));
-    assertThat(queue.ageAt(100)).isEqualTo(70);
-    queue.addDelayed(toResend(1, 0, 200));
-    assertThat(queue.ageAt(100)).isEqualTo(100);
   }
 
   @Test
