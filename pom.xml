@@ -71,7 +71,6 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
-    <lincheck.version>3.7</lincheck.version>
     <!-- The version that Pulsar's client depends on. -->
     <bouncycastle.version>1.84</bouncycastle.version>
 
@@ -249,11 +248,6 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.jetbrains.lincheck</groupId>
-        <artifactId>lincheck</artifactId>
-        <version>${lincheck.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
