@@ -429,6 +429,7 @@ final class ConsumerEngine {
   /** Returns the problems that the parts of the engine and the adapter have noticed themselves. */
   List<Finding> reportedFindings(long now) {
     List<Finding> all = new ArrayList<>();
+    failures.finding(now).ifPresent(all::add);
     ConsumerChannel channel = channel();
     if (channel != null && !channel.isLost()) {
       channel

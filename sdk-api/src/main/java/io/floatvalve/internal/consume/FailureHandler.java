@@ -4,6 +4,7 @@ import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Outcome;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
+import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
@@ -14,6 +15,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FailureHandler {
   private static final int REPORTED_TRIES = 5;
+  private static final long REFUSAL_NANOS = 60_000_000_000L;
   private static final long RETRY_NANOS = 1_000_000_000L;
 
   /**
@@ -50,12 +53,16 @@ final class FailureHandler {
     }
   }
 
+  /** Why the last retry was not stored, and until when that is reported. */
+  private record Refusal(String reason, long untilNanos) {}
+
   private final ConsumerEngine engine;
   private final ConsumerSettings settings;
   private final ConsumerTimer timer;
   private final PriorityQueue<Waiting> waiting = new PriorityQueue<>(); // guarded by engine.lock
   private volatile long nextDueNanos; // of the first element of `waiting`
   private volatile boolean anyWaiting;
+  private volatile @Nullable Refusal refusal;
 
   FailureHandler(ConsumerEngine engine, ConsumerSettings settings, ConsumerTimer timer) {
     this.engine = engine;
@@ -218,6 +225,16 @@ final class FailureHandler {
     }
 
     @Override
+    public void refused(String reason) {
+      if (copy.deadLetter()) {
+        done(reason);
+        return;
+      }
+      refusal = new Refusal(reason, System.nanoTime() + copy.delay().toNanos() + REFUSAL_NANOS);
+      timer.runSoon(() -> retryLocally(delivery, copy.delay().toNanos()));
+    }
+
+    @Override
     public void tooLarge(String reason) {
       timer.runSoon(() -> handleTooLargeCopy(delivery, copy, reason));
     }
@@ -339,5 +356,17 @@ final class FailureHandler {
     if (ready) {
       engine.wake();
     }
+  }
+
+  Optional<Finding> finding(long now) {
+    Refusal last = refusal;
+    return last == null || now - last.untilNanos > 0
+        ? Optional.empty()
+        : Optional.of(
+            new Finding(
+                "retries-in-process",
+                "failed messages wait in this process, because their copies cannot be stored",
+                List.of(last.reason),
+                "remove the cause. Until then nothing is lost, but a restart forgets their attempts"));
   }
 }

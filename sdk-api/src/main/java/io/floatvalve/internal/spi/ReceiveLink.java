@@ -276,6 +276,16 @@ public interface ReceiveLink {
     void done(@Nullable String failure);
 
     /**
+     * Called instead of {@link #done} if the copy cannot be stored unchanged, for a lasting reason.
+     * A retry then waits in this process. A dead letter stays unacknowledged, and is tried again.
+     *
+     * @param reason the queue or topic, the cause and the remedy
+     */
+    default void refused(String reason) {
+      done(reason);
+    }
+
+    /**
      * Called instead of {@link #done} if the copy is larger than the broker accepts, so that
      * another attempt to publish it cannot succeed.
      *
