@@ -41,7 +41,10 @@ final class Brokers implements Closeable {
       pulsar =
           PulsarWithProxies.start(
               runsAtOnce,
-              List.of("delayedDeliveryTickTimeMillis=50"),
+              List.of(
+                  "delayedDeliveryTickTimeMillis=50",
+                  "managedLedgerCacheSizeMB=400",
+                  "managedLedgerCacheEvictionTimeThresholdMillis=60000"),
               List.of("-Xmx1g", "-XX:MaxDirectMemorySize=1g"));
     }
     return pulsar;

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.BatcherBuilder;
+import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ final class PulsarBacklog implements Backlog {
   private final PulsarWithProxies broker;
   private final String name;
   private final List<Job> jobs;
+  private final Consumer<byte[]> cacheKeeper;
   private final Producer<byte[]> producer;
   private @Nullable FaultProxy proxy;
 
@@ -37,6 +39,10 @@ final class PulsarBacklog implements Backlog {
       rest.createTopic(name);
     }
     rest.createSubscription(name, SUBSCRIPTION);
+    // The broker caches messages only for connected consumers. Without the cache, parallel runs
+    // queue at the bookie, which serves each in proportion to its prefetch.
+    cacheKeeper =
+        client.newConsumer().topic(name).subscriptionName("cache").startPaused(true).subscribe();
     // Only sizes and flushes end a batch, so that all runs of a case receive the same batches.
     producer =
         client
@@ -96,5 +102,6 @@ final class PulsarBacklog implements Backlog {
       broker.returnProxy(proxy);
     }
     producer.close();
+    cacheKeeper.close();
   }
 }
