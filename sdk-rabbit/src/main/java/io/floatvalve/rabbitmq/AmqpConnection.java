@@ -120,6 +120,20 @@ final class AmqpConnection {
     }
   }
 
+  /** Runs commands on a new channel. Returns the text of the broker's refusal; empty if none. */
+  String refusalOf(ChannelCommands<?> commands) throws IOException {
+    try {
+      onNewChannel(commands);
+      return "";
+    } catch (IOException e) {
+      BrokerErrors.CloseReason closing = BrokerErrors.closeReason(e);
+      if (closing == null || !connection.isOpen()) {
+        throw e;
+      }
+      return closing.text();
+    }
+  }
+
   /** Returns the broker's major version, such as 3 for RabbitMQ 3.10.8; 0 if it is unknown. */
   int majorVersion() {
     String version = String.valueOf(connection.getServerProperties().get("version"));

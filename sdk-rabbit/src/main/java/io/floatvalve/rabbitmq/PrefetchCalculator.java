@@ -19,23 +19,15 @@ final class PrefetchCalculator {
 
   /**
    * Returns the prefetch for a consumer. It includes the waiting messages, one message for each
-   * handler, and some messages whose acknowledgements are not sent yet. The result is lower if
-   * these messages could together need more than twice {@code maxBytes}.
+   * handler, and some messages whose acknowledgements are not sent yet.
    *
    * @param waiting how many messages may wait for a handler
    * @param handlers how many handlers can run at the same time
-   * @param maxBytes the memory limit for waiting messages, in bytes
-   * @param peakBytes the estimated size of the largest messages in bytes; 0 if the memory limit
-   *     does not apply
    */
-  static int prefetch(int waiting, int handlers, long maxBytes, double peakBytes) {
+  static int prefetch(int waiting, int handlers) {
     int messages = waiting + handlers;
-    long limit =
-        peakBytes < 1 ? MAX_PREFETCH : (long) Math.max(1, 2 * (double) maxBytes / peakBytes);
-    return (int)
-        Math.min(
-            Math.min(limit, MAX_PREFETCH),
-            (long) messages + limitAckBatch(messages / PREFETCH_PER_BATCH, handlers));
+    return Math.min(
+        MAX_PREFETCH, messages + limitAckBatch(messages / PREFETCH_PER_BATCH, handlers));
   }
 
   /**
@@ -52,36 +44,25 @@ final class PrefetchCalculator {
   }
 
   /**
-   * Returns how many messages may wait for a handler if the prefetch cannot be changed later: four
-   * for each handler, but at least 32. More messages would hardly make the consumer faster.
+   * Returns how many messages may wait for a handler if the prefetch is hard to change later: four
+   * for each handler, but at least 64. More would risk the memory, because the size of the messages
+   * is not known yet.
    *
    * @param waiting the lowest result
    * @param maxWaiting the highest result, unless {@code waiting} is higher
    */
   static int fixedWaiting(int waiting, int maxWaiting, int handlers) {
-    return Math.max(waiting, Math.min(maxWaiting, Math.max(32, 4 * handlers)));
+    return Math.max(waiting, Math.min(maxWaiting, Math.max(64, 4 * handlers)));
   }
 
   /**
-   * Returns whether the prefetch may be changed now. It may be raised if replaced consumers have no
-   * unacknowledged messages, and lowered if they have few.
-   *
-   * @param from the current prefetch
-   * @param to the new prefetch
-   * @param unacknowledged how many messages of replaced consumers are unacknowledged
-   */
-  static boolean mayChangePrefetch(int from, int to, int unacknowledged, int handlers) {
-    return to < from ? unacknowledged <= Math.max(handlers, from - to) : unacknowledged == 0;
-  }
-
-  /**
-   * Returns a new estimate of the size of the largest messages. A larger message raises the
-   * estimate at once. Smaller messages lower it slowly.
+   * Returns a new estimate of the size of the largest messages. Larger messages raise the estimate
+   * quickly, but a single one does not decide it. Smaller messages lower it slowly.
    *
    * @param peak the previous estimate in bytes
    * @param size the size of the latest message in bytes
    */
   static double updatePeakBytes(double peak, int size) {
-    return size > peak ? size : peak + (size - peak) * 0.02;
+    return peak + (size - peak) * (size > peak ? 0.125 : 0.02);
   }
 }

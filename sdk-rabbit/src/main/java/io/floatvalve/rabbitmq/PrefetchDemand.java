@@ -11,32 +11,35 @@ final class PrefetchDemand {
    */
   static final double RESIZE_BY = 0.25;
 
+  // If a change is costly, this many times the wanted messages may wait, up to the maximum.
+  private static final int GENEROUS_FACTOR = 8;
+  private static final int MAX_GENEROUS = 30_000;
+
   private final int handlers;
   private final int maxWaiting;
   private final long maxBytes;
-  private final boolean resizable;
   // The estimated size of the largest messages; 0 before the first message.
   private double peakBytes;
   private boolean sizeKnown;
   // How many messages should wait for a handler; 0 until `setWaiting` is called.
   private int waiting;
-  private int decided; // the last result of `decidePrefetch`
+  // The waiting messages that the engine has polled. They may stay for long.
+  private int blocked;
+  private long blockedBytes;
   private int maxUnacknowledged = Integer.MAX_VALUE;
+  private int lastWanted; // when the newest consumer was started
 
   /**
-   * Creates the object for one consumer. {@link #setWaiting} must be called before {@link
-   * #decidePrefetch}.
+   * Creates the object for one consumer.
    *
    * @param handlers how many handlers can run at the same time
-   * @param maxWaiting the maximum value for {@link #setWaiting}
+   * @param maxWaiting the most messages that wait although they could start
    * @param maxBytes the memory limit for waiting messages, in bytes
-   * @param resizable whether the prefetch can be changed later
    */
-  PrefetchDemand(int handlers, int maxWaiting, long maxBytes, boolean resizable) {
+  PrefetchDemand(int handlers, int maxWaiting, long maxBytes) {
     this.handlers = handlers;
     this.maxWaiting = maxWaiting;
     this.maxBytes = maxBytes;
-    this.resizable = resizable;
   }
 
   /** Copies the estimated message size from an earlier channel of the same consumer. */
@@ -46,63 +49,109 @@ final class PrefetchDemand {
   }
 
   /**
-   * Updates the estimated message size after a message has arrived. Returns whether the prefetch
-   * should be changed.
+   * Updates the estimated message size after a message has arrived. Returns whether the message is
+   * the first, or much larger than expected.
    */
   boolean updateMessageSize(int size) {
-    boolean isFirst = !sizeKnown;
-    double before = peakBytes;
+    boolean grows = !sizeKnown || size > 2 * peakBytes;
+    peakBytes = sizeKnown ? PrefetchCalculator.updatePeakBytes(peakBytes, size) : size;
     sizeKnown = true;
-    peakBytes = PrefetchCalculator.updatePeakBytes(before, size);
-    if ((!isFirst && peakBytes <= before) || waiting == 0 || !resizable) {
-      return false;
-    }
-    int allowed = allowedPrefetch();
-    return allowed < (1 - RESIZE_BY) * decided || (isFirst && allowed > (1 + RESIZE_BY) * decided);
+    return grows;
   }
 
-  /**
-   * Sets how many messages should wait for a handler. Returns whether the prefetch should be
-   * changed.
-   */
-  boolean setWaiting(int newWaiting) {
-    if (newWaiting == waiting || (waiting != 0 && !resizable)) {
-      return false;
-    }
-    waiting =
-        resizable ? newWaiting : PrefetchCalculator.fixedWaiting(newWaiting, maxWaiting, handlers);
-    return true;
+  /** Sets how many messages should wait for a handler, and how many of them are blocked now. */
+  void setWaiting(int waiting, int blocked, long blockedBytes) {
+    this.waiting = waiting;
+    this.blocked = blocked;
+    this.blockedBytes = blockedBytes;
   }
 
-  /** Sets the limit of unacknowledged messages. Returns whether the prefetch should be changed. */
-  boolean limitUnacknowledged(int messages) {
-    boolean changed = messages != maxUnacknowledged;
+  void limitUnacknowledged(int messages) {
     maxUnacknowledged = messages;
-    return changed && waiting != 0 && resizable;
   }
 
-  private int allowedPrefetch() {
-    // Begin with a low prefetch if it can be raised later.
-    boolean assumed = !sizeKnown && resizable && maxUnacknowledged == Integer.MAX_VALUE;
-    double bytes = assumed ? PrefetchCalculator.ASSUMED_BYTES : peakBytes;
-    return Math.min(
-        maxUnacknowledged, PrefetchCalculator.prefetch(waiting, handlers, maxBytes, bytes));
+  boolean isLimited() {
+    return maxUnacknowledged != Integer.MAX_VALUE;
+  }
+
+  private int wanted(int messages) {
+    return Math.min(maxUnacknowledged, PrefetchCalculator.prefetch(messages, handlers));
+  }
+
+  /** Returns how many messages fit into twice the memory limit. Blocked ones have a known size. */
+  private int fitting(double bytes) {
+    return (int) Math.max(1, blocked + (2.0 * maxBytes - blockedBytes) / Math.max(1, bytes));
+  }
+
+  private int fitting() {
+    return fitting(sizeKnown || isLimited() ? peakBytes : PrefetchCalculator.ASSUMED_BYTES);
+  }
+
+  /** Returns the prefetch of the first consumer; 0 before {@link #setWaiting} is called. */
+  int first(boolean generous) {
+    if (waiting == 0) {
+      return 0;
+    }
+    lastWanted = wanted(waiting);
+    if (!generous) {
+      return Math.min(lastWanted, fitting());
+    }
+    int messages =
+        isLimited() ? maxWaiting : PrefetchCalculator.fixedWaiting(waiting, maxWaiting, handlers);
+    return Math.min(wanted(messages), fitting(peakBytes));
   }
 
   /**
-   * Decides the new prefetch.
+   * Returns the prefetch of a consumer that must now replace the current one, or 0.
    *
-   * @param current the current prefetch; 0 if there is none yet
+   * @param current the prefetch of the current consumer
+   * @param draining how many messages of replaced consumers are unacknowledged
    */
-  int decidePrefetch(int current) {
-    decided = allowedPrefetch();
-    if (current > 0 && decided > current && peakBytes >= 1) {
-      // While the prefetch is being changed, the old and the new consumer both have messages.
-      // Together they must not exceed the memory limit.
-      long limit = (long) (2 * (double) maxBytes / peakBytes);
-      decided = (int) Math.max(current, Math.min(decided, limit - current));
+  int next(int current, int draining) {
+    int wanted = wanted(waiting);
+    int total = Math.min(wanted, fitting());
+    int next =
+        total < current
+            ? lowered(total, current, draining, wanted < current)
+            : raised(total, current, draining, wanted > lastWanted);
+    if (next > 0) {
+      lastWanted = wanted;
     }
-    return decided;
+    return next;
+  }
+
+  /** The new consumer receives further messages at once, so those of earlier ones must be few. */
+  private int lowered(int total, int current, int draining, boolean asked) {
+    boolean worthIt = asked || total < (1 - RESIZE_BY) * current;
+    return worthIt && draining - blocked <= Math.max(handlers, current - total)
+        ? Math.max(Math.min(total, handlers), total - blocked)
+        : 0;
+  }
+
+  /**
+   * Blocked messages stay with their replaced consumer, so the new one gets the rest of the total.
+   * When they have drained, another change makes up for them. That one does not subtract the
+   * messages of the current consumer, because the changes would never end.
+   */
+  private int raised(int total, int current, int draining, boolean asked) {
+    int missing = total - current - draining;
+    if (missing <= 0 || (!asked && draining > 0 && missing < RESIZE_BY * (total - blocked))) {
+      return 0;
+    }
+    int staying = Math.min(blocked, asked ? draining + current : draining);
+    int next = Math.min(total - staying, fitting() - draining - current);
+    return next > 0 && next + staying > current + Math.min(blocked, draining) ? next : 0;
+  }
+
+  /** Like {@link #next}, if changes are costly: raises by far, and lowers only for the memory. */
+  int nextGenerous(int current, int draining) {
+    if (fitting() < current / 2) {
+      return draining == 0 ? fitting() : 0;
+    }
+    int generous = wanted(Math.max(waiting, Math.min(MAX_GENEROUS, GENEROUS_FACTOR * waiting)));
+    int next = Math.min(generous, fitting() - current) - draining;
+    boolean tooSmall = Math.min(maxUnacknowledged, waiting + handlers) > current + draining;
+    return tooSmall && next > (1 + RESIZE_BY) * current ? next : 0;
   }
 
   /** Returns the part of a prefetch that was added for acknowledgements. A fixed limit has none. */
@@ -125,6 +174,6 @@ final class PrefetchDemand {
    * @param unused how many more messages the broker can send without an acknowledgement
    */
   boolean needsAcksNow(int unused) {
-    return 2 * unused < waiting;
+    return 2 * unused < Math.max(1, waiting - blocked);
   }
 }

@@ -4,8 +4,10 @@ import com.rabbitmq.client.Channel;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,10 +41,12 @@ final class PrefetchSwitcher {
    * Slow handlers: when waiting messages are requeued for other consumers, their order does not
    * matter, so the old consumer is cancelled at once.
    *
-   * Single active consumer: a queue with this argument delivers nothing to a second consumer, and a
-   * classic queue of RabbitMQ 3.10 stops working if the active consumer is cancelled. So the old
-   * consumer is cancelled only after the new one has received a message. If only the old consumer
-   * receives further messages, the new one is cancelled, and the prefetch stays the same.
+   * Single active and exclusive consumers: after the cancel, another process may take over. So the
+   * old consumer is cancelled when it is full and all its messages are handled, or earlier if the
+   * new consumer is next in line. If the broker did not say whether the queue has a single active
+   * consumer, it shows when messages are ready and the new consumer receives none.
+   *
+   * Streams: the new consumer continues at the offset behind the last received message.
    */
   private static final Logger LOG = LoggerFactory.getLogger(PrefetchSwitcher.class);
   // The maximum duration of an attempt to cancel the old consumer.
@@ -51,33 +55,16 @@ final class PrefetchSwitcher {
   // twice as long, up to the maximum.
   private static final long MIN_PAUSE_NANOS = 500_000_000L;
   private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
-  private static final long DRAINING_CHECK_NANOS = 20_000_000L;
-  // If the old consumer receives this many messages more than its prefetch, and the new consumer
-  // receives none, the queue has a single active consumer.
-  private static final int IN_TRANSIT_MARGIN = 8;
+  // The longest time for which a full consumer waits for its handlers before it is replaced.
+  private static final long MAX_DRAIN_NANOS = 4_000_000_000L;
   private static final int REQUEUED_FOR_NEW_CONSUMER = 8;
-
-  /**
-   * The queue to consume from, and its properties.
-   *
-   * @param arguments the arguments of the consumers
-   * @param classic whether the queue is known to be a classic queue
-   * @param resizable whether the prefetch can be changed
-   */
-  record ConsumedQueue(
-      String name,
-      boolean exclusive,
-      Map<String, Object> arguments,
-      boolean classic,
-      boolean stream,
-      boolean resizable) {}
 
   private final QueueSubscription subscription;
   private final Channel channel;
   private final Subscriber subscriber;
   private final ConsumedQueue queue;
   private final String tagPrefix;
-  private final int handlers;
+  private final PrefetchDemand demand;
   private final Object lock;
   private final DeliveryTracker deliveries;
 
@@ -87,9 +74,8 @@ final class PrefetchSwitcher {
   // Consumers that were cancelled, but still have unacknowledged messages.
   private final List<ChannelConsumer> draining = new ArrayList<>(1);
   private int consumersCreated;
-  private int requestedPrefetch;
-  private long oldDeliveredBefore;
-  private boolean resizable;
+  private Replacement replacement;
+  private boolean shared; // whether two consumers are known to receive messages side by side
   private boolean waitingForBroker; // whether a thread is waiting for the broker
   private boolean receivedSinceAttempt;
   private boolean cancelEarly; // whether to cancel `old` even if messages are on their way to it
@@ -103,7 +89,7 @@ final class PrefetchSwitcher {
       Subscriber subscriber,
       ConsumedQueue queue,
       String tagPrefix,
-      int handlers,
+      PrefetchDemand demand,
       Object lock,
       DeliveryTracker deliveries) {
     this.subscription = subscription;
@@ -111,19 +97,17 @@ final class PrefetchSwitcher {
     this.subscriber = subscriber;
     this.queue = queue;
     this.tagPrefix = tagPrefix;
-    this.handlers = handlers;
+    this.demand = demand;
     this.lock = lock;
     this.deliveries = deliveries;
-    this.resizable = queue.resizable();
+    this.replacement = queue.replacement();
+    this.shared = queue.isShared();
   }
 
-  /**
-   * Returns the prefetch of the newest consumer. Before the first consumer exists, returns the
-   * prefetch that it will have.
-   */
+  /** Returns the prefetch of the newest consumer, or 0 if there is none. */
   int prefetch() {
     ChannelConsumer now = current;
-    return now == null ? requestedPrefetch : now.prefetch();
+    return now == null ? 0 : now.prefetch();
   }
 
   /** Returns how many unacknowledged messages all consumers of the channel can have in total. */
@@ -142,7 +126,7 @@ final class PrefetchSwitcher {
   int unusedPrefetch() {
     int unused = 0;
     ChannelConsumer now = current;
-    if (now != null) {
+    if (now != null && (old == null || isSideBySide())) {
       unused += Math.max(0, now.prefetch() - now.deliveries().outstanding());
     }
     ChannelConsumer oldConsumer = old;
@@ -154,11 +138,12 @@ final class PrefetchSwitcher {
 
   private List<ChannelConsumer> subscribed() {
     List<ChannelConsumer> subscribed = new ArrayList<>(2);
-    if (old != null) {
-      subscribed.add(old);
-    }
+    // The newest is cancelled first, so that it does not become the single active consumer.
     if (current != null) {
       subscribed.add(current);
+    }
+    if (old != null) {
+      subscribed.add(old);
     }
     return subscribed;
   }
@@ -177,8 +162,8 @@ final class PrefetchSwitcher {
   }
 
   /**
-   * If the prefetch is being changed, cancels the old consumer as soon as the new one has received
-   * a message. This can change the order of messages.
+   * If the prefetch is being changed, cancels the old consumer as soon as the new one is known to
+   * receive messages. This can change the order of messages.
    *
    * @return how many messages the caller must requeue for the new consumer
    */
@@ -193,46 +178,30 @@ final class PrefetchSwitcher {
     nextAttemptNanos = subscription.now();
     deliveries.resume(oldConsumer.deliveries());
     lock.notifyAll();
-    return newConsumer.delivered() == 0 ? REQUEUED_FOR_NEW_CONSUMER : 0;
+    return shared ? 0 : REQUEUED_FOR_NEW_CONSUMER;
   }
 
-  /** Returns whether the prefetch must be lowered, but the change has not started yet. */
-  private boolean isLoweringPending() {
-    return !waitingForBroker && old == null && resizable && requestedPrefetch < prefetch();
+  boolean isSideBySide() {
+    return replacement == Replacement.SIDE_BY_SIDE;
   }
 
   /**
    * Returns whether consumers can be cancelled at any time. This is false for a quorum queue: it
-   * would requeue the messages that are on their way to the consumer.
+   * would requeue the messages that are on their way to the consumer. It is also false if another
+   * consumer could take over while handlers run.
    */
   boolean isCancellable() {
-    return queue.classic() || queue.stream();
+    return (queue.classic() && queue.isShared()) || queue.stream();
   }
 
   /** Returns whether the broker needs an acknowledgement before it can send more messages. */
   boolean isPrefetchExhausted() {
-    return subscribed().stream().allMatch(PrefetchSwitcher::isPrefetchExhausted);
+    return unusedPrefetch() == 0;
   }
 
   /** Returns whether the prefetch is being changed. Some acknowledgements are then sent later. */
   boolean isChanging() {
     return waitingForBroker;
-  }
-
-  /**
-   * Requests a new prefetch, which may take effect later. The first call subscribes to the queue.
-   */
-  void setPrefetch(int prefetch) {
-    requestedPrefetch = prefetch;
-    continuePrefetchChange(subscription.now());
-  }
-
-  /**
-   * Keeps the current prefetch until the channel is closed. Called when the first message shows
-   * that the queue is a stream.
-   */
-  void keepPrefetch() {
-    resizable = false;
   }
 
   /** Must be called when a consumer has received a message. */
@@ -242,11 +211,27 @@ final class PrefetchSwitcher {
       receivedSinceAttempt = true;
     }
     ChannelConsumer oldConsumer = old;
-    if (waitingForBroker
-        && oldConsumer != null
-        && (consumer.delivered() == 1 || isPrefetchExhausted(oldConsumer))) {
+    if (oldConsumer != null && isSideBySide()) {
+      shared |= consumer == current;
+      if (shared && !waitingForBroker && isPrefetchExhausted(oldConsumer)) {
+        nextAttemptNanos = 0; // this attempt cannot fail, and a further raise may wait for it
+        continuePrefetchChange(subscription.now());
+      }
+    }
+    if (waitingForBroker && (consumer.delivered() == 1 || isPrefetchExhausted(consumer))) {
       lock.notifyAll();
     }
+  }
+
+  /** Must be called when a polled message was acknowledged or requeued. */
+  void handleSettled() {
+    if (waitingForBroker && isAllHandled()) {
+      lock.notifyAll();
+    }
+  }
+
+  private boolean isAllHandled() {
+    return deliveries.unsent() == deliveries.outstanding();
   }
 
   private static boolean isPrefetchExhausted(ChannelConsumer consumer) {
@@ -258,8 +243,8 @@ final class PrefetchSwitcher {
    * AckWriter#now}, or {@link AckWriter#NEVER}.
    */
   long nextStepNanos() {
-    boolean open = !waitingForBroker && !stopped && resizable && receivedSinceAttempt;
-    return open && (old != null || isLoweringPending()) ? nextAttemptNanos : AckWriter.NEVER;
+    boolean open = !waitingForBroker && !stopped && receivedSinceAttempt;
+    return open && old != null ? nextAttemptNanos : AckWriter.NEVER;
   }
 
   /**
@@ -274,63 +259,86 @@ final class PrefetchSwitcher {
     }
     ChannelConsumer newest = current;
     if (newest == null) {
-      if (requestedPrefetch > 0) {
-        ChannelConsumer first = newConsumer();
+      int prefetch = demand.first(queue.needsGenerousStart());
+      if (prefetch > 0) {
+        ChannelConsumer first = newConsumer(prefetch);
         current = first;
         startThread("floatvalve-rabbit-consume", () -> consume(first));
       }
       return;
     }
-    if (!resizable || now < nextAttemptNanos) {
+    if (replacement == Replacement.NEVER || now < nextAttemptNanos) {
       return;
     }
     ChannelConsumer oldConsumer = old;
-    if (oldConsumer != null) {
-      if (receivedSinceAttempt) {
-        if (!cancelEarly) {
-          deliveries.suspend(oldConsumer.deliveries());
-        }
-        startThread("floatvalve-rabbit-resize", () -> cancelOldConsumer(oldConsumer, newest));
-      }
-      return;
-    }
-    int outstanding = 0;
-    for (ChannelConsumer each : draining) {
-      outstanding += each.deliveries().outstanding();
-    }
-    if (requestedPrefetch == newest.prefetch()) {
-      return;
-    }
-    if (!PrefetchCalculator.mayChangePrefetch(
-        newest.prefetch(), requestedPrefetch, outstanding, handlers)) {
-      nextAttemptNanos = now + DRAINING_CHECK_NANOS;
-    } else {
-      ChannelConsumer newConsumer = newConsumer();
-      old = newest;
-      current = newConsumer;
-      oldDeliveredBefore = newest.delivered();
-      deliveries.suspend(newest.deliveries());
-      startThread(
-          "floatvalve-rabbit-resize",
-          () -> {
-            if (consume(newConsumer)) {
-              cancelOldConsumer(newest, newConsumer);
-            }
-          });
+    if (oldConsumer == null) {
+      replaceIfNeeded(newest);
+    } else if (receivedSinceAttempt) {
+      suspend(oldConsumer);
+      startThread("floatvalve-rabbit-resize", () -> cancelOldConsumer(oldConsumer, newest));
     }
   }
 
-  private ChannelConsumer newConsumer() {
-    return new ChannelConsumer(subscription, tagPrefix + ++consumersCreated, requestedPrefetch);
+  private void replaceIfNeeded(ChannelConsumer consumer) {
+    if (consumer.delivered() == 0 && !(shared && isSideBySide())) {
+      return; // it may wait in line, or not know its offset
+    }
+    int others = deliveries.outstanding() - consumer.deliveries().outstanding();
+    int prefetch =
+        isSideBySide()
+            ? demand.next(consumer.prefetch(), others)
+            : demand.nextGenerous(consumer.prefetch(), others);
+    if (prefetch == 0) {
+      return;
+    }
+    ChannelConsumer newConsumer = newConsumer(prefetch);
+    if (replacement == Replacement.CANCEL_FIRST) {
+      startThread("floatvalve-rabbit-resize", () -> cancelThenConsume(consumer, newConsumer));
+      return;
+    }
+    if (replacement == Replacement.FIRST_IN_LINE) {
+      startThread("floatvalve-rabbit-resize", () -> overtake(consumer, newConsumer));
+      return;
+    }
+    old = consumer;
+    current = newConsumer;
+    // A quorum queue requeues the messages of a closed channel consumer by consumer. So the old one
+    // must receive nothing after the new one.
+    if (!queue.classic() || prefetch < consumer.prefetch() || demand.isLimited()) {
+      suspend(consumer);
+    }
+    startThread(
+        "floatvalve-rabbit-resize",
+        () -> {
+          consume(newConsumer);
+          cancelOldConsumer(consumer, newConsumer);
+        });
   }
 
-  private void startThread(String name, Runnable commands) {
+  private void suspend(ChannelConsumer consumer) {
+    if (!cancelEarly) {
+      deliveries.suspend(consumer.deliveries());
+    }
+  }
+
+  private ChannelConsumer newConsumer(int prefetch) {
+    subscription.expectMessages();
+    return new ChannelConsumer(subscription, tagPrefix + ++consumersCreated, prefetch);
+  }
+
+  private interface BrokerCommands {
+    void run() throws IOException;
+  }
+
+  private void startThread(String name, BrokerCommands commands) {
     waitingForBroker = true;
     Threads.start(
         name,
         () -> {
           try {
             commands.run();
+          } catch (IOException | RuntimeException e) {
+            subscription.closeAfterFailure(false, "consuming failed: " + BrokerErrors.detail(e));
           } finally {
             synchronized (lock) {
               waitingForBroker = false;
@@ -342,94 +350,140 @@ final class PrefetchSwitcher {
   }
 
   /** Subscribes a consumer. Called without the lock. */
-  private boolean consume(ChannelConsumer newConsumer) {
-    try {
-      subscriber.consume(
-          queue.name(),
-          newConsumer.prefetch(),
-          newConsumer.tag(),
-          queue.exclusive(),
-          queue.arguments(),
-          newConsumer);
-      return true;
-    } catch (IOException | RuntimeException e) {
-      subscription.closeAfterFailure(false, "consuming failed: " + BrokerErrors.detail(e));
+  private void consume(ChannelConsumer consumer) throws IOException {
+    consume(consumer, queue.arguments());
+  }
+
+  private void consume(ChannelConsumer consumer, Map<String, Object> given) throws IOException {
+    Map<String, Object> arguments = new HashMap<>(given);
+    Long offset = subscription.nextOffset();
+    if (queue.stream() && offset != null) {
+      arguments.put(ReceivedMessage.STREAM_OFFSET, offset);
+    }
+    subscriber.consume(
+        queue.name(), consumer.prefetch(), consumer.tag(), queue.exclusive(), arguments, consumer);
+  }
+
+  /** Replaces a consumer that allows no second one beside it. Called without the lock. */
+  private void cancelThenConsume(ChannelConsumer oldConsumer, ChannelConsumer newConsumer)
+      throws IOException {
+    if (!queue.stream() && !awaitCancellable(oldConsumer, true)) {
+      return;
+    }
+    cancel(oldConsumer, newConsumer);
+    // The broker closes the channel if another exclusive consumer was faster.
+    subscription.flush(System.nanoTime() + MAX_DRAIN_NANOS);
+    consume(newConsumer);
+  }
+
+  /** Replaces the single active consumer of a quorum queue. Called without the lock. */
+  private void overtake(ChannelConsumer oldConsumer, ChannelConsumer newConsumer)
+      throws IOException {
+    if (awaitCancellable(oldConsumer, false)) {
+      consume(newConsumer, Map.of(ConsumedQueue.PRIORITY, 1));
+      cancel(oldConsumer, newConsumer);
+    }
+  }
+
+  /** Makes one attempt to end the time with two consumers. Called without the lock. */
+  private void cancelOldConsumer(ChannelConsumer oldConsumer, ChannelConsumer newConsumer)
+      throws IOException {
+    Replacement how = findReplacement();
+    if (how != Replacement.SIDE_BY_SIDE && how != Replacement.IN_LINE) {
+      cancel(newConsumer, oldConsumer);
+      return;
+    }
+    // A quorum queue does not count the consumers that wait in line.
+    boolean othersInLine =
+        how == Replacement.IN_LINE
+            && (!queue.classic() || channel.consumerCount(queue.name()) != 2);
+    if (awaitCancellable(oldConsumer, othersInLine)) {
+      cancel(oldConsumer, newConsumer);
+    }
+  }
+
+  /** Looks for a single active consumer that the broker did not name. Called without the lock. */
+  private Replacement findReplacement() throws IOException {
+    synchronized (lock) {
+      if (!isSideBySide() || await(() -> shared, MAX_WAIT_NANOS)) {
+        return replacement;
+      }
+    }
+    boolean ready = channel.messageCount(queue.name()) > 0;
+    synchronized (lock) {
+      if (ready && !await(() -> shared, MAX_WAIT_NANOS)) {
+        replacement = queue.replacementIfSingleActive();
+        cancelEarly = false;
+      }
+      return replacement;
+    }
+  }
+
+  /**
+   * Waits for a short time until a consumer can be cancelled. After a timeout, plans the next
+   * attempt and returns false. Called without the lock.
+   *
+   * @param handsOver whether another process may receive the following messages
+   */
+  private boolean awaitCancellable(ChannelConsumer consumer, boolean handsOver) {
+    synchronized (lock) {
+      suspend(consumer);
+      if (await(() -> mayCancel(consumer), MAX_WAIT_NANOS)
+          && (!handsOver
+              || (await(() -> stopped || isAllHandled(), MAX_DRAIN_NANOS) && !stopped))) {
+        return true;
+      }
+      deliveries.resume(consumer.deliveries());
+      // Without further messages, only a full consumer can show that it is the single active one.
+      receivedSinceAttempt = !shared && isSideBySide() && isPrefetchExhausted(consumer);
+      nextAttemptNanos = subscription.now() + pauseNanos;
+      pauseNanos = Math.min(MAX_PAUSE_NANOS, 2 * pauseNanos);
       return false;
     }
   }
 
-  /**
-   * Waits for a short time until the old consumer can be cancelled, and cancels it. If the queue
-   * delivers no messages to the new consumer, cancels the new one instead. Called without the lock.
-   */
-  private void cancelOldConsumer(ChannelConsumer oldConsumer, ChannelConsumer newConsumer) {
-    ChannelConsumer cancelled;
+  private boolean mayCancel(ChannelConsumer consumer) {
+    boolean full = isPrefetchExhausted(consumer);
+    return isSideBySide() ? shared && (full || cancelEarly || queue.classic()) : full;
+  }
+
+  /** Called without the lock. */
+  private void cancel(ChannelConsumer cancelled, ChannelConsumer remaining) throws IOException {
+    channel.basicCancel(cancelled.tag());
     synchronized (lock) {
-      cancelled = awaitCancellable(oldConsumer, newConsumer);
-      if (cancelled == null) {
-        deliveries.resume(oldConsumer.deliveries());
-        receivedSinceAttempt = false;
-        nextAttemptNanos = subscription.now() + pauseNanos;
-        pauseNanos = Math.min(MAX_PAUSE_NANOS, 2 * pauseNanos);
-        return;
-      }
-    }
-    try {
-      channel.basicCancel(cancelled.tag());
-    } catch (IOException | RuntimeException e) {
-      subscription.closeAfterFailure(false, "cancelling failed: " + BrokerErrors.detail(e));
-      return;
-    }
-    synchronized (lock) {
-      deliveries.resume(oldConsumer.deliveries());
+      deliveries.resume(cancelled.deliveries());
+      deliveries.resume(remaining.deliveries());
       draining.add(cancelled);
+      current = remaining;
       old = null;
       cancelEarly = false;
       pauseNanos = MIN_PAUSE_NANOS;
-      if (cancelled == newConsumer) {
-        current = oldConsumer;
-        resizable = false;
-        LOG.warn(
-            "Queue '{}' delivers no messages to a second consumer, probably because it has a"
-                + " single active consumer. So the prefetch cannot be changed and stays {}",
-            queue.name(),
-            oldConsumer.prefetch());
-      }
     }
   }
 
-  /**
-   * Waits until one of the two consumers can be cancelled. Returns that consumer, or null after a
-   * timeout.
-   */
-  private @Nullable ChannelConsumer awaitCancellable(
-      ChannelConsumer oldConsumer, ChannelConsumer newConsumer) {
-    long deadline = System.nanoTime() + MAX_WAIT_NANOS;
-    long millis = MAX_WAIT_NANOS / 1_000_000;
-    while (millis > 0 && !stopped && !subscription.isClosed()) {
-      if (newConsumer.delivered() > 0
-          && (cancelEarly || queue.classic() || isPrefetchExhausted(oldConsumer))) {
-        return oldConsumer;
+  /** Returns false if the time has passed or the channel is closed. */
+  private boolean await(BooleanSupplier condition, long nanos) {
+    long deadline = System.nanoTime() + nanos;
+    while (!subscription.isClosed()) {
+      if (condition.getAsBoolean()) {
+        return true;
       }
-      if (newConsumer.delivered() == 0
-          && oldConsumer.delivered() - oldDeliveredBefore
-              >= oldConsumer.prefetch() + IN_TRANSIT_MARGIN) {
-        return newConsumer;
+      long millis = (deadline - System.nanoTime()) / 1_000_000;
+      if (millis <= 0) {
+        break;
       }
       try {
         lock.wait(millis);
       } catch (InterruptedException e) {
-        return null; // nobody should interrupt this thread
+        break; // nobody should interrupt this thread
       }
-      millis = (deadline - System.nanoTime()) / 1_000_000;
     }
-    return null;
+    return false;
   }
 
   /**
-   * Stops changing the prefetch. If the queue is known to be a classic queue or a stream, also
-   * cancels the consumers and waits for the broker, but not longer than the timeout. Called without
-   * the lock.
+   * Stops changing the prefetch. If {@link #isCancellable}, also cancels the consumers and waits
+   * for the broker, but not longer than the timeout. Called without the lock.
    */
   void stop(Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();

@@ -44,7 +44,8 @@ final class QueueSubscription implements AckWriter.AckSource {
   private final ReceiveNotifier notifier;
   private final ReceiveRequest request;
   private final AckWriter ackWriter;
-  private final boolean resizable;
+  private final ConsumedQueue consumed;
+  private final boolean stream;
   private final boolean canRequeue;
   private final String queue;
   private final long ackDelayNanos;
@@ -59,6 +60,9 @@ final class QueueSubscription implements AckWriter.AckSource {
   private final ArrayDeque<ReceivedMessage> waiting = new ArrayDeque<>();
   private long waitingBytes;
   private long received;
+  // The messages that were polled, and neither acknowledged nor requeued.
+  private int polled;
+  private long polledBytes;
 
   /** Whether to notify the engine when the next message arrives. */
   private boolean notifyNext;
@@ -78,12 +82,6 @@ final class QueueSubscription implements AckWriter.AckSource {
   /** The time of the last delivery or acknowledgement. */
   private long lastActivityNanos = System.nanoTime() - IDLE_NANOS;
 
-  /**
-   * Whether the queue is a stream. If the application has not declared the queue, the first message
-   * shows this.
-   */
-  private boolean stream;
-
   /** The stream offset of the next message. */
   private @Nullable Long nextOffset;
 
@@ -99,7 +97,7 @@ final class QueueSubscription implements AckWriter.AckSource {
       ReceiveRequest request,
       RabbitConsumerSettings settings,
       Subscriber subscriber,
-      PrefetchSwitcher.ConsumedQueue consumed)
+      ConsumedQueue consumed)
       throws IOException {
     this.connection = connection;
     this.channel = channel;
@@ -108,10 +106,8 @@ final class QueueSubscription implements AckWriter.AckSource {
     this.queue = consumed.name();
     this.stream = consumed.stream();
     this.ackDelayNanos = settings.acknowledgementDelay().toNanos();
-    this.resizable = consumed.resizable();
-    this.demand =
-        new PrefetchDemand(
-            request.handlers(), request.maxPrefetch(), request.maxBytes(), consumed.resizable());
+    this.consumed = consumed;
+    this.demand = new PrefetchDemand(request.handlers(), request.maxPrefetch(), request.maxBytes());
     if (request.previous() instanceof ReceiveChannel last) {
       QueueSubscription before = last.source();
       synchronized (before.lock) {
@@ -125,8 +121,7 @@ final class QueueSubscription implements AckWriter.AckSource {
         String.format(
             "floatvalve-%08x-%d-", ThreadLocalRandom.current().nextInt(), request.generation());
     this.switcher =
-        new PrefetchSwitcher(
-            this, channel, subscriber, consumed, name, request.handlers(), lock, deliveries);
+        new PrefetchSwitcher(this, channel, subscriber, consumed, name, demand, lock, deliveries);
     this.canRequeue = request.ordering() == Ordering.NONE && !consumed.stream();
     this.ackWriter = connection.ackWriter();
     ackWriter.add(this);
@@ -146,7 +141,11 @@ final class QueueSubscription implements AckWriter.AckSource {
   }
 
   boolean isResizable() {
-    return resizable;
+    return consumed.replacement() == Replacement.SIDE_BY_SIDE;
+  }
+
+  boolean limitsDeliveries() {
+    return !consumed.classic() && !stream;
   }
 
   /**
@@ -209,10 +208,6 @@ final class QueueSubscription implements AckWriter.AckSource {
       received++;
       notifyNow = notifyNext;
       notifyNext = false;
-      if (received == 1 && message.streamOffset() >= 0) {
-        stream = true;
-        switcher.keepPrefetch();
-      }
       if (stream) {
         nextOffset = message.streamOffset() + 1;
       }
@@ -222,7 +217,7 @@ final class QueueSubscription implements AckWriter.AckSource {
         lock.notifyAll();
       }
       if (demand.updateMessageSize(body.length)) {
-        changePrefetch();
+        switcher.continuePrefetchChange(now());
       }
       long nextStep = switcher.nextStepNanos();
       if (nextStep != AckWriter.NEVER) {
@@ -254,6 +249,8 @@ final class QueueSubscription implements AckWriter.AckSource {
       }
       waitingBytes -= next.size();
       waitingCount = waiting.size();
+      polled++;
+      polledBytes += next.size();
       return next;
     }
   }
@@ -296,26 +293,24 @@ final class QueueSubscription implements AckWriter.AckSource {
   // The following methods set the prefetch.
 
   /** Sets how many messages should wait for a handler. The first call subscribes to the queue. */
-  void setPrefetch(int messages) {
+  void setPrefetch(int messages, int blocked) {
     synchronized (lock) {
-      if (!closed && !stopped && demand.setWaiting(messages)) {
-        changePrefetch();
-      }
+      int here = Math.min(blocked, polled); // the others came through other channels
+      demand.setWaiting(messages, here, polledBytes / Math.max(1, polled) * here);
+      switcher.continuePrefetchChange(now());
     }
   }
 
   void limitUnacknowledged(int messages) {
     synchronized (lock) {
-      if (!closed && !stopped && demand.limitUnacknowledged(messages)) {
-        changePrefetch();
-      }
+      demand.limitUnacknowledged(messages);
+      switcher.continuePrefetchChange(now());
     }
   }
 
-  /** Caller must hold the lock. */
-  private void changePrefetch() {
+  /** Records that the broker may soon send messages. Caller must hold the lock. */
+  void expectMessages() {
     lastActivityNanos = System.nanoTime();
-    switcher.setPrefetch(demand.decidePrefetch(switcher.prefetch()));
   }
 
   /** Returns how many acknowledgements may be sent together. Caller must hold the lock. */
@@ -335,6 +330,7 @@ final class QueueSubscription implements AckWriter.AckSource {
         return false;
       }
       if (deliveries.ack(message)) {
+        countSettled(message);
         int ackBatch = ackBatch();
         boolean enough =
             !switcher.isChanging()
@@ -345,12 +341,22 @@ final class QueueSubscription implements AckWriter.AckSource {
     return true;
   }
 
+  private void countSettled(ReceivedMessage message) {
+    polled--;
+    polledBytes -= message.size();
+    switcher.handleSettled();
+  }
+
   void requeue(List<ReceivedMessage> messages) {
     synchronized (lock) {
       if (isRequeuedByClosing()) {
         return;
       }
-      messages.forEach(deliveries::requeue);
+      for (ReceivedMessage each : messages) {
+        if (deliveries.requeue(each)) {
+          countSettled(each);
+        }
+      }
       scheduleAckWrite(0);
     }
   }
@@ -366,7 +372,7 @@ final class QueueSubscription implements AckWriter.AckSource {
      * before, another requeue could exceed the delivery limit of the queue.
      */
     synchronized (lock) {
-      if (isRequeuedByClosing()) {
+      if (isRequeuedByClosing() || (!stopped && !switcher.isSideBySide())) {
         return 0;
       }
       int requeuedForNewConsumer = stopped ? 0 : switcher.cancelOldEarly();
@@ -577,7 +583,7 @@ final class QueueSubscription implements AckWriter.AckSource {
    */
   private boolean awaitIdle(long deadline) {
     synchronized (lock) {
-      if (stream || switcher.isCancellable()) {
+      if (stream || consumed.classic()) {
         return false;
       }
       closing = true;

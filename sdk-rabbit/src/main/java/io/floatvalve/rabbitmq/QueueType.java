@@ -1,17 +1,15 @@
 package io.floatvalve.rabbitmq;
 
-import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.DefaultConsumer;
 import java.io.IOException;
 import java.util.Map;
 
-/** The type of a queue that this application did not declare. */
+/** The type of a queue. */
 enum QueueType {
   CLASSIC,
   QUORUM,
-  /**
-   * The queue is a stream, or the broker does not report its type, because the user is not allowed
-   * to declare the queue.
-   */
+  STREAM,
+  /** The broker's answers do not show the type. */
   UNKNOWN;
 
   /** The argument that the broker checks first when a classic queue is declared again. */
@@ -40,18 +38,43 @@ enum QueueType {
    * compares first.
    */
   static QueueType of(AmqpConnection connection, String queue) throws IOException {
-    try {
-      connection.onNewChannel(c -> c.queueDeclare(queue, true, false, false, DIFFERENT_ARGUMENTS));
-      return UNKNOWN;
-    } catch (IOException e) {
-      BrokerErrors.CloseReason closing = BrokerErrors.closeReason(e);
-      if (closing == null || closing.code() == AMQP.CONNECTION_FORCED) {
-        throw e;
-      }
-      if (closing.text().contains("'" + FIRST_COMPARED_IF_CLASSIC + "'")) {
-        return CLASSIC;
-      }
-      return closing.text().contains("'" + FIRST_COMPARED_IF_QUORUM + "'") ? QUORUM : UNKNOWN;
+    String refusal =
+        connection.refusalOf(c -> c.queueDeclare(queue, true, false, false, DIFFERENT_ARGUMENTS));
+    if (refusal.contains("'" + FIRST_COMPARED_IF_CLASSIC + "'")) {
+      return CLASSIC;
     }
+    if (refusal.contains("'" + FIRST_COMPARED_IF_QUORUM + "'")) {
+      return QUORUM;
+    }
+    return refusal.isEmpty() ? UNKNOWN : askAsConsumer(connection, queue);
+  }
+
+  /**
+   * Needs only the permission to read. Only a stream accepts an offset. Other queues refuse it, and
+   * name their type.
+   */
+  private static QueueType askAsConsumer(AmqpConnection connection, String queue)
+      throws IOException {
+    String refusal =
+        connection.refusalOf(
+            c -> {
+              c.basicQos(1);
+              return c.basicConsume(
+                  queue,
+                  false,
+                  Map.of(ReceivedMessage.STREAM_OFFSET, "next"),
+                  new DefaultConsumer(c));
+            });
+    return refusal.isEmpty() ? STREAM : named(refusal.substring(refusal.lastIndexOf(' ') + 1));
+  }
+
+  /** Returns the type for one of the broker's names. */
+  static QueueType named(String name) {
+    return switch (name) {
+      case "classic", "rabbit_classic_queue" -> CLASSIC;
+      case "quorum", "rabbit_quorum_queue" -> QUORUM;
+      case "stream", "rabbit_stream_queue" -> STREAM;
+      default -> UNKNOWN;
+    };
   }
 }

@@ -31,9 +31,10 @@ public interface RabbitConsumerBuilder<T> extends ConsumerBuilder<T> {
   RabbitConsumerBuilder<T> consumerPriority(int priority);
 
   /**
-   * Allows no other consumer of the queue. Floatvalve then cannot adapt the prefetch. Only classic
-   * queues support this; {@code start} throws for a quorum queue. Declare a quorum queue with the
-   * argument {@code x-single-active-consumer} instead.
+   * Allows no other consumer of the queue. To change the prefetch, Floatvalve subscribes again when
+   * all received messages are handled; another consumer may take over then. Only classic queues
+   * support this; {@code start} throws for a quorum queue. Declare a quorum queue with the argument
+   * {@code x-single-active-consumer} instead.
    */
   RabbitConsumerBuilder<T> exclusive();
 

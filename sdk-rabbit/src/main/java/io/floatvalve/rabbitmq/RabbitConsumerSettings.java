@@ -8,8 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param queue the declaration of the queue; null if this application has not declared it
  * @param priority consumers with a higher priority receive messages first
- * @param exclusive whether this must be the only consumer of the queue. The prefetch then never
- *     changes, because a change needs a second consumer
+ * @param exclusive whether this must be the only consumer of the queue
  * @param streamOffset where to begin in a stream; null if it is not set
  * @param acknowledgementDelay how long an acknowledgement may wait to be sent together with others
  * @param retryQueues whether failed messages wait in a retry queue, instead of in this process

@@ -79,15 +79,6 @@ public final class RabbitQueue {
     return exclusive;
   }
 
-  boolean isStream() {
-    return "stream".equals(arguments.get(TYPE));
-  }
-
-  /** Returns whether this is a classic queue. An exclusive queue is always a classic queue. */
-  boolean isClassic() {
-    return "classic".equals(arguments.getOrDefault(TYPE, "classic"));
-  }
-
   Map<String, Object> arguments() {
     return arguments;
   }

@@ -35,16 +35,13 @@ final class ReceiveChannel implements ReceiveLink {
    *
    * @param retries null if failed messages wait in this process
    * @param deadLetters null if the consumer has no destination for dead letters
-   * @param restrictions explanations of features that this consumer cannot use; empty if it can use
-   *     all
    */
   ReceiveChannel(
       ReceiveRequest request,
       RabbitConsumerSettings settings,
       QueueSubscription source,
       @Nullable RetrySubscription retries,
-      @Nullable CopySender deadLetters,
-      List<String> restrictions) {
+      @Nullable CopySender deadLetters) {
     this.source = source;
     this.retries = retries;
     this.deadLetters = deadLetters;
@@ -57,7 +54,7 @@ final class ReceiveChannel implements ReceiveLink {
             PrefetchDemand.RESIZE_BY,
             source.canRequeue(),
             retries != null,
-            String.join("; ", restrictions));
+            "");
     source.onClosed(this::closeRetryAndDeadLetterChannels);
   }
 
@@ -127,7 +124,7 @@ final class ReceiveChannel implements ReceiveLink {
       retriesStarted = true;
       retries.start();
     }
-    source.setPrefetch(messages);
+    source.setPrefetch(messages, polled);
   }
 
   @Override
@@ -137,7 +134,7 @@ final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public boolean limitsDeliveries() {
-    return true;
+    return source.limitsDeliveries();
   }
 
   @Override
@@ -162,7 +159,7 @@ final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public int requeueWaiting(int keep) {
-    return (retries == null ? 0 : retries.requeueReady(keep)) + source.requeueWaiting(keep);
+    return source.requeueWaiting(keep);
   }
 
   @Override

@@ -9,9 +9,7 @@ import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -20,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  * consume yet.
  */
 final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
-  private static final String SINGLE_ACTIVE = "x-single-active-consumer";
-
   private final SharedConnection retryConnection;
   private final ReceiveRequest request;
   private final RabbitConsumerSettings settings;
@@ -76,7 +72,8 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
       } else {
         channel.queueDeclarePassive(queue);
       }
-      QueueType type = type(openConnection);
+      QueueProperties properties = properties(openConnection);
+      QueueType type = properties.type();
       if (settings.exclusive() && type == QueueType.QUORUM) {
         throw exception(
             BrokerException.Kind.INVALID,
@@ -84,8 +81,13 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
                 + " as a classic queue",
             null);
       }
-      List<String> restrictions = new ArrayList<>();
-      PrefetchSwitcher.ConsumedQueue consumed = consumedQueue(restrictions);
+      ConsumedQueue consumed =
+          new ConsumedQueue(
+              queue,
+              settings.exclusive(),
+              consumerArguments(type),
+              properties,
+              openConnection.majorVersion());
       CopySender deadLetters = deadLetters(openConnection);
       QueueSubscription source =
           new QueueSubscription(
@@ -96,8 +98,9 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               settings,
               new Subscriber(openConnection, channel, type),
               consumed);
-      RetrySubscription retries = usesRetryQueue() ? retries(openConnection, source) : null;
-      return new ReceiveChannel(request, settings, source, retries, deadLetters, restrictions);
+      RetrySubscription retries =
+          usesRetryQueue(openConnection, type) ? retries(openConnection, source) : null;
+      return new ReceiveChannel(request, settings, source, retries, deadLetters);
     } catch (IOException | RuntimeException e) {
       notifier.stop();
       AmqpConnection.abort(channel);
@@ -105,47 +108,24 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     }
   }
 
-  /** Returns the type of the queue. Returns {@code UNKNOWN} if nothing depends on the type. */
-  private QueueType type(AmqpConnection openConnection) throws IOException {
-    if (isStream()) {
-      return QueueType.UNKNOWN;
+  private QueueProperties properties(AmqpConnection openConnection) throws IOException {
+    if (settings.streamOffset() != null) {
+      return QueueProperties.STREAM; // other queues refuse this consumer
     }
-    if (declared != null) {
-      return declared.isClassic() ? QueueType.CLASSIC : QueueType.QUORUM;
-    }
-    return settings.exclusive() || Subscriber.needsQueueType(openConnection)
-        ? QueueType.of(openConnection, queue)
-        : QueueType.UNKNOWN;
+    return declared != null
+        ? QueueProperties.of(declared)
+        : QueueProperties.ask(openConnection, queue);
   }
 
-  private PrefetchSwitcher.ConsumedQueue consumedQueue(List<String> restrictions) {
-    String whyFixed = null;
-    if (isStream()) {
-      whyFixed = "a second consumer would receive the messages of the stream again";
-    } else if (settings.exclusive()) {
-      whyFixed = "an exclusive consumer does not allow a second consumer";
-    } else if (declared != null && Boolean.TRUE.equals(declared.arguments().get(SINGLE_ACTIVE))) {
-      whyFixed =
-          "a second consumer would receive nothing while another is the single active consumer";
-    }
-    if (whyFixed != null) {
-      restrictions.add(
-          "the prefetch is fixed and does not depend on the size of messages, because " + whyFixed);
-    }
-    boolean classic = declared != null && declared.isClassic();
-    return new PrefetchSwitcher.ConsumedQueue(
-        queue, settings.exclusive(), consumerArguments(), classic, isStream(), whyFixed == null);
-  }
-
-  private Map<String, Object> consumerArguments() {
+  private Map<String, Object> consumerArguments(QueueType type) {
     Map<String, Object> arguments = new HashMap<>();
     if (settings.priority() != 0) {
-      arguments.put("x-priority", settings.priority());
+      arguments.put(ConsumedQueue.PRIORITY, settings.priority());
     }
     StreamOffset offset = settings.streamOffset();
     Long next =
         request.previous() instanceof ReceiveChannel before ? before.source().nextOffset() : null;
-    if (next != null) {
+    if (next != null && type == QueueType.STREAM) {
       arguments.put("x-stream-offset", next);
     } else if (offset != null) {
       arguments.put("x-stream-offset", offset.value());
@@ -153,19 +133,17 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     return arguments;
   }
 
-  private boolean isStream() {
-    return settings.streamOffset() != null || (declared != null && declared.isStream());
-  }
-
   /**
    * Returns whether failed messages wait in a retry queue. An ordered consumer has none, because it
-   * would break the order. A stream needs none, because it keeps its messages. An exclusive queue
-   * has none, because the retry queue would remain when the broker deletes the exclusive queue.
+   * would break the order. A stream needs none, because it keeps its messages, but one that exists
+   * may hold retries. An exclusive queue has none, because the retry queue would remain when the
+   * broker deletes the exclusive queue.
    */
-  private boolean usesRetryQueue() {
+  private boolean usesRetryQueue(AmqpConnection openConnection, QueueType type) throws IOException {
     return request.ordering() == Ordering.NONE
         && settings.retryQueues()
-        && !isStream()
+        && (type != QueueType.STREAM
+            || Declarations.exists(openConnection, FailureQueues.retryQueue(queue)))
         && (declared == null || !declared.isExclusive());
   }
 

@@ -14,7 +14,7 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
   /** The header with the number of earlier deliveries. Only quorum queues add it. */
   static final String DELIVERY_COUNT = "x-delivery-count";
 
-  private static final String STREAM_OFFSET = "x-stream-offset";
+  static final String STREAM_OFFSET = "x-stream-offset";
 
   private static final long LATEST_MILLIS = 1L << 42; // in the year 2109
 
@@ -147,7 +147,7 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
     return null;
   }
 
-  /** Returns the offset of the message in a stream, or -1 if the queue is not a stream. */
+  /** Returns the offset of the message in a stream. Meaningless for other queues. */
   long streamOffset() {
     return header(STREAM_OFFSET) instanceof Number number ? number.longValue() : -1;
   }

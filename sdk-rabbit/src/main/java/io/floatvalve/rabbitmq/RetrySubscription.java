@@ -102,9 +102,6 @@ final class RetrySubscription implements AckWriter.AckSource {
   private int prefetch;
   private boolean changing;
 
-  /** Whether consuming is paused until handlers are free. */
-  private boolean paused;
-
   private boolean stopped;
   private boolean writing;
   private boolean closed;
@@ -164,7 +161,6 @@ final class RetrySubscription implements AckWriter.AckSource {
 
   /** Starts to consume, if there is no consumer. Does not wait. */
   synchronized void start() {
-    paused = false;
     if (consumerTag == null) {
       replaceConsumer(Math.min(FIRST_PREFETCH, maxPrefetch()));
     }
@@ -393,11 +389,6 @@ final class RetrySubscription implements AckWriter.AckSource {
   synchronized @Nullable RetryMessage poll() {
     RetryMessage next = ready.poll();
     readyCount = ready.size();
-    if (next == null && paused) {
-      // Handlers are free, so consuming can continue.
-      paused = false;
-      scheduleAckWrite(ackWriter.now() + SECOND);
-    }
     return next;
   }
 
@@ -432,22 +423,6 @@ final class RetrySubscription implements AckWriter.AckSource {
     } else {
       moveToEnd(message);
     }
-  }
-
-  /**
-   * If more than {@code keep} messages are ready for a handler, requeues all messages and pauses
-   * the consumer. The consumer continues when handlers are free.
-   *
-   * @return how many messages were ready; 0 if none were requeued
-   */
-  synchronized int requeueReady(int keep) {
-    int count = ready.size();
-    if (count <= keep || changing) {
-      return 0;
-    }
-    paused = true;
-    replaceConsumer(0);
-    return count;
   }
 
   /** Moves a message to the end of the retry queue. The time of its next attempt stays the same. */
@@ -532,7 +507,7 @@ final class RetrySubscription implements AckWriter.AckSource {
    */
   private List<RetryMessage> adaptPrefetch(long now) {
     if (consumerTag == null) {
-      if (!paused && !stopped) {
+      if (!stopped) {
         replaceConsumer(Math.min(FIRST_PREFETCH, maxPrefetch()));
       }
       return List.of();

@@ -12,6 +12,7 @@ import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -135,8 +137,6 @@ class PrefetchChangeTest {
     await().atMost(TIMEOUT).until(() -> link.waiting() == delivered);
 
     link.setPrefetch(10, 0);
-    link.setPrefetch(200, 0);
-    link.setPrefetch(10, 0);
 
     assertThat(link.observe().prefetch()).isEqualTo(delivered - 1 - 10);
     for (int i = 0; i < delivered; i++) {
@@ -218,42 +218,66 @@ class PrefetchChangeTest {
     return subscriptions.open(queue, 1, 1L << 30, RabbitConsumerSettings.defaults(), Ordering.NONE);
   }
 
-  /**
-   * The application has not declared the queue, so Floatvalve does not know that the queue has a
-   * single active consumer.
-   */
+  /** A second consumer in line may take over, but only when the first has handled its messages. */
   @ParameterizedTest
-  @ValueSource(strings = {"classic", "quorum"})
-  void prefetch_isNotChangedWithASingleActiveConsumer(String type) throws Exception {
-    String queue = fixture.queue(type, Map.of("x-single-active-consumer", true));
+  @CsvSource({
+    "classic,false,1",
+    "classic,false,2",
+    "classic,true,1",
+    "quorum,false,1",
+    "quorum,false,2"
+  })
+  void prefetchOfTheOnlyActiveConsumer_isRaised_inOrder(
+      String type, boolean exclusive, int consumers) throws Exception {
+    String queue = fixture.queue(type, Map.of("x-single-active-consumer", !exclusive));
     fixture.publish(queue, 0, 2_000);
-    ReceiveLink link = subscriptions.open(queue, 1);
-    link.setPrefetch(8, 0);
-    int expected = 0;
-    boolean changed = false;
+    RabbitConsumerSettings settings =
+        new RabbitConsumerSettings(
+            null, 0, exclusive, null, RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY, true);
+    List<ReceiveLink> links =
+        Stream.generate(() -> subscriptions.open(queue, 1, 1L << 30, settings))
+            .limit(consumers)
+            .toList();
+    links.forEach(link -> link.setPrefetch(8, 0));
+    await().atMost(TIMEOUT).until(() -> links.stream().anyMatch(link -> link.waiting() > 64));
+    AtomicInteger expected = new AtomicInteger();
 
-    while (expected < 2_000) {
-      Received received = link.poll();
-      if (received != null) {
-        assertThat(ConsumerFixture.text(received.message().payload())).isEqualTo("" + expected++);
-        link.ack(received);
-        if (!changed) {
-          changed = true;
-          link.setPrefetch(40, 0);
-        }
-      }
-      assertThat(subscriptions.events).isEmpty();
+    links.forEach(link -> link.setPrefetch(200, 0));
+
+    await()
+        .atMost(TIMEOUT)
+        .pollInterval(Duration.ofMillis(2))
+        .until(
+            () -> {
+              links.forEach(link -> handleNext(link, expected));
+              return links.stream().anyMatch(link -> link.waiting() > 200);
+            });
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () -> {
+              for (int i = 0; i < 500; i++) {
+                links.forEach(link -> handleNext(link, expected));
+              }
+              return expected.get() == 2_000;
+            });
+    assertThat(subscriptions.events).isEmpty();
+    links.forEach(link -> link.close(TIMEOUT));
+    assertThat(fixture.ready(queue)).isZero();
+  }
+
+  private static void handleNext(ReceiveLink link, AtomicInteger expected) {
+    Received received = link.poll();
+    if (received != null) {
+      assertThat(ConsumerFixture.text(received.message().payload()))
+          .isEqualTo("" + expected.getAndIncrement());
+      assertThat(received.redelivered()).isFalse();
+      link.ack(received);
     }
-
-    fixture.publish(queue, 2_000, 2_010); // the queue must still deliver messages
-    await().atMost(TIMEOUT).until(() -> link.waiting() == 10);
-    await().atMost(TIMEOUT).until(() -> fixture.consumers(queue) == 1);
-    await().atMost(TIMEOUT).until(() -> link.observe().prefetch() == 8);
-    link.close(TIMEOUT);
   }
 
   @Test
-  void prefetch_isFixedForExclusiveConsumersAndStreams() throws Exception {
+  void firstPrefetch_isGenerousForExclusiveConsumersAndStreams() throws Exception {
     RabbitQueue classic = RabbitQueue.classic(ConsumerFixture.newName("fixed"));
     RabbitQueue single =
         RabbitQueue.quorum(ConsumerFixture.newName("fixed"))
@@ -272,10 +296,10 @@ class PrefetchChangeTest {
           });
       ReceiveLink link = subscriptions.open(queue, 2, 1L << 30, settings);
       assertThat(link.traits().resizable()).isFalse();
-      assertThat(link.traits().note()).contains("the prefetch is fixed");
+      assertThat(link.traits().note()).isEmpty();
       link.setPrefetch(4, 0);
       link.setPrefetch(400, 0);
-      assertThat(link.observe().prefetch()).isEqualTo(32);
+      assertThat(link.observe().prefetch()).isEqualTo(64);
       link.close(TIMEOUT);
       fixture.delete(queue);
     }

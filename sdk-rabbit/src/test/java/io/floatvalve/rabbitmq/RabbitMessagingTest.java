@@ -134,7 +134,7 @@ class RabbitMessagingTest {
         });
     String retryQueue = source.name() + ".retry";
     RabbitQueue expected =
-        source.isClassic()
+        QueueProperties.of(source).type() == QueueType.CLASSIC
             ? RabbitQueue.classic(retryQueue)
             : RabbitQueue.quorum(retryQueue).argument("x-delivery-limit", 1_000_000);
     try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {

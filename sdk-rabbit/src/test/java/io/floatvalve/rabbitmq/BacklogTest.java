@@ -1,0 +1,83 @@
+package io.floatvalve.rabbitmq;
+
+import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static io.floatvalve.rabbitmq.ConsumerFixture.next;
+import static io.floatvalve.rabbitmq.ConsumerFixture.number;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.floatvalve.PullConsumer;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What handlers get while the queue has a backlog. */
+@NeedsRabbit
+@Timeout(120)
+class BacklogTest {
+  private final ConsumerFixture fixture = new ConsumerFixture(RabbitNode.shared());
+
+  @AfterEach
+  void closeFixture() {
+    fixture.close();
+  }
+
+  @Test
+  void batches_areFull_afterACleanRestart() throws Exception {
+    String queue = fixture.queue("quorum");
+    fixture.publish(queue, 0, 1_000);
+    try (PullConsumer<byte[]> before = fixture.messaging.consumer(queue).prefetch(300).pull()) {
+      next(before).ack();
+      await().atMost(TIMEOUT).until(() -> fixture.ready(queue) <= 700);
+    }
+    List<Integer> sizes = new CopyOnWriteArrayList<>();
+
+    fixture
+        .messaging
+        .consumer(queue)
+        .startBatch(100, Duration.ofSeconds(5), batch -> sizes.add(batch.size()));
+
+    await().atMost(TIMEOUT).until(() -> sizes.size() >= 3);
+    assertThat(List.copyOf(sizes).subList(0, 3)).contains(100);
+  }
+
+  @Test
+  void dueRetries_alternateWithNewMessages_ifHandlersAreSlow() throws Exception {
+    String queue = fixture.queue("quorum");
+    fixture.publish(queue, 0, 500);
+    List<Integer> attempts = new CopyOnWriteArrayList<>();
+    AtomicInteger retries = new AtomicInteger();
+    AtomicInteger requeuedRetries = new AtomicInteger();
+
+    fixture
+        .messaging
+        .consumer(queue)
+        .concurrency(4)
+        .start(
+            delivery -> {
+              if (number(delivery) < 20 && delivery.attempt() == 1) {
+                delivery.retryAfter(Duration.ofSeconds(2));
+                return;
+              }
+              attempts.add(delivery.attempt());
+              if (delivery.attempt() > 1) {
+                boolean again =
+                    delivery.unwrap(com.rabbitmq.client.Delivery.class).getEnvelope().isRedeliver();
+                requeuedRetries.addAndGet(again ? 1 : 0);
+                retries.incrementAndGet();
+              }
+              Thread.sleep(400); // the work of a slow handler
+            });
+
+    await().atMost(TIMEOUT).until(() -> retries.get() == 20 || attempts.size() > 150);
+    assertThat(retries).hasValue(20);
+    assertThat(requeuedRetries).hasValue(0);
+    assertThat(attempts.lastIndexOf(2) - attempts.indexOf(2)).isBetween(25, 80);
+  }
+}
