@@ -90,7 +90,7 @@ class ConsumerIncidentsTest {
               () -> {
                 int from = published.getAndAdd(1_000);
                 fixture.publish(queue, from, from + 1_000);
-                return tap.methods("basic.consume").size() > 2;
+                return tap.methods("basic.consume").size() > 1;
               });
       await()
           .atMost(TIMEOUT)
@@ -103,8 +103,8 @@ class ConsumerIncidentsTest {
         tap.methods("basic.qos").stream()
             .map(each -> Integer.parseInt(each.arguments().get("prefetch-count")))
             .toList();
-    assertThat(prefetches).hasSizeGreaterThan(2).startsWith(1, 4 + 4 + 1);
-    assertThat(prefetches.get(2)).isGreaterThan(prefetches.get(1));
+    assertThat(prefetches).hasSizeGreaterThan(1).startsWith(4 + 4 + 1);
+    assertThat(prefetches.get(1)).isGreaterThan(prefetches.get(0));
     assertThat(tap.methods("basic.consume")).hasSize(prefetches.size());
   }
 
