@@ -468,16 +468,13 @@ final class ConsumerEngine {
 
   LatencySnapshot latency() {
     ConsumerLatency recorded;
-    long oldestNanos;
     lock.lock();
     try {
       recorded = latencyRecorder();
-      InboundDelivery oldest = unsettled.oldest();
-      oldestNanos = oldest == null ? 0 : System.nanoTime() - oldest.received.arrivedNanos();
     } finally {
       lock.unlock();
     }
-    return recorded.snapshot(oldestNanos);
+    return recorded.snapshot();
   }
 
   Usage usage() {

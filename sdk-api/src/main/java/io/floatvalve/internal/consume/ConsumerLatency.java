@@ -81,12 +81,7 @@ final class ConsumerLatency {
     return nanoTime + clockDifferenceNanos - wallMillis * 1_000_000;
   }
 
-  /**
-   * Returns all recorded latencies.
-   *
-   * @param oldestNanos the age of the oldest unacknowledged message; 0 if there is none
-   */
-  LatencySnapshot snapshot(long oldestNanos) {
-    return LatencyRecorder.snapshot(all, oldestNanos);
+  LatencySnapshot snapshot() {
+    return LatencyRecorder.snapshot(all);
   }
 }

@@ -125,7 +125,7 @@ final class ConsumerWatch {
     } finally {
       engine.lock.unlock();
     }
-    return recorded == null ? LatencySnapshot.empty() : recorded.snapshot(0);
+    return recorded == null ? LatencySnapshot.empty() : recorded.snapshot();
   }
 
   /** Reads the counters, and records when they last changed. */

@@ -89,16 +89,6 @@ public final class LatencyRecorder {
    * hold the lock.
    */
   public static LatencySnapshot snapshot(Iterable<LatencyRecorder> recorders) {
-    return snapshot(recorders, 0);
-  }
-
-  /**
-   * Returns the latencies of several stages. Stages without latencies are omitted. Caller must not
-   * hold the lock.
-   *
-   * @param oldestNanos the age of the oldest unsettled message in nanoseconds; 0 if there is none
-   */
-  public static LatencySnapshot snapshot(Iterable<LatencyRecorder> recorders, long oldestNanos) {
     Map<String, LatencySnapshot.Stage> stages = new LinkedHashMap<>();
     for (LatencyRecorder each : recorders) {
       LatencySnapshot.Stage stage = each.stage();
@@ -106,7 +96,7 @@ public final class LatencyRecorder {
         stages.put(each.name, stage);
       }
     }
-    return new LatencySnapshot(stages, oldestNanos);
+    return new LatencySnapshot(stages);
   }
 
   private synchronized LatencySnapshot.Stage stage() {

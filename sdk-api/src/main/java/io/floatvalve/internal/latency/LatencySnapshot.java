@@ -1,7 +1,6 @@
 package io.floatvalve.internal.latency;
 
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -19,11 +18,9 @@ public final class LatencySnapshot {
   private static final double NANOS_PER_MILLI = 1e6;
 
   private final Map<String, Stage> stages;
-  private final long oldestNanos;
 
-  LatencySnapshot(Map<String, Stage> stages, long oldestNanos) {
+  LatencySnapshot(Map<String, Stage> stages) {
     this.stages = Collections.unmodifiableMap(new LinkedHashMap<>(stages));
-    this.oldestNanos = Math.max(0, oldestNanos);
   }
 
   /**
@@ -39,15 +36,6 @@ public final class LatencySnapshot {
   }
 
   /**
-   * Returns the age of the oldest unsettled message, or zero if there is none. A message is
-   * unsettled until it has a publish outcome, or until the consumer has acknowledged it. The stages
-   * contain only settled messages, so only this value shows that all messages are stuck.
-   */
-  public Duration oldestUnsettled() {
-    return Duration.ofNanos(oldestNanos);
-  }
-
-  /**
    * Returns the latencies that were recorded after an earlier snapshot of the same publisher or
    * consumer.
    */
@@ -60,18 +48,18 @@ public final class LatencySnapshot {
             between.put(name, rest);
           }
         });
-    return new LatencySnapshot(between, oldestNanos);
+    return new LatencySnapshot(between);
   }
 
   /** Returns the latencies of two publishers or consumers in one snapshot. */
   public LatencySnapshot plus(LatencySnapshot other) {
     Map<String, Stage> sum = new LinkedHashMap<>(stages);
     other.stages.forEach((name, stage) -> sum.merge(name, stage, Stage::plus));
-    return new LatencySnapshot(sum, Math.max(oldestNanos, other.oldestNanos));
+    return new LatencySnapshot(sum);
   }
 
   public static LatencySnapshot empty() {
-    return new LatencySnapshot(Map.of(), 0);
+    return new LatencySnapshot(Map.of());
   }
 
   /** Returns one line for the log, with count, p50, p99 and maximum of each stage. */
@@ -99,10 +87,6 @@ public final class LatencySnapshot {
         });
     if (line.isEmpty()) {
       line.append("no samples");
-    }
-    if (oldestNanos > 0) {
-      line.append(
-          String.format(Locale.ROOT, "; oldest unsettled %.0f ms", oldestNanos / NANOS_PER_MILLI));
     }
     return line.toString();
   }

@@ -160,7 +160,7 @@ class LatencyRecorderTest {
     Histogram sum =
         new Histogram(
             LatencyRecorder.LOWEST_NANOS, LatencyRecorder.HIGHEST_NANOS, LatencyRecorder.DIGITS);
-    LatencySnapshot before = new LatencySnapshot(Map.of(), 0);
+    LatencySnapshot before = new LatencySnapshot(Map.of());
     boolean alive = true;
     while (alive) {
       alive = threads.stream().anyMatch(Thread::isAlive);
@@ -182,10 +182,9 @@ class LatencyRecorderTest {
     recorder.record(-1);
     recorder.record(1_000_000);
 
-    assertThat(LatencyRecorder.snapshot(List.of(recorder), 2_500_000_000L).summary())
+    assertThat(LatencyRecorder.snapshot(List.of(recorder)).summary())
         .startsWith("s n=1 p50=1.0")
         .contains("negative=1")
-        .endsWith("oldest unsettled 2500 ms")
         .doesNotContain("\n");
   }
 
