@@ -300,7 +300,8 @@ final class ConsumerFaultsTest {
   }
 
   private static Broker.PublishRequest publishRequest(String topic) {
-    return new Broker.PublishRequest(Address.topic(topic), 1, null, Duration.ofSeconds(5));
+    return new Broker.PublishRequest(
+        Address.topic(topic), 1, new ProducerSettings(null, settings -> {}), Duration.ofSeconds(5));
   }
 
   @Test

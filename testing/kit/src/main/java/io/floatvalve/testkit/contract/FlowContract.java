@@ -109,8 +109,11 @@ interface FlowContract {
   @Test
   default void poll_needsNoAcknowledgementOfEarlierMessages(Fixture fixture) throws Exception {
     fixture.publish("m", 100);
-    try (PullConsumer<String> consumer = fixture.consumer().pull()) {
-      assertThat(pollTexts(consumer, 100)).hasSameElementsAs(TestMessages.texts("m", 100));
+    // Redelivered messages make a consumer start with one message at a time.
+    for (int start = 0; start < 3; start++) {
+      try (PullConsumer<String> consumer = fixture.consumer().pull()) {
+        assertThat(pollTexts(consumer, 100)).hasSameElementsAs(TestMessages.texts("m", 100));
+      }
     }
   }
 
