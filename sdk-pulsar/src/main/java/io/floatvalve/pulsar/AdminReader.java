@@ -139,6 +139,10 @@ final class AdminReader implements BrokerStatisticsReader {
             interval, interval.multipliedBy(MAX_AGE_IN_INTERVALS), this::requestStatistics);
   }
 
+  AdminHttp http() {
+    return http;
+  }
+
   @Override
   public Optional<BrokerStatistics> of(
       List<Address> addresses, @Nullable String group, String name) {
@@ -215,7 +219,7 @@ final class AdminReader implements BrokerStatisticsReader {
                     : CompletableFuture.completedFuture(own));
   }
 
-  private static String adminPath(String topic) {
+  static String adminPath(String topic) {
     String full = TopicNames.full(topic);
     int scheme = full.indexOf("://");
     String[] parts = full.substring(scheme + 3).split("/", 3);
@@ -265,7 +269,8 @@ final class AdminReader implements BrokerStatisticsReader {
       }
       subscribed = true;
       view = view.withSpread(spread(subscription.at("type").text()));
-      backlog += subscription.at("msgBacklog").number().orElse(0);
+      long notDue = subscription.at("msgDelayed").number().orElse(0);
+      backlog += Math.max(0, subscription.at("msgBacklog").number().orElse(0) - notDue);
       unacked += subscription.at("unackedMessages").number().orElse(0);
       drainingKeys += subscription.at("drainingHashesCount").number().orElse(0);
       drainingUnacked += subscription.at("drainingHashesUnackedMessages").number().orElse(0);

@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar;
 
+import io.floatvalve.internal.admin.AdminHttp;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import java.time.Duration;
@@ -11,11 +12,12 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.PulsarClientException;
-import org.apache.pulsar.client.api.SubscriptionInitialPosition;
-import org.apache.pulsar.client.api.SubscriptionType;
+import org.apache.pulsar.client.api.Reader;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,10 +31,6 @@ import org.slf4j.LoggerFactory;
 final class Declarations {
   private static final Logger LOG = LoggerFactory.getLogger(Declarations.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
-
-  /** The subscription types that {@code seek} tries, the most common one first. */
-  private static final List<SubscriptionType> SEEK_TYPES =
-      List.of(SubscriptionType.Shared, SubscriptionType.Key_Shared, SubscriptionType.Failover);
 
   private final PulsarBroker broker;
   private final Queue<Declaration> pending = new ArrayDeque<>(); // guarded by this
@@ -73,6 +71,9 @@ final class Declarations {
         .exceptionallyCompose(
             failure -> {
               Throwable cause = Failures.cause(failure);
+              if (cause instanceof PulsarClientException.AuthorizationException) {
+                return createTopicAsReader(client, topic);
+              }
               boolean exists =
                   cause instanceof PulsarClientException.IncompatibleSchemaException
                       || cause instanceof PulsarClientException.ProducerBusyException
@@ -87,6 +88,21 @@ final class Declarations {
             });
   }
 
+  /** Needs only the permission to consume. A reader leaves no subscription behind. */
+  private static CompletableFuture<Void> createTopicAsReader(PulsarClient client, String topic) {
+    return client
+        .getPartitionsForTopic(topic, false)
+        .thenAccept(existing -> {})
+        .exceptionallyCompose(
+            missing ->
+                client
+                    .newReader()
+                    .topic(topic)
+                    .startMessageId(MessageId.latest)
+                    .createAsync()
+                    .thenCompose(Reader::closeAsync));
+  }
+
   /** Creates a subscription if it does not exist. It begins at the earliest message. */
   void declareSubscription(String topicName, String subscription) {
     String topic = TopicNames.persistent(topicName);
@@ -99,49 +115,9 @@ final class Declarations {
    * Moves a subscription to the first message that was published at {@code publishTime} or later.
    * Waits for the broker, and throws if it cannot be reached.
    */
-  void seek(String topicName, String subscription, Instant publishTime) {
-    String topic = TopicNames.persistent(topicName);
-    Declaration seek =
-        new Declaration(
-            "move subscription " + subscription + " of " + topicName,
-            client -> seek(client, topic, subscription, publishTime, 0));
-    run(seek);
-  }
-
-  /**
-   * Opens a consumer to change the position of a subscription. Tries one subscription type after
-   * another, because all consumers of a subscription must use the same type.
-   */
-  private static CompletableFuture<?> seek(
-      PulsarClient client, String topic, String subscription, Instant time, int type) {
-    return client
-        .newConsumer()
-        .topic(topic)
-        .subscriptionName(subscription)
-        .subscriptionType(SEEK_TYPES.get(type))
-        .subscriptionInitialPosition(SubscriptionInitialPosition.Earliest)
-        .startPaused(true)
-        .subscribeAsync()
-        .thenCompose(
-            consumer ->
-                consumer
-                    .seekAsync(time.toEpochMilli())
-                    .handle((nothing, failure) -> failure)
-                    .thenCompose(
-                        failure ->
-                            consumer
-                                .closeAsync()
-                                .thenCompose(
-                                    nothing ->
-                                        failure == null
-                                            ? CompletableFuture.<Void>completedFuture(null)
-                                            : CompletableFuture.failedFuture(failure))))
-        .exceptionallyCompose(
-            failure ->
-                Failures.cause(failure) instanceof PulsarClientException.ConsumerBusyException
-                        && type + 1 < SEEK_TYPES.size()
-                    ? seek(client, topic, subscription, time, type + 1).thenApply(done -> null)
-                    : CompletableFuture.failedFuture(failure));
+  void seek(String topicName, String subscription, Instant publishTime, @Nullable AdminHttp admin) {
+    Seek seek = new Seek(TopicNames.persistent(topicName), subscription, publishTime, admin);
+    run(new Declaration("move subscription " + subscription + " of " + topicName, seek::run));
   }
 
   private void declare(String what, Request request) {

@@ -9,6 +9,7 @@ import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
 import java.time.Instant;
 import org.apache.pulsar.client.api.Schema;
+import org.jspecify.annotations.Nullable;
 
 /** Publishers, consumers and declarations on one Pulsar cluster. */
 final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMessaging {
@@ -17,14 +18,17 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
 
   private final PulsarBroker broker;
   private final String name;
+  private final @Nullable AdminReader admin;
 
   DefaultPulsarMessaging(MessagingBuilder settings, PulsarBroker broker) {
     super(broker, settings.common);
     this.broker = broker;
     this.name = settings.name == null ? broker.describe() : settings.name;
     String adminUrl = settings.adminUrl;
-    if (adminUrl != null) {
-      useStatisticsReader(AdminReader.of(adminUrl, broker.settings(), ADMIN_INTERVAL));
+    this.admin =
+        adminUrl == null ? null : AdminReader.of(adminUrl, broker.settings(), ADMIN_INTERVAL);
+    if (admin != null) {
+      useStatisticsReader(admin);
     }
     broker.declarations().onRefused(this::reportRefusedDeclaration);
     broker.connect(CONNECT_INTERVAL, this::reportUnreachable, this::reportReachable);
@@ -99,6 +103,8 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
 
   @Override
   public void seek(String topic, String subscription, Instant publishTime) {
-    broker.declarations().seek(topic, subscription, publishTime);
+    broker
+        .declarations()
+        .seek(topic, subscription, publishTime, admin == null ? null : admin.http());
   }
 }

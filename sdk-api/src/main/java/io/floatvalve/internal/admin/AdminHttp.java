@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class AdminHttp {
   private static final int MAX_BYTES = 8 << 20;
   private static final int OK = 200;
+  private static final int NO_CONTENT = 204;
   private static final int MAX_REDIRECTS = 3;
   private static final Set<Integer> REDIRECT_CODES = Set.of(301, 302, 307, 308);
 
@@ -128,26 +129,38 @@ public final class AdminHttp {
    *     URL and the reason
    */
   public CompletableFuture<Json> get(String path) {
+    return request("GET", path, OK)
+        .thenApply(
+            body -> {
+              try {
+                return Json.parse(body);
+              } catch (IllegalArgumentException e) {
+                throw failure("GET", path, String.valueOf(e.getMessage()));
+              }
+            });
+  }
 
+  /** Like {@link #get}, for a POST request. Neither it nor its response has a body. */
+  public CompletableFuture<Void> post(String path) {
+    return request("POST", path, NO_CONTENT).thenAccept(body -> {});
+  }
+
+  private CompletableFuture<String> request(String method, String path, int expectedStatus) {
     AtomicReference<CompletableFuture<?>> currentRequest = new AtomicReference<>();
     return CompletableFuture.completedFuture(URI.create(base + path))
-        .thenCompose(target -> send(target, secret(), MAX_REDIRECTS, currentRequest))
+        .thenCompose(target -> send(method, target, secret(), MAX_REDIRECTS, currentRequest))
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
         .handle(
             (response, error) -> {
               if (error != null) {
                 CompletableFuture<?> pending = currentRequest.get();
                 boolean unused = pending != null && pending.cancel(true);
-                throw failure(path, describe(error));
+                throw failure(method, path, describe(error));
               }
-              if (response.statusCode() != OK) {
-                throw failure(path, describe(response.statusCode()));
+              if (response.statusCode() != expectedStatus) {
+                throw failure(method, path, describe(response.statusCode()));
               }
-              try {
-                return Json.parse(response.body());
-              } catch (IllegalArgumentException e) {
-                throw failure(path, String.valueOf(e.getMessage()));
-              }
+              return response.body();
             });
   }
 
@@ -188,12 +201,16 @@ public final class AdminHttp {
   }
 
   private CompletableFuture<HttpResponse<String>> send(
+      String method,
       URI target,
       String secret,
       int redirects,
       AtomicReference<CompletableFuture<?>> currentRequest) {
     HttpRequest.Builder request =
-        HttpRequest.newBuilder(target).timeout(timeout).header("Accept", "application/json");
+        HttpRequest.newBuilder(target)
+            .method(method, HttpRequest.BodyPublishers.noBody())
+            .timeout(timeout)
+            .header("Accept", "application/json");
     if (!secret.isEmpty()) {
       request.header("Authorization", secret);
     }
@@ -207,7 +224,11 @@ public final class AdminHttp {
             return CompletableFuture.completedFuture(response);
           }
           return send(
-              redirectTarget(target, response, secret), secret, redirects - 1, currentRequest);
+              method,
+              redirectTarget(target, response, secret),
+              secret,
+              redirects - 1,
+              currentRequest);
         });
   }
 
@@ -251,8 +272,8 @@ public final class AdminHttp {
     }
   }
 
-  private CompletionException failure(String path, String why) {
-    return new CompletionException(new IOException("GET " + base + path + ": " + why));
+  private CompletionException failure(String method, String path, String why) {
+    return new CompletionException(new IOException(method + " " + base + path + ": " + why));
   }
 
   @Override

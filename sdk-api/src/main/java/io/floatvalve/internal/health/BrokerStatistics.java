@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *     http://localhost:8080}
  * @param age how old the statistics are
  * @param spread how the broker distributes messages to consumers
- * @param backlog all messages that are not acknowledged, whether they were delivered or not
+ * @param backlog all due messages that are not acknowledged, whether they were delivered or not
  * @param unacked messages that were delivered and are not acknowledged
  * @param unackedLimit how many unacknowledged messages a consumer may have before the broker stops
  *     delivering to it

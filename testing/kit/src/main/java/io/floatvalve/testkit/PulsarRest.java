@@ -29,6 +29,7 @@ public final class PulsarRest {
   private static final int NOT_FOUND = 404;
 
   private final String root;
+  private final String token; // empty for none
   private final HttpClient client =
       HttpClient.newBuilder()
           .version(HttpClient.Version.HTTP_1_1)
@@ -36,7 +37,17 @@ public final class PulsarRest {
           .build();
 
   PulsarRest(String adminUrl) {
-    root = adminUrl.replaceAll("/+$", "") + "/admin/v2/";
+    this(adminUrl.replaceAll("/+$", "") + "/admin/v2/", "");
+  }
+
+  private PulsarRest(String root, String token) {
+    this.root = root;
+    this.token = token;
+  }
+
+  /** Returns a client for a broker that requires a token. */
+  public PulsarRest withToken(String token) {
+    return new PulsarRest(root, token);
   }
 
   /** Creates a topic without partitions. */
@@ -141,7 +152,11 @@ public final class PulsarRest {
         json.isEmpty()
             ? HttpRequest.BodyPublishers.noBody()
             : HttpRequest.BodyPublishers.ofString(json, UTF_8);
-    return HttpRequest.newBuilder(URI.create(root + path))
+    HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(root + path));
+    if (!token.isEmpty()) {
+      request.header("Authorization", "Bearer " + token);
+    }
+    return request
         .method(method, body)
         .header("Content-Type", "application/json")
         .timeout(LIMIT)

@@ -1,0 +1,43 @@
+package io.floatvalve.pulsar;
+
+import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.pulsar.BrokerFixture.messaging;
+import static io.floatvalve.pulsar.BrokerFixture.messagingWithAdmin;
+import static io.floatvalve.pulsar.BrokerFixture.pulsarClient;
+import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Readings.findings;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarNode;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Diagnoses a consumer whose messages the broker must not deliver yet. */
+@NeedsPulsar
+@Timeout(120)
+final class DelayedBacklogTest {
+  @Test
+  @Tag("slow")
+  void backlogThatIsNotDue_isNoFinding(PulsarNode node) throws Exception {
+    String topic = topic("not-due");
+    try (PulsarMessaging messaging = messagingWithAdmin(node);
+        var producer = pulsarClient(node).newProducer().topic(topic).create()) {
+      for (int i = 0; i < 20; i++) {
+        producer.newMessage().value(new byte[1]).deliverAfter(1, TimeUnit.HOURS).send();
+      }
+      var unused = BrokerFixture.from(messaging, topic).start(delivery -> {});
+      await().atMost(TIMEOUT).until(() -> messaging.explain().contains("messages, unacknowledged"));
+
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .during(Duration.ofSeconds(7))
+          .untilAsserted(() -> assertThat(findings(messaging)).isEmpty());
+      assertThat(BrokerFixture.backlog(node, topic)).isEqualTo(20);
+    }
+  }
+}
