@@ -118,10 +118,7 @@ final class ClientSettings {
             .ioThreads(1)
             .enableTlsHostnameVerification(true)
             .allowTlsInsecureConnection(false);
-    if (token != null) {
-      b.authentication(AuthenticationFactory.token(token));
-    }
-    var unused = custom.applyTo(b);
+    var unused = custom.applyTo(b, this::setToken);
     enableStatistics(b);
     try {
       return b.memoryLimit(0, SizeUnit.BYTES).build();
@@ -129,6 +126,12 @@ final class ClientSettings {
       // `build` fails, for example, if the process has no free file descriptors. A later attempt
       // can succeed.
       throw new PulsarClientException(e);
+    }
+  }
+
+  private void setToken(ClientBuilder b) {
+    if (token != null) {
+      b.authentication(AuthenticationFactory.token(token));
     }
   }
 
@@ -202,7 +205,7 @@ final class ClientSettings {
   }
 
   private @Nullable Path path(String setting) {
-    return values.find(setting) instanceof String file ? Path.of(file) : null;
+    return values.find(setting) instanceof String file && !file.isBlank() ? Path.of(file) : null;
   }
 
   /** Returns the authentication plugin that the application has set, or null. */

@@ -32,6 +32,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -403,6 +404,44 @@ final class SecurityTest {
       proxy.cut(FaultProxy.Cut.RESET);
 
       await().atMost(TIMEOUT).until(() -> confirmed(publisher) && calls.get() > before);
+    }
+  }
+
+  @Test
+  void loadConf_keepsTheToken_orReplacesIt() throws Exception {
+    assertAccepted(tls(good, client -> client.loadConf(Map.of("numIoThreads", 2))));
+    Map<String, Object> login =
+        Map.of(
+            "authPluginClassName",
+            "org.apache.pulsar.client.impl.auth.AuthenticationToken",
+            "authParams",
+            "token:" + rootToken);
+    assertAccepted(
+        new Access(
+            node.serviceUrl(),
+            () -> "wrong",
+            client -> client.loadConf(login).loadConf(Map.of("numIoThreads", 2))));
+  }
+
+  @Test
+  void declare_needsOnlyThePermissionToConsume() {
+    var rest = node.rest().withToken(rootToken);
+    String namespace = "public/" + topic("readers");
+    rest.createNamespace(namespace);
+    rest.send("POST", "namespaces/" + namespace + "/permissions/reader", "[\"consume\"]");
+    String topic = "persistent://" + namespace + "/orders";
+    String token = PulsarTokens.issue("reader", ONE_DAY);
+    try (PulsarMessaging messaging =
+        new Access(node.serviceUrl(), () -> token, client -> {}).connect()) {
+      messaging.declare(topic);
+      messaging.declare(topic);
+
+      await().atMost(TIMEOUT).until(() -> rest.topicStats(topic).names("subscriptions").isEmpty());
+      assertThat(
+              catchThrowableOfType(
+                      BrokerException.class, () -> messaging.declare(topic("forbidden")))
+                  .kind())
+          .isEqualTo(Kind.REFUSED);
     }
   }
 }
