@@ -66,6 +66,7 @@ class DocumentationTest {
       import java.nio.file.Path;
       import java.time.*;
       import java.util.*;
+      import org.apache.pulsar.client.api.BatcherBuilder;
       import org.slf4j.Logger;
       import org.springframework.amqp.rabbit.annotation.RabbitListener;
       import org.springframework.amqp.rabbit.connection.CorrelationData;

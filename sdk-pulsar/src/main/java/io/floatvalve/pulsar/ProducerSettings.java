@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import org.apache.pulsar.client.api.BatcherBuilder;
 import org.apache.pulsar.client.api.HashingScheme;
 import org.apache.pulsar.client.api.MessageRoutingMode;
+import org.apache.pulsar.client.api.ProducerAccessMode;
 import org.apache.pulsar.client.api.ProducerBuilder;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.Schema;
@@ -28,6 +29,7 @@ final class ProducerSettings {
 
   private final @Nullable Schema<?> schema;
   private final NativeSettings<ProducerBuilder<?>> custom;
+  private volatile boolean opened;
 
   /**
    * Creates settings.
@@ -46,19 +48,35 @@ final class ProducerSettings {
    *
    * @param router chooses the partitions; null if the application has set another router
    * @param batching whether the producer combines messages into batches
+   * @param exclusive whether the producer has the topic for itself
    */
   record ConfiguredBuilder(
-      ProducerBuilder<byte[]> builder, @Nullable PartitionRouter router, boolean batching) {}
+      ProducerBuilder<byte[]> builder,
+      @Nullable PartitionRouter router,
+      boolean batching,
+      boolean exclusive,
+      PartitionProducers partitions) {}
+
+  /** Must be called when a producer was opened. Only the first one may fence other producers. */
+  void producerOpened() {
+    opened = true;
+  }
 
   ConfiguredBuilder configure(PulsarClient client, String topic) {
     ProducerBuilder<byte[]> b = client.newProducer(EncodedSchema.of(schema));
     b.batchingMaxPublishDelay(BATCH_DELAY.toMillis(), TimeUnit.MILLISECONDS)
         .batchingMaxMessages(BATCH_MESSAGES)
-        .batchingMaxBytes(BATCH_BYTES)
-        // A batch must contain only one key, because a Key_Shared subscription never splits a
-        // batch.
-        .batcherBuilder(BatcherBuilder.KEY_BASED);
-    NativeSettings.Values set = custom.applyTo(b);
+        .batchingMaxBytes(BATCH_BYTES);
+    // A batch must contain only one key, because a Key_Shared subscription never splits a batch.
+    NativeSettings.Values set =
+        custom.applyTo(b, defaults -> defaults.batcherBuilder(BatcherBuilder.KEY_BASED));
+    ProducerAccessMode access = set.get("accessMode", ProducerAccessMode.Shared);
+    boolean exclusive = access != ProducerAccessMode.Shared;
+    if (opened && access == ProducerAccessMode.ExclusiveWithFencing) {
+      b.accessMode(ProducerAccessMode.Exclusive);
+    }
+    PartitionProducers partitions = new PartitionProducers();
+    b.intercept(partitions);
     boolean chunking = set.get("enableChunking", false);
     // Pulsar's client does not allow chunking together with batching.
     boolean batching = !chunking && set.get("enableBatching", true);
@@ -70,7 +88,7 @@ final class ProducerSettings {
         .maxPendingMessages(0)
         .sendTimeout(0, TimeUnit.MILLISECONDS);
     if (set.has("messageRouter")) {
-      return new ConfiguredBuilder(b, null, batching);
+      return new ConfiguredBuilder(b, null, batching, exclusive, partitions);
     }
     PartitionRouter router =
         new PartitionRouter(
@@ -79,6 +97,6 @@ final class ProducerSettings {
             batching,
             set.duration("batchingMaxPublishDelay", BATCH_DELAY).toMillis());
     b.messageRoutingMode(MessageRoutingMode.CustomPartition).messageRouter(router);
-    return new ConfiguredBuilder(b, router, batching);
+    return new ConfiguredBuilder(b, router, batching, exclusive, partitions);
   }
 }

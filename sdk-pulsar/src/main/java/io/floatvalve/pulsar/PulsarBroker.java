@@ -149,8 +149,10 @@ final class PulsarBroker implements Broker {
           ProducerSettings.ConfiguredBuilder configured = settings.configure(client, topic);
           CompletableFuture<Producer<byte[]>> opening = configured.builder().createAsync();
           try {
+            Producer<byte[]> producer = connectionCheck.await(opening, deadline);
+            settings.producerOpened();
             return new TopicProducer(
-                connectionCheck.await(opening, deadline),
+                producer,
                 configured,
                 () -> client.getPartitionsForTopic(topic, false),
                 listener,

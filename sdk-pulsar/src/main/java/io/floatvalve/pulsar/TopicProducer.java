@@ -1,7 +1,6 @@
 package io.floatvalve.pulsar;
 
 import io.floatvalve.Message;
-import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.PublishLink;
 import java.time.Duration;
 import java.util.Arrays;
@@ -18,6 +17,7 @@ import java.util.function.Supplier;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.MessageIdAdv;
 import org.apache.pulsar.client.api.Producer;
+import org.apache.pulsar.client.api.PulsarClientException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,24 +39,18 @@ final class TopicProducer implements PublishLink {
    * Pulsar's client reports confirms one by one. This class collects them and passes them to the
    * engine together, because each call needs the engine's lock and wakes the thread that sends.
    * When the last unconfirmed message is confirmed, the engine is called at once.
-   *
-   * Pulsar's client does not report a lost connection. So `checkConnection` regularly asks the
-   * producer whether it is connected, and when it was last disconnected.
    */
   private static final Logger LOG = LoggerFactory.getLogger(TopicProducer.class);
   private static final long CHECK_MILLIS = 50;
   private static final long CLOSE_DELAY_MILLIS = 50;
   private static final int FIRST_LENGTH = 64;
-  private static final long ASK_BROKER_AFTER_NANOS = TimeUnit.SECONDS.toNanos(2);
-  // How long the producer may be disconnected before it is closed, if all messages are confirmed.
-  private static final long GIVE_UP_IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
-  // How long the producer may be disconnected before it is closed, if messages are unconfirmed.
-  private static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final Producer<byte[]> producer;
   private final @Nullable PartitionRouter router; // null if the application has set another router
   private final boolean batching;
-  private final Supplier<CompletableFuture<?>> lookup;
+  private final boolean exclusive;
+  private final PartitionProducers partitions;
+  private final ProducerWatch watch;
   private final Listener listener;
   private final ScheduledExecutorService scheduler;
   private final Future<?> connectionCheck;
@@ -74,11 +68,7 @@ final class TopicProducer implements PublishLink {
   private final Runnable reportConfirms = this::reportConfirms;
   private volatile long sent;
   private volatile boolean closed;
-  // The following four fields are used only by `checkConnection`.
-  private boolean connected = true;
-  private long disconnectedMillis;
-  private long disconnectedNanos;
-  private boolean askedBroker;
+  private volatile boolean fenced;
 
   /**
    * Creates a publisher for one topic.
@@ -94,10 +84,11 @@ final class TopicProducer implements PublishLink {
     this.producer = producer;
     this.router = configured.router();
     this.batching = configured.batching();
-    this.lookup = lookup;
+    this.exclusive = configured.exclusive();
+    this.partitions = configured.partitions();
+    this.watch = new ProducerWatch(producer, configured, lookup, listener);
     this.listener = listener;
     this.scheduler = scheduler;
-    this.disconnectedMillis = producer.getLastDisconnectedTimestamp();
     this.connectionCheck =
         scheduler.scheduleWithFixedDelay(
             this::checkConnection, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
@@ -112,17 +103,32 @@ final class TopicProducer implements PublishLink {
   public void send(long sequence, Message message) {
     long sentMillis = System.currentTimeMillis();
     sent = sequence;
+    CompletableFuture<MessageId> answer =
+        MessageMapper.toPulsar(producer.newMessage(), message).sendAsync();
+    Producer<?> partition = partitions.lastUsedOr(producer);
     var unused =
-        MessageMapper.toPulsar(producer.newMessage(), message)
-            .sendAsync()
-            .whenComplete((id, failure) -> handleAnswer(sequence, sentMillis, id, failure));
+        answer.whenComplete(
+            (id, failure) -> handleAnswer(partition, sequence, sentMillis, id, failure));
+    if (watch.hasUnavailablePartitions() && !partition.isConnected()) {
+      listener.buffered(sequence);
+    }
+  }
+
+  @Override
+  public boolean isUnavailable(int partition) {
+    return partitions.isDisconnected(producer.getTopic() + "-partition-" + partition);
+  }
+
+  @Override
+  public boolean isExclusive() {
+    return exclusive;
   }
 
   @Override
   public int partition(Message message) {
-    int partitions = router == null ? 0 : producer.getNumOfPartitions();
-    return partitions > 0 && router != null
-        ? router.choose(message.key(), partitions, System.nanoTime())
+    int count = router == null ? 0 : producer.getNumOfPartitions();
+    return count > 0 && router != null
+        ? router.choose(message.key(), count, System.nanoTime())
         : -1;
   }
 
@@ -166,7 +172,11 @@ final class TopicProducer implements PublishLink {
    * sends the message. Exceptions are logged here, because Pulsar's client ignores them.
    */
   private void handleAnswer(
-      long sequence, long sentMillis, @Nullable MessageId id, @Nullable Throwable failure) {
+      Producer<?> partition,
+      long sequence,
+      long sentMillis,
+      @Nullable MessageId id,
+      @Nullable Throwable failure) {
     boolean allAnswered = answered.incrementAndGet() >= sent;
     if (closed) {
       return;
@@ -174,10 +184,10 @@ final class TopicProducer implements PublishLink {
     try {
       if (failure != null || id == null) {
         reportConfirms();
-        handleFailure(sequence, mayHaveArrived(sentMillis), Failures.cause(failure));
+        handleFailure(sequence, mayHaveArrived(partition, sentMillis), Failures.cause(failure));
       } else if (!isDuplicate(id)) {
         collectConfirm(sequence, id, allAnswered);
-      } else if (sentMillis < producer.getLastDisconnectedTimestamp()) {
+      } else if (sentMillis < partition.getLastDisconnectedTimestamp()) {
         reportConfirms();
         listener.confirmed(sequence, false, id);
       } else {
@@ -250,7 +260,12 @@ final class TopicProducer implements PublishLink {
       case REFUSED -> reportRefused(sequence, mayHaveArrived, reason);
       case ALL_REFUSED -> {
         reportRefused(sequence, mayHaveArrived, reason);
-        closeSoon(reason);
+        if (cause instanceof PulsarClientException.ProducerFencedException) {
+          fenced = exclusive;
+          closeSoon(reason);
+        } else if (producer.getNumOfPartitions() <= 1) { // otherwise other partitions may work
+          closeSoon(reason);
+        }
       }
       case UNCLEAR -> listener.outcomeUnknown(sequence, reason);
     }
@@ -282,8 +297,8 @@ final class TopicProducer implements PublishLink {
    *
    * @param sentMillis when the message was first sent, in milliseconds since 1970
    */
-  private boolean mayHaveArrived(long sentMillis) {
-    return sentMillis <= producer.getLastDisconnectedTimestamp();
+  private static boolean mayHaveArrived(Producer<?> partition, long sentMillis) {
+    return sentMillis <= partition.getLastDisconnectedTimestamp();
   }
 
   private void checkConnection() {
@@ -291,50 +306,13 @@ final class TopicProducer implements PublishLink {
       return;
     }
     try {
-      boolean now = producer.isConnected();
-      long last = producer.getLastDisconnectedTimestamp();
-      if (connected && (!now || last != disconnectedMillis)) {
-        connected = false;
-        disconnectedNanos = System.nanoTime();
-        askedBroker = false;
-        listener.disconnected("lost the connection to " + producer.getTopic());
-      }
-      disconnectedMillis = last;
-      if (!connected && now) {
-        connected = true;
-        listener.reconnected();
-      } else if (!connected) {
-        // Pulsar's client does not report that it has stopped reconnecting, for example because the
-        // topic was deleted.
-        if (!askedBroker && System.nanoTime() - disconnectedNanos > ASK_BROKER_AFTER_NANOS) {
-          askedBroker = true;
-          findOutWhyReconnectingFails();
-        }
-        long limit = answered.get() >= sent ? GIVE_UP_IDLE_NANOS : GIVE_UP_NANOS;
-        if (System.nanoTime() - disconnectedNanos > limit) {
-          closeAfterFailure("could not reconnect to " + producer.getTopic());
-        }
+      String reasonToReplace = watch.check(answered.get() >= sent);
+      if (reasonToReplace != null) {
+        closeAfterFailure(reasonToReplace);
       }
     } catch (RuntimeException e) {
       LOG.warn("Checking the connection of {} failed", producer.getTopic(), e);
     }
-  }
-
-  /**
-   * Sends a request to the broker, to find out whether it refuses new connections. Pulsar's client
-   * reports only that the connection was lost.
-   */
-  private void findOutWhyReconnectingFails() {
-    var unused =
-        lookup
-            .get()
-            .whenComplete(
-                (topic, failure) -> {
-                  Throwable cause = failure == null ? null : Failures.cause(failure);
-                  if (cause != null && Failures.openFailureKind(cause) == Kind.REFUSED) {
-                    closeAfterFailure(Failures.describe(cause));
-                  }
-                });
   }
 
   /**
@@ -358,7 +336,11 @@ final class TopicProducer implements PublishLink {
     if (!closed && closedAfterFailure.compareAndSet(false, true)) {
       reportConfirms();
       closed = true;
-      listener.lost(false, reason);
+      if (fenced) {
+        listener.fenced(reason);
+      } else {
+        listener.lost(false, reason);
+      }
       var unused = closeProducer();
     }
   }

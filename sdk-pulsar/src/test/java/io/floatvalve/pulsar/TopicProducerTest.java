@@ -66,6 +66,7 @@ final class TopicProducerTest {
                   switch (method.getName()) {
                     case "newMessage" -> message();
                     case "isConnected" -> connected;
+                    case "getNumOfPartitions" -> 0;
                     case "getLastDisconnectedTimestamp" -> lostAtMillis;
                     case "getTopic", "getProducerName" -> "fake";
                     case "closeAsync" -> {
@@ -93,7 +94,8 @@ final class TopicProducerTest {
 
   @SuppressWarnings("NullAway") // the builder is only used to create the producer
   private static ProducerSettings.ConfiguredBuilder configuredBuilder(PartitionRouter router) {
-    return new ProducerSettings.ConfiguredBuilder(null, router, true);
+    return new ProducerSettings.ConfiguredBuilder(
+        null, router, true, false, new PartitionProducers());
   }
 
   private TopicProducer link() {

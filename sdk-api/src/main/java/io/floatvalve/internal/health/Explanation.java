@@ -94,6 +94,14 @@ public record Explanation(
     };
   }
 
+  /** Returns a copy with one more problem, which explains the others. */
+  public Explanation withCause(Finding cause) {
+    List<Finding> all = new ArrayList<>(findings);
+    all.removeIf(each -> each.code().equals("stalled-for-unknown-reason"));
+    all.add(0, cause);
+    return new Explanation(displayName, broker, state, all, facts, parts);
+  }
+
   public boolean isHealthy() {
     return findings.isEmpty();
   }

@@ -8,6 +8,7 @@ import static io.floatvalve.internal.health.TextFormat.timeOrUnknown;
 import io.floatvalve.internal.health.PublisherSnapshot.Current;
 import io.floatvalve.internal.health.PublisherSnapshot.Recent;
 import io.floatvalve.internal.health.PublisherSnapshot.State;
+import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,6 +83,14 @@ final class PublisherRules {
   }
 
   private static Optional<Finding> notConnected(PublisherSnapshot s) {
+    if (s.current().refusal() == BrokerException.Kind.CLOSED) {
+      return Optional.of(
+          new Finding(
+              "not-connected",
+              s.current().lastLoss(),
+              List.of("this publisher sends nothing more"),
+              "close it, and open a new one when this process may write again"));
+    }
     return s.state() == State.RECOVERING
         ? Optional.of(
             CommonFindings.notConnected(

@@ -70,6 +70,9 @@ final class Admission {
       if (!engine.state().accepts()) {
         return new NotSent(message, Reason.CLOSED, engine + " is closed");
       }
+      if (engine.recovery().isFenced()) {
+        return new NotSent(message, Reason.CLOSED, engine.recovery().lastLoss());
+      }
       if (pending.deadlineNanos - pending.queuedNanos <= 0) {
         return delayCause.outcomeAfterTimeout(message);
       }
@@ -109,7 +112,8 @@ final class Admission {
   }
 
   private long usedBytes() {
-    return queue.bytes() + engine.recovery().latest().window().bytes();
+    ConfirmTracker channel = engine.recovery().latest();
+    return queue.bytes() + channel.window().bytes() + channel.outage().bytes();
   }
 
   /**

@@ -32,7 +32,7 @@ final class ChannelRecovery {
   private int attempt; // number of the next attempt; 0 after a channel has worked
   private long reopened;
   private String lastLoss = "";
-  private BrokerException.@Nullable Kind refusal; // why the broker refused the last attempt
+  private BrokerException.@Nullable Kind refusal; // of the last attempt; CLOSED after fencing
   private String reported = ""; // the last failure for which an event was reported
 
   ChannelRecovery(PublisherEngine engine, Condition loss) {
@@ -243,6 +243,34 @@ final class ChannelRecovery {
             + ". Floatvalve reconnects. Reason: "
             + detail);
     return true;
+  }
+
+  /** Gives all messages an outcome, and opens no further channel. */
+  void stopAfterFencing(ConfirmTracker channel, String cause) {
+    String detail = "fenced, because another producer has taken over the topic: " + cause;
+    engine.lock();
+    try {
+      channel.lost = true;
+      if (current != channel) {
+        return;
+      }
+      current = null;
+      loss.signalAll();
+      engine.changeState(PublisherState.Event.LOST);
+      lastLoss = detail;
+      refusal = BrokerException.Kind.CLOSED;
+      long unused = channel.endAllAttempts(Reason.CHANNEL_CLOSED, detail);
+      engine.decider().rejectQueued(detail, System.nanoTime());
+      engine.admission().wakeAll();
+    } finally {
+      engine.unlock();
+    }
+    engine.report(Event.Type.REFUSED_BY_BROKER, detail + ". This publisher sends nothing more.");
+  }
+
+  boolean isFenced() {
+    assert engine.holdsLock();
+    return refusal == BrokerException.Kind.CLOSED;
   }
 
   /** Closes a channel that may still be open, and opens another one. */

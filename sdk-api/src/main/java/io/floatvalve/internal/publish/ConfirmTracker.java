@@ -9,6 +9,8 @@ import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.PublishOutcome.Unknown;
 import io.floatvalve.internal.spi.PublishLink;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -32,6 +34,7 @@ final class ConfirmTracker implements PublishLink.Listener {
   private final PublisherEngine engine;
   private final InFlightWindow<PendingPublish> window;
   private final AdaptiveWindow adaptiveWindow;
+  private final PartitionOutage outage;
   private final AnswerCounts counts;
   private volatile @Nullable PublishLink link;
 
@@ -69,6 +72,7 @@ final class ConfirmTracker implements PublishLink.Listener {
     PublisherSettings settings = engine.settings();
     this.window = new InFlightWindow<>(settings.maxInFlight(), settings.memoryLimit());
     this.adaptiveWindow = new AdaptiveWindow(settings.maxInFlight());
+    this.outage = new PartitionOutage(settings);
     window.setLimit(adaptiveWindow.limit());
   }
 
@@ -83,6 +87,25 @@ final class ConfirmTracker implements PublishLink.Listener {
   InFlightWindow<PendingPublish> window() {
     assert engine.holdsLock();
     return window;
+  }
+
+  PartitionOutage outage() {
+    assert engine.holdsLock();
+    return outage;
+  }
+
+  /** Returns the sent messages that have no outcome yet. */
+  List<PendingPublish> undecided() {
+    assert engine.holdsLock();
+    List<PendingPublish> all = new ArrayList<>(outage.messages());
+    for (long s = window.oldest(); s < window.next(); s++) {
+      PendingPublish pending = window.get(s);
+      if (pending != null) {
+        all.add(pending);
+      }
+    }
+    all.removeIf(PendingPublish::decided);
+    return all;
   }
 
   /** Returns whether this message may be sent now. */
@@ -150,11 +173,7 @@ final class ConfirmTracker implements PublishLink.Listener {
   long expire(long now, String detail) {
     assert engine.holdsLock();
     long next = Long.MAX_VALUE;
-    for (long s = window.oldest(); s < window.next(); s++) {
-      PendingPublish pending = window.get(s);
-      if (pending == null || pending.decided()) {
-        continue;
-      }
+    for (PendingPublish pending : undecided()) {
       long left = pending.deadlineNanos - now;
       if (left > 0) {
         next = Math.min(next, left);
@@ -176,15 +195,20 @@ final class ConfirmTracker implements PublishLink.Listener {
     assert engine.holdsLock();
     long now = System.nanoTime();
     long count = 0;
-    PendingPublish pending = window.removeOldest(Long.MAX_VALUE);
+    PendingPublish pending = removeOldest();
     while (pending != null) {
       if (!pending.decided()) { // otherwise its timeout has already expired
         engine.decider().attemptEnded(pending, outcomeWithoutAnswer(pending, reason, detail), now);
         count++;
       }
-      pending = window.removeOldest(Long.MAX_VALUE);
+      pending = removeOldest();
     }
     return count;
+  }
+
+  private @Nullable PendingPublish removeOldest() {
+    PendingPublish buffered = outage.removeOldestBefore(window.oldest());
+    return buffered == null ? window.removeOldest(Long.MAX_VALUE) : buffered;
   }
 
   private static PublishOutcome outcomeWithoutAnswer(
@@ -218,7 +242,7 @@ final class ConfirmTracker implements PublishLink.Listener {
       if (!isCurrent(1)) {
         return;
       }
-      if (confirmed) {
+      if (confirmed || outage.isActive() || link().isExclusive()) {
         nackingSince = 0;
       } else if (nackingSince == 0) {
         nackingSince = now;
@@ -241,7 +265,7 @@ final class ConfirmTracker implements PublishLink.Listener {
       } else {
         PendingPublish pending = window.remove(sequence);
         if (pending == null) {
-          counts.answersForUnknownMessages++;
+          applyAnswerOutsideWindow(sequence, now, receipt, reason, confirmed);
         } else {
           applyAnswer(pending, now, receipt, reason, confirmed);
           latencyNanos += now - pending.sentNanos;
@@ -267,7 +291,7 @@ final class ConfirmTracker implements PublishLink.Listener {
       for (int i = 0; i < count; i++) {
         PendingPublish pending = window.remove(sequences[i]);
         if (pending == null) {
-          counts.answersForUnknownMessages++;
+          applyAnswerOutsideWindow(sequences[i], now, receipts[i], null, true);
         } else {
           applyAnswer(pending, now, receipts[i], null, true);
           latencyNanos += now - pending.sentNanos;
@@ -319,6 +343,20 @@ final class ConfirmTracker implements PublishLink.Listener {
       engine.throttling().checkForLimit(reason);
     }
     engine.decider().attemptEnded(pending, end, now);
+  }
+
+  private void applyAnswerOutsideWindow(
+      long sequence,
+      long now,
+      @Nullable Object receipt,
+      @Nullable String reason,
+      boolean confirmed) {
+    PendingPublish buffered = outage.remove(sequence);
+    if (buffered == null) {
+      counts.answersForUnknownMessages++;
+    } else {
+      applyAnswer(buffered, now, receipt, reason, confirmed);
+    }
   }
 
   /**
@@ -420,7 +458,8 @@ final class ConfirmTracker implements PublishLink.Listener {
         counts.answersOfOldChannels++;
         return;
       }
-      PendingPublish pending = window.remove(sequence);
+      PendingPublish pending =
+          window.get(sequence) == null ? outage.remove(sequence) : window.remove(sequence);
       if (pending == null) {
         counts.answersForUnknownMessages++;
       } else if (!pending.decided()) { // otherwise its timeout has already expired
@@ -464,6 +503,53 @@ final class ConfirmTracker implements PublishLink.Listener {
       engine.unlock();
     }
     engine.report(Event.Type.CONNECTED, "connected again");
+  }
+
+  @Override
+  public void partitionsUnavailable(String names) {
+    engine.lock();
+    try {
+      outage.begin(names, System.nanoTime());
+      while (window.size() > 0) { // the partitions of these messages are unknown
+        moveOutOfWindow(window.oldest());
+      }
+    } finally {
+      engine.unlock();
+    }
+  }
+
+  @Override
+  public void buffered(long sequence) {
+    engine.lock();
+    try {
+      if (outage.isActive()) {
+        moveOutOfWindow(sequence);
+      }
+    } finally {
+      engine.unlock();
+    }
+  }
+
+  private void moveOutOfWindow(long sequence) {
+    PendingPublish pending = window.remove(sequence);
+    if (pending != null) {
+      outage.add(sequence, pending);
+    }
+  }
+
+  @Override
+  public void partitionOutageEnded() {
+    engine.lock();
+    try {
+      outage.end();
+    } finally {
+      engine.unlock();
+    }
+  }
+
+  @Override
+  public void fenced(String detail) {
+    engine.recovery().stopAfterFencing(this, detail);
   }
 
   @Override

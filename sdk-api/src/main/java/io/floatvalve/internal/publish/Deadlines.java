@@ -39,7 +39,9 @@ final class Deadlines {
       String detail =
           "no confirm within "
               + settings.timeout()
-              + (engine.state().sends() ? "" : "; " + delayCause.describe());
+              + (engine.state().sends() && !channel.outage().isActive()
+                  ? ""
+                  : "; " + delayCause.describe());
       next = Math.min(next, channel.expire(now, detail));
     }
     nextNanos = now + Math.min(next, settings.timeout().toNanos());

@@ -35,9 +35,15 @@ final class DelayCause {
       case OPEN, CLOSING ->
           sending.isRateLimited()
               ? "a rate limit delays messages"
-              : engine.recovery().latest().window().size() + " messages are unconfirmed";
+              : describe(engine.recovery().latest());
       case CLOSED -> engine + " is closed";
     };
+  }
+
+  private static String describe(ConfirmTracker channel) {
+    return channel.outage().isActive()
+        ? channel.outage().describe()
+        : channel.window().size() + " messages are unconfirmed";
   }
 
   /** Returns the outcome of a message that was not sent before its timeout expired. */

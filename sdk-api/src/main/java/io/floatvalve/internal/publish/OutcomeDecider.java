@@ -5,6 +5,7 @@ import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Unconfirmed;
 import io.floatvalve.internal.util.Backoff;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +87,16 @@ final class OutcomeDecider {
     pending.returned = null;
     resent++;
     queue.addDelayed(pending);
+  }
+
+  /** Empties the send queue, because the publisher will never send again. */
+  void rejectQueued(String detail, long now) {
+    assert engine.holdsLock();
+    while (queue.size() > 0) {
+      PendingPublish pending =
+          queue.first() == null ? Objects.requireNonNull(queue.removeDelayed()) : queue.remove();
+      setOutcome(pending, new PublishOutcome.NotSent(pending.message, Reason.CLOSED, detail), now);
+    }
   }
 
   /** Sets the outcome of a message, but does not complete its future. See {@link #dispatch}. */

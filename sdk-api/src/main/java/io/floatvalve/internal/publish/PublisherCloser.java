@@ -1,7 +1,6 @@
 package io.floatvalve.internal.publish;
 
 import io.floatvalve.Event;
-import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,13 +55,7 @@ final class PublisherCloser {
     List<PendingPublish> unfinished = new ArrayList<>();
     engine.lock();
     try {
-      InFlightWindow<PendingPublish> window = engine.recovery().latest().window();
-      for (long s = window.oldest(); s < window.next(); s++) {
-        PendingPublish pending = window.get(s);
-        if (pending != null && !pending.decided()) {
-          unfinished.add(pending);
-        }
-      }
+      unfinished.addAll(engine.recovery().latest().undecided());
       queue.addAllTo(unfinished);
       publishers.outcomes().collectUnfinished(engine, unfinished);
     } finally {
@@ -193,16 +186,13 @@ final class PublisherCloser {
       long now = System.nanoTime();
       String detail = engine + " was closed; " + engine.delayCause().describe();
       last = engine.recovery().detach();
-      orderly = last != null && last.window().size() == 0 && engine.state().sends();
+      orderly =
+          last != null
+              && last.window().size() == 0
+              && last.outage().messages().isEmpty()
+              && engine.state().sends();
       engine.changeState(PublisherState.Event.CLOSED);
-      while (queue.first() != null) {
-        decideNotSent(queue.remove(), detail, now);
-      }
-      PendingPublish later = queue.removeDelayed();
-      while (later != null) {
-        decideNotSent(later, detail, now);
-        later = queue.removeDelayed();
-      }
+      engine.decider().rejectQueued(detail, now);
       if (last != null) {
         long unused = last.endAllAttempts(Reason.CLOSED, detail);
       }
@@ -221,9 +211,5 @@ final class PublisherCloser {
     }
     publishers.unregister(engine);
     closed.countDown();
-  }
-
-  private void decideNotSent(PendingPublish pending, String detail, long now) {
-    engine.decider().setOutcome(pending, new NotSent(pending.message, Reason.CLOSED, detail), now);
   }
 }

@@ -30,7 +30,8 @@ public final class PublisherEngine implements AutoCloseable {
    * or while code of the application runs. These threads use it: threads of the application that
    * publish, the sender thread, the client library's reader thread, and the timer.
    *
-   * A message without an outcome is either in the send queue or in the window of a channel. A
+   * A message without an outcome is either in the send queue or in a channel (its window or its PartitionOutage).
+   * A
    * message that timed out in the window has an outcome, but stays there until the broker answers.
    *
    * Some actions must not run under the lock: completing futures, waking threads and sending
@@ -304,6 +305,7 @@ public final class PublisherEngine implements AutoCloseable {
       queue.moveDelayedToFront(now);
       deadlines.expireMessages(now);
       admission.wakeIfNotFull();
+      sending.checkPartitionAgain();
       ConfirmTracker channel = channel();
       long oldestNanos = 0;
       if (channel != null) {
@@ -349,7 +351,10 @@ public final class PublisherEngine implements AutoCloseable {
    */
   private boolean isSilent(ConfirmTracker channel, long oldestNanos, long now) {
     long silence = Math.max(2 * timeoutNanos, MIN_SILENCE_NANOS);
-    return state.sends() && oldestNanos >= silence && now - channel.acceptingSince >= silence;
+    return state.sends()
+        && !channel.link().isExclusive()
+        && oldestNanos >= silence
+        && now - channel.acceptingSince >= silence;
   }
 
   private void reportStall(Duration stalled) {

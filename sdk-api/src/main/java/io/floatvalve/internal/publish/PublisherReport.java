@@ -2,6 +2,7 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.Explanation;
+import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.health.Peaks;
 import io.floatvalve.internal.health.PublisherSnapshot.Current;
 import io.floatvalve.internal.health.RateWatch;
@@ -10,6 +11,7 @@ import io.floatvalve.internal.rate.Usage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Reads the state and the counters of a publisher, for metrics and health checks. */
 final class PublisherReport {
@@ -113,26 +115,33 @@ final class PublisherReport {
     PublisherStatus status;
     Throttle throttle;
     Peaks peaks;
+    Optional<Finding> outage;
     engine.lock();
     try {
       status = status(now);
       throttle = throttling.throttle(now);
       peaks = throttling.peaks(now);
+      outage =
+          status.state() == PublisherStatus.State.OPEN
+              ? engine.recovery().latest().outage().finding()
+              : Optional.empty();
     } finally {
       engine.unlock();
     }
     BrokerStatistics view =
         publishers.statisticsReader().of(List.of(settings.address()), null, "").orElse(null);
-    return Explanation.of(
-        watch.snapshot(
-            status,
-            engine.toString(),
-            publishers.broker().describe(),
-            current(status),
-            publishers.longestPause(now),
-            throttle,
-            peaks,
-            view));
+    Explanation explanation =
+        Explanation.of(
+            watch.snapshot(
+                status,
+                engine.toString(),
+                publishers.broker().describe(),
+                current(status),
+                publishers.longestPause(now),
+                throttle,
+                peaks,
+                view));
+    return outage.map(explanation::withCause).orElse(explanation);
   }
 
   private Current current(PublisherStatus status) {

@@ -39,6 +39,7 @@ final class SendLoop {
   private boolean running;
   private boolean rateLimited; // the first message waits for a rate limit
   private long rateLimitedNanos; // when a message last had to wait for a rate limit
+  private boolean waitsForPartition; // the first message waits for an unavailable partition
   private boolean waiterArrived; // a thread began to wait for an outcome during this run
 
   // used only by the thread that is sending
@@ -113,6 +114,7 @@ final class SendLoop {
     return next != null
         && current != null
         && !rateLimited
+        && !waitsForPartition
         && engine.state().sends()
         && current.hasRoom(next);
   }
@@ -130,7 +132,7 @@ final class SendLoop {
       return; // the new channel needs a new run
     }
     channel = current;
-    int max = current.link().sendsImmediately() ? MAX_BATCH : 1;
+    int max = current.link().sendsImmediately() && !current.outage().isActive() ? MAX_BATCH : 1;
     long now = 0;
     while (batchSize < max && runMessages < MAX_RUN_MESSAGES && runBytes < MAX_RUN_BYTES) {
       PendingPublish next = nextToSend(current);
@@ -168,6 +170,14 @@ final class SendLoop {
             .decider()
             .attemptEnded(
                 next, new NotSent(next.message, Reason.INVALID, refusal), System.nanoTime());
+      } else if (current.outage().isFull() && mayBeUnavailable(current, next)) {
+        // A short outage, such as the move of a partition, must not fail messages.
+        if (next.partition == PendingPublish.NO_PARTITION
+            || !current.outage().isLong(System.nanoTime())) {
+          waitsForPartition = true;
+          return null;
+        }
+        reject(next, Reason.QUEUE_FULL, "too many messages wait; " + current.outage().describe());
       } else if (limits.isEmpty()) {
         return next;
       } else if (limits.needsLongerThan(next.deadlineNanos - System.nanoTime(), next, next.bytes)) {
@@ -181,11 +191,28 @@ final class SendLoop {
   private void rejectAsRateLimited(PendingPublish first) {
     String detail =
         "a rate limit would delay the message beyond its timeout of " + engine.settings().timeout();
+    reject(first, Reason.RATE_LIMITED, detail);
+  }
+
+  private void reject(PendingPublish first, Reason reason, String detail) {
     engine.dequeue();
     engine
         .decider()
-        .setOutcome(
-            first, new NotSent(first.message, Reason.RATE_LIMITED, detail), System.nanoTime());
+        .setOutcome(first, new NotSent(first.message, reason, detail), System.nanoTime());
+  }
+
+  private static boolean mayBeUnavailable(ConfirmTracker current, PendingPublish next) {
+    if (next.partition == PendingPublish.NO_PARTITION) {
+      next.partition = current.link().partition(next.message);
+    }
+    return next.partition == PendingPublish.NO_PARTITION
+        || current.link().isUnavailable(next.partition);
+  }
+
+  /** Lets the next run try a message that waits for its partition. Called by the timer. */
+  void checkPartitionAgain() {
+    assert engine.holdsLock();
+    waitsForPartition = false;
   }
 
   private static @Nullable String refusal(ConfirmTracker current, Message message) {

@@ -30,8 +30,8 @@ public interface PublishLink {
 
   /**
    * Chooses the partition of a message without using the network. Called once for each message
-   * before {@link #sendTo}, but only if a rate limit applies to each partition. Called by the same
-   * thread as {@link #send}.
+   * before {@link #sendTo}, but only if a rate limit applies to each partition, or a partition is
+   * unavailable. Called by the same thread as {@link #send}.
    *
    * @return the partition, from 0. The default is -1: there are no partitions, or the broker
    *     chooses
@@ -47,6 +47,20 @@ public interface PublishLink {
    */
   default void sendTo(int partition, long sequence, Message message) throws Exception {
     send(sequence, message);
+  }
+
+  /** Returns whether a {@linkplain #partition partition} is known to have no connection. */
+  default boolean isUnavailable(int partition) {
+    return false;
+  }
+
+  /**
+   * Returns whether this channel has the exclusive right to publish. The engine then keeps it even
+   * if the broker does not confirm, because a new channel cannot learn that another publisher has
+   * taken over.
+   */
+  default boolean isExclusive() {
+    return false;
   }
 
   /**
@@ -171,6 +185,25 @@ public interface PublishLink {
 
     /** The client library has reconnected. */
     void reconnected();
+
+    /**
+     * Some partitions have no connection, and the engine may continue to send. Called again when
+     * another one loses its connection.
+     *
+     * @param names the partitions, for the user
+     */
+    default void partitionsUnavailable(String names) {}
+
+    /** The client library buffers this message until its partition is available again. */
+    default void buffered(long sequence) {}
+
+    /** Ends {@link #partitionsUnavailable}: all partitions are connected, or none is. */
+    default void partitionOutageEnded() {}
+
+    /** Like {@link #lost}, but another publisher has taken over, so no channel may follow. */
+    default void fenced(String detail) {
+      lost(false, detail);
+    }
 
     /**
      * The channel was lost and cannot be used any more. This is called at most once, and no other

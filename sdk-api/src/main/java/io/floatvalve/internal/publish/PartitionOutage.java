@@ -1,0 +1,100 @@
+package io.floatvalve.internal.publish;
+
+import io.floatvalve.internal.health.Finding;
+import java.util.Collection;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The unconfirmed messages that the client library buffers for unavailable partitions. They are
+ * outside the {@link InFlightWindow}, so that they do not delay other partitions. Guarded by the
+ * engine's lock.
+ */
+final class PartitionOutage {
+  private static final int MAX_MESSAGES = 50_000;
+
+  private final NavigableMap<Long, PendingPublish> bySequence = new TreeMap<>();
+  private final long maxBytes;
+  private final long longOutageNanos;
+  private long bytes;
+  private @Nullable String partitions; // null if there is no outage
+  private long beganNanos;
+
+  PartitionOutage(PublisherSettings settings) {
+    // The other halves are left for the messages of the other partitions.
+    maxBytes = Math.max(1, settings.memoryLimit() / 2);
+    longOutageNanos = settings.timeout().toNanos() / 2;
+  }
+
+  void begin(String names, long now) {
+    if (partitions == null) {
+      beganNanos = now;
+    }
+    partitions = names;
+  }
+
+  /** Ends the outage. Its messages stay until the broker answers. */
+  void end() {
+    partitions = null;
+  }
+
+  boolean isActive() {
+    return partitions != null;
+  }
+
+  /** Returns whether no further message may be sent to an unavailable partition. */
+  boolean isFull() {
+    return isActive() && (bytes >= maxBytes || bySequence.size() >= MAX_MESSAGES);
+  }
+
+  /** Returns whether further waiting would endanger the timeouts of other messages. */
+  boolean isLong(long now) {
+    return now - beganNanos >= longOutageNanos;
+  }
+
+  void add(long sequence, PendingPublish pending) {
+    bySequence.put(sequence, pending);
+    bytes += pending.bytes;
+  }
+
+  @Nullable PendingPublish remove(long sequence) {
+    PendingPublish pending = bySequence.remove(sequence);
+    if (pending != null) {
+      bytes -= pending.bytes;
+    }
+    return pending;
+  }
+
+  /** Removes the oldest message if its sequence number is below the given one. */
+  @Nullable PendingPublish removeOldestBefore(long sequence) {
+    return bySequence.isEmpty() || bySequence.firstKey() >= sequence
+        ? null
+        : remove(bySequence.firstKey());
+  }
+
+  Collection<PendingPublish> messages() {
+    return bySequence.values();
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  String describe() {
+    return "no connection to " + partitions;
+  }
+
+  Optional<Finding> finding() {
+    return isActive()
+        ? Optional.of(
+            new Finding(
+                "partition-unavailable",
+                describe() + ", although a broker answers",
+                List.of("waiting messages: " + bySequence.size()),
+                "check its backlog quota, its other producers and the broker that owns it"))
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,116 @@
+package io.floatvalve.pulsar;
+
+import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.pulsar.BrokerFixture.messaging;
+import static io.floatvalve.pulsar.BrokerFixture.pulsarClient;
+import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
+import static io.floatvalve.testkit.Readings.findings;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.floatvalve.Codec;
+import io.floatvalve.Health;
+import io.floatvalve.PublishOutcome.Kind;
+import io.floatvalve.PublishOutcome.NotSent;
+import io.floatvalve.PublishOutcome.Reason;
+import io.floatvalve.Publisher;
+import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarNode;
+import java.time.Duration;
+import org.apache.pulsar.client.api.ProducerAccessMode;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A publisher with exclusive access never writes again after another producer has taken over. */
+@NeedsPulsar
+@Timeout(120)
+final class FencingTest {
+  private static Publisher<String> leader(
+      PulsarMessaging messaging, String topic, ProducerAccessMode mode) {
+    return messaging
+        .publisher(topic, Codec.text())
+        .resendUnconfirmed(true)
+        .configureProducer(producer -> producer.accessMode(mode))
+        .open();
+  }
+
+  private static void takeOverAndLeave(PulsarNode node, String topic) throws Exception {
+    try (var next =
+        pulsarClient(node)
+            .newProducer()
+            .topic(topic)
+            .accessMode(ProducerAccessMode.ExclusiveWithFencing)
+            .create()) {
+      next.send("new".getBytes(UTF_8));
+    }
+  }
+
+  private static void assertFenced(PulsarMessaging messaging, Publisher<String> old) {
+    assertThat(old.publishAsync("stale").join().kind()).isNotEqualTo(Kind.CONFIRMED);
+    assertThat(old.publishAsync("stale").join())
+        .isInstanceOfSatisfying(
+            NotSent.class,
+            outcome -> {
+              assertThat(outcome.reason()).isEqualTo(Reason.CLOSED);
+              assertThat(outcome.detail()).contains("fenced");
+            });
+    assertThat(messaging.health().status()).isEqualTo(Health.Status.DOWN);
+    assertThat(messaging.explain()).contains("fenced").doesNotContain("keeps trying");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Exclusive,0", "ExclusiveWithFencing,0", "ExclusiveWithFencing,2"})
+  void fencedPublisher_storesNothingMore(ProducerAccessMode mode, int partitions, PulsarNode node)
+      throws Exception {
+    String topic = topic("fenced");
+    if (partitions > 0) {
+      node.rest().createPartitionedTopic(topic, partitions);
+    }
+    try (PulsarMessaging messaging = messaging(node)) {
+      messaging.declareSubscription(topic, "s");
+      Publisher<String> old = leader(messaging, topic, mode);
+      old.publish("old");
+
+      takeOverAndLeave(node, topic);
+
+      assertFenced(messaging, old);
+      assertThat(stored(node, topic)).containsExactlyInAnyOrder("old", "new");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void afterAnOutage_onlyTheReplacedLeaderIsFenced(PulsarNode node) throws Exception {
+    String lost = topic("lost");
+    String kept = topic("kept");
+    try (FaultProxy proxy = node.openProxy();
+        PulsarMessaging messaging = messaging(proxy)) {
+      Publisher<String> replaced = leader(messaging, lost, ProducerAccessMode.ExclusiveWithFencing);
+      Publisher<String> unrivalled =
+          leader(messaging, kept, ProducerAccessMode.ExclusiveWithFencing);
+      replaced.publish("old");
+      unrivalled.publish("before");
+      proxy.refuse();
+      proxy.cut(FaultProxy.Cut.RESET);
+      takeOverAndLeave(node, lost);
+      // An idle producer with shared access is replaced after 5 seconds.
+      await()
+          .atMost(TIMEOUT)
+          .during(Duration.ofSeconds(6))
+          .until(() -> findings(messaging).contains("not-connected"));
+
+      proxy.accept();
+
+      unrivalled.publish("after");
+      assertFenced(messaging, replaced);
+      assertThat(stored(node, lost)).containsExactly("old", "new");
+      assertThat(stored(node, kept)).containsExactly("before", "after");
+    }
+  }
+}
