@@ -108,11 +108,7 @@ final class AmqpConnection {
    * because the broker closes the channel if a command fails. Waits for the broker.
    */
   <T> T onNewChannel(ChannelCommands<T> commands) throws IOException {
-    Channel channel = connection.createChannel();
-    if (channel == null) {
-      throw new IOException(
-          "all " + connection.getChannelMax() + " channels of the connection are in use");
-    }
+    Channel channel = newChannel();
     try {
       return commands.run(channel);
     } finally {
@@ -132,6 +128,15 @@ final class AmqpConnection {
       }
       return closing.text();
     }
+  }
+
+  Channel newChannel() throws IOException {
+    Channel channel = connection.createChannel();
+    if (channel == null) {
+      throw new IOException(
+          "all " + connection.getChannelMax() + " channels of the connection are in use");
+    }
+    return channel;
   }
 
   /** Returns the broker's major version, such as 3 for RabbitMQ 3.10.8; 0 if it is unknown. */

@@ -52,6 +52,14 @@ final class AmqpLimits {
     return text;
   }
 
+  /** Like {@link #requireShortString}, but also refuses an empty text. */
+  static String requireName(String what, String name) {
+    if (requireShortString(what, name).isEmpty()) {
+      throw new IllegalArgumentException(what + " must not be empty");
+    }
+    return name;
+  }
+
   /** Returns how many bytes a text takes in UTF-8. Allocates nothing. */
   static long utf8Bytes(String text) {
     long bytes = 0;

@@ -15,11 +15,16 @@ import java.net.ConnectException;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Describes and classifies the exceptions of RabbitMQ's client. */
 final class BrokerErrors {
+  private static final Pattern INEQUIVALENT =
+      Pattern.compile("PRECONDITION_FAILED - inequivalent arg '([^']+)'");
+
   private BrokerErrors() {}
 
   /** The reply code and text with which the broker closed a channel or connection. */
@@ -154,6 +159,41 @@ final class BrokerErrors {
         && closing.code() == AMQP.NOT_FOUND
         && (closing.text().contains("is down or inaccessible")
             || closing.text().contains("process is stopped by supervisor"));
+  }
+
+  /** Returns the flag or argument in which a declaration differs from what exists, or null. */
+  static @Nullable String inequivalentArgument(Throwable failure) {
+    CloseReason closing = closeReason(failure);
+    Matcher matcher = INEQUIVALENT.matcher(closing == null ? "" : closing.text());
+    return matcher.lookingAt() ? matcher.group(1) : null;
+  }
+
+  /** Returns the exception for a failed command, such as a declaration, with the remedy. */
+  static BrokerException commandFailure(String what, Throwable failure) {
+    return new BrokerException(
+        openFailureKind(failure),
+        "cannot " + what + ": " + detail(failure) + remedy(failure),
+        failure);
+  }
+
+  private static String remedy(Throwable failure) {
+    CloseReason closing = closeReason(failure);
+    if (closing == null || failure instanceof BrokerException || isQueueUnavailable(failure)) {
+      return "";
+    }
+    if (inequivalentArgument(failure) != null) {
+      return ". Declare it with the settings that it has, or use it without a declaration";
+    }
+    if (closing.code() == AMQP.ACCESS_REFUSED && closing.text().contains("refused for user")) {
+      return ". Grant the permission: configure to declare or delete; write on the queue and read"
+          + " on the exchange to bind or unbind";
+    }
+    return switch (closing.code()) {
+      case AMQP.NOT_FOUND -> ". Declare it first, or correct the name";
+      case AMQP.RESOURCE_LOCKED ->
+          ". An exclusive queue belongs to one connection: use another name";
+      default -> "";
+    };
   }
 
   /** Returns the {@link Kind} of the exception for a failed attempt to connect. */

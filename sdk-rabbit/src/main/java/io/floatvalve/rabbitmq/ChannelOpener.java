@@ -103,6 +103,10 @@ abstract class ChannelOpener<L> {
     }
   }
 
+  final Declarations declarations() {
+    return declarations;
+  }
+
   final Channel newChannel(AmqpConnection openConnection) throws IOException {
     Channel channel = openConnection.clientConnection().createChannel();
     if (channel == null) {

@@ -1,55 +1,44 @@
 package io.floatvalve.rabbitmq;
 
 import com.rabbitmq.client.AMQP;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.StartupWait;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Map;
-import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BiConsumer;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates queues and exchanges for the application, in the order in which it declares them. While
- * the broker cannot be reached, this class stores the declarations. It sends them before the next
- * channel is opened. Thread-safe.
+ * Changes queues, exchanges and bindings for the application. Each change that the broker accepts
+ * enters the {@link Topology}. Thread-safe.
  */
 final class Declarations {
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  /** Is notified of declarations for which the application does not wait. */
+  interface Listener {
+    /** The broker has refused a declaration. If {@code retried}, it is sent again. */
+    default void refused(String what, BrokerException failure, boolean retried) {}
 
-  /** Sends the commands that create a queue or an exchange. */
-  private interface DeclareCommands {
-    void run(AmqpConnection connection) throws IOException;
+    /** A declaration has succeeded, or is no longer needed. */
+    default void resolved(String what) {}
   }
 
-  private record Declaration(String what, DeclareCommands commands, CompletableFuture<Void> done) {}
-
-  private final SharedConnection connections;
-  private final Queue<Declaration> stored = new ConcurrentLinkedQueue<>();
-  // Held during I/O, so that no channel is opened before the declarations. Only threads that
-  // connect, declare or open a channel take it, never those of the application.
-  private final ReentrantLock sendLock = new ReentrantLock();
+  private final Topology topology = new Topology();
+  private final DeclarationSender sender;
+  // Unlike the topology, this includes queues whose declaration still waits for the broker.
   private final Map<String, RabbitQueue> declared = new ConcurrentHashMap<>();
-  private volatile BiConsumer<String, BrokerException> onRefused = (what, failure) -> {};
 
   Declarations(SharedConnection connections) {
-    this.connections = connections;
+    this.sender = new DeclarationSender(connections, topology);
   }
 
-  /**
-   * Sets a function that reports refused declarations. It is called only if the application no
-   * longer waits for the result.
-   *
-   * @param listener receives a description of the declaration, and the broker's error
-   */
-  void onRefused(BiConsumer<String, BrokerException> listener) {
-    onRefused = listener;
+  void setListener(Listener listener) {
+    sender.setListener(listener);
   }
 
   /** Returns the application's declaration of a queue, or null if there is none. */
@@ -58,56 +47,128 @@ final class Declarations {
   }
 
   void declareQueueIfMissing(String name, StartupWait startup) {
-    RabbitQueue quorum = RabbitQueue.quorum(name);
-    declare(
-        "declare queue '" + name + "'",
+    RabbitQueue queue = RabbitQueue.quorum(name);
+    sender.submit(
+        "declare " + queue,
+        startup,
         connection -> {
-          if (!exists(connection, name)) {
-            createQueueUnlessUnavailable(connection, withoutDeliveryLimit(connection, quorum));
-          }
-        },
-        startup);
-  }
-
-  /**
-   * Returns the declaration of a quorum queue without a delivery limit. RabbitMQ 4 has a default
-   * limit, and would drop a message after 21 deliveries. The argument -1 switches the limit off.
-   * RabbitMQ 3 has no default limit, and would drop messages because of this argument.
-   */
-  private static RabbitQueue withoutDeliveryLimit(AmqpConnection connection, RabbitQueue queue) {
-    return connection.majorVersion() >= 4 ? queue.argument("x-delivery-limit", -1) : queue;
-  }
-
-  void declareQueue(RabbitQueue queue, StartupWait startup) {
-    declare("declare " + queue, connection -> createQueue(connection, queue), startup);
-    declared.put(queue.name(), queue);
-  }
-
-  void declareExchange(String name, String type, StartupWait startup) {
-    declare(
-        "declare exchange '" + name + "'",
-        connection -> connection.onNewChannel(channel -> channel.exchangeDeclare(name, type, true)),
-        startup);
-  }
-
-  private static void createQueue(AmqpConnection connection, RabbitQueue queue) throws IOException {
-    connection.onNewChannel(
-        channel -> {
-          queue.declare(channel);
-          return true;
+          queue.createIfMissing(connection);
+          topology.addIfMissing(queue);
         });
   }
 
-  /** Creates a queue. Does nothing if the queue exists on a node that has stopped. */
-  private static void createQueueUnlessUnavailable(AmqpConnection connection, RabbitQueue queue)
-      throws IOException {
+  void declareQueue(RabbitQueue queue, StartupWait startup) {
+    sender.submit(
+        "declare " + queue,
+        startup,
+        connection -> {
+          topology.add(queue.create(connection));
+          for (Binding each : queue.bindings()) {
+            createBinding(each, connection);
+          }
+        });
+    declared.put(queue.name(), queue);
+  }
+
+  void declareExchangeIfMissing(RabbitExchange exchange, StartupWait startup) {
+    sender.submit(
+        "declare " + exchange,
+        startup,
+        connection -> topology.addIfMissing(exchange.createIfMissing(connection)));
+  }
+
+  void declareExchange(RabbitExchange exchange, StartupWait startup) {
+    sender.submit(
+        "declare " + exchange,
+        startup,
+        connection -> {
+          exchange.create(connection);
+          topology.add(exchange);
+        });
+  }
+
+  void bind(Binding binding, StartupWait startup) {
+    sender.submit(
+        "create " + binding,
+        startup,
+        connection -> {
+          if (topology.isLeftToConsumers(binding.queue()) && !exists(connection, binding.queue())) {
+            // After an outage, this binding can come before the consumer that restores the queue.
+            topology.add(binding);
+          } else {
+            createBinding(binding, connection);
+          }
+        });
+  }
+
+  private void createBinding(Binding binding, AmqpConnection connection) throws IOException {
+    sender.restoreIfSelfDeleting(Address.exchange(binding.exchange(), ""), connection);
+    binding.create(connection);
+    topology.add(binding);
+  }
+
+  void unbind(Binding binding, StartupWait startup) {
+    sender.submit(
+        "remove " + binding,
+        startup,
+        connection -> {
+          binding.remove(connection);
+          topology.remove(binding);
+        });
+  }
+
+  void deleteQueue(String name, StartupWait startup) {
+    sender.submit(
+        "delete queue '" + name + "'",
+        startup,
+        connection -> {
+          connection.onNewChannel(channel -> channel.queueDelete(name));
+          topology.removeQueue(name);
+        });
+    declared.remove(name);
+  }
+
+  void deleteExchange(String name, StartupWait startup) {
+    sender.submit(
+        "delete exchange '" + name + "'",
+        startup,
+        connection -> {
+          connection.onNewChannel(channel -> channel.exchangeDelete(name));
+          topology.removeExchange(name);
+        });
+  }
+
+  /** Restores the topology and sends what is stored. Throws if the broker cannot be reached. */
+  void sendStoredDeclarations() {
+    sender.sendStored();
+  }
+
+  /** Like {@link #sendStoredDeclarations}, but with a timeout, for a thread of the application. */
+  void awaitStoredDeclarations() {
+    FutureTask<Boolean> sent = new FutureTask<>(sender::sendStored, true);
+    Threads.start("floatvalve-rabbit-declare", sent);
     try {
-      createQueue(connection, queue);
-    } catch (IOException e) {
-      if (!BrokerErrors.isQueueUnavailable(e)) {
-        throw e;
-      }
+      sent.get(DeclarationSender.TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      throw e.getCause() instanceof BrokerException known
+          ? known
+          : new BrokerException(Kind.UNREACHABLE, BrokerErrors.detail(e), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new BrokerException(Kind.UNREACHABLE, "interrupted while waiting", e);
     }
+  }
+
+  /**
+   * Declares the queue of a consumer or the exchange of a publisher again, if it is one that the
+   * broker deletes by itself.
+   */
+  void restoreIfSelfDeleting(Address address, AmqpConnection connection) throws IOException {
+    RabbitQueue queue = address.kind() == Address.Kind.QUEUE ? find(address.name()) : null;
+    if (queue != null && queue.isAutoDelete()) {
+      topology.leaveToConsumers(queue.name());
+    }
+    sender.restoreIfSelfDeleting(address, connection);
   }
 
   /**
@@ -127,56 +188,6 @@ final class Declarations {
         return true; // the queue exists, and only another connection can use it
       }
       throw e;
-    }
-  }
-
-  private void declare(String description, DeclareCommands commands, StartupWait startup) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    stored.add(new Declaration(description, commands, done));
-    Threads.start("floatvalve-rabbit-declare", this::trySendStoredDeclarations);
-    startup.await(done);
-  }
-
-  /** Sends the stored declarations. If the broker cannot be reached, they stay stored. */
-  private void trySendStoredDeclarations() {
-    try {
-      sendStoredDeclarations();
-    } catch (BrokerException e) {
-      // The exception is ignored, because `RabbitBroker` reports to the application that the broker
-      // cannot be reached.
-    }
-  }
-
-  /** Sends the stored declarations. Throws an exception if the broker cannot be reached. */
-  void sendStoredDeclarations() {
-    if (stored.isEmpty() && !sendLock.isLocked()) {
-      return;
-    }
-    sendLock.lock();
-    try {
-      for (Declaration next = stored.peek(); next != null; next = stored.peek()) {
-        sendDeclaration(next);
-        stored.remove();
-      }
-    } finally {
-      sendLock.unlock();
-    }
-  }
-
-  private void sendDeclaration(Declaration next) {
-    try {
-      next.commands().run(connections.get(TIMEOUT));
-      next.done().complete(null);
-    } catch (IOException | RuntimeException e) {
-      Kind kind = BrokerErrors.openFailureKind(e);
-      if (kind == Kind.UNREACHABLE) {
-        throw new BrokerException(kind, "cannot " + next.what() + ": " + BrokerErrors.detail(e), e);
-      }
-      BrokerException refusal =
-          new BrokerException(kind, "cannot " + next.what() + ": " + BrokerErrors.detail(e), e);
-      if (!next.done().completeExceptionally(refusal)) {
-        onRefused.accept(next.what(), refusal);
-      }
     }
   }
 }

@@ -8,13 +8,16 @@ import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
+import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Publishers, consumers and declarations on one RabbitMQ broker or cluster. */
 final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMessaging {
   private static final Logger LOG = LoggerFactory.getLogger(DefaultRabbitMessaging.class);
+  private static final String DECLARATION_REFUSED = "declaration-refused";
   private static final String NOT_CONNECTED = "not-connected";
 
   private final RabbitBroker broker;
@@ -43,7 +46,7 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
               .withTls(settings::tls)
               .statisticsReader());
     }
-    broker.declarations().onRefused(this::reportRefusedDeclaration);
+    broker.declarations().setListener(new DeclarationReporter());
     broker.connectInBackground(this::reportConnectFailure, this::reportConnected);
   }
 
@@ -74,20 +77,27 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
     report(Event.Type.CONNECTED, name, "Connected to " + broker.describe(), null);
   }
 
-  private void reportRefusedDeclaration(String what, BrokerException failure) {
-    String problem = "The broker refused to " + what + ": " + failure.getMessage();
-    addProblem(
-        new Health.Finding(
-            "declaration-refused",
-            what,
-            problem,
-            "Correct the declaration or the queue, then restart the application."));
-    report(Event.Type.REFUSED_BY_BROKER, name, problem, failure);
+  private final class DeclarationReporter implements Declarations.Listener {
+    @Override
+    public void refused(String what, BrokerException failure, boolean retried) {
+      String problem = "The broker refused to " + what + ": " + failure.getMessage();
+      String advice =
+          retried
+              ? "Correct the cause on the broker. Floatvalve keeps trying."
+              : "Correct the declaration or the queue, then restart the application.";
+      addProblem(new Health.Finding(DECLARATION_REFUSED, what, problem, advice));
+      report(Event.Type.REFUSED_BY_BROKER, name, problem, failure);
+    }
+
+    @Override
+    public void resolved(String what) {
+      removeProblem(DECLARATION_REFUSED, what);
+    }
   }
 
   @Override
   public <T> PublisherBuilder<T> publisher(String queue, Codec<T> codec) {
-    return publisher(queue(queue), codec);
+    return publisher(queue(queue), false, codec);
   }
 
   @Override
@@ -98,7 +108,13 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
   @Override
   public <T> PublisherBuilder<T> exchangePublisher(
       String exchange, String routingKey, Codec<T> codec) {
-    return publisher(exchange(exchange, routingKey), codec);
+    return publisher(exchange(exchange, routingKey), false, codec);
+  }
+
+  @Override
+  public <T> PublisherBuilder<T> broadcastPublisher(
+      String exchange, String routingKey, Codec<T> codec) {
+    return publisher(exchange(exchange, routingKey), true, codec);
   }
 
   /** Creates the address of a queue. Throws if AMQP does not allow the name. */
@@ -112,9 +128,14 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
         AmqpLimits.requireShortString("routingKey", routingKey));
   }
 
-  private <T> PublisherBuilder<T> publisher(Address address, Codec<T> codec) {
+  private <T> PublisherBuilder<T> publisher(Address address, boolean broadcast, Codec<T> codec) {
     return new AbstractPublisherBuilder<T, PublisherBuilder<T>>(
         publishers(), address, codec, interceptor()) {
+      @Override
+      protected Object nativeSettings() {
+        return new Routing(address, broadcast);
+      }
+
       @Override
       protected int maxMessageBytes() {
         return maxMessageBytes;
@@ -144,9 +165,47 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
   }
 
   @Override
+  public void declare(RabbitExchange exchange) {
+    broker
+        .declarations()
+        .declareExchange(Objects.requireNonNull(exchange, "exchange"), startupWait());
+  }
+
+  @Override
   public void declareExchange(String name, String type) {
-    AmqpLimits.requireShortString("name", name);
-    AmqpLimits.requireShortString("type", type);
-    broker.declarations().declareExchange(name, type, startupWait());
+    broker.declarations().declareExchangeIfMissing(RabbitExchange.of(name, type), startupWait());
+  }
+
+  @Override
+  public void bind(String queue, String exchange, String routingKey, Map<String, ?> arguments) {
+    broker.declarations().bind(Binding.of(queue, exchange, routingKey, arguments), startupWait());
+  }
+
+  @Override
+  public void unbind(String queue, String exchange, String routingKey, Map<String, ?> arguments) {
+    broker.declarations().unbind(Binding.of(queue, exchange, routingKey, arguments), startupWait());
+  }
+
+  @Override
+  public void deleteQueue(String queue) {
+    broker.declarations().deleteQueue(AmqpLimits.requireName("queue", queue), startupWait());
+  }
+
+  @Override
+  public void deleteExchange(String exchange) {
+    broker
+        .declarations()
+        .deleteExchange(AmqpLimits.requireName("exchange", exchange), startupWait());
+  }
+
+  @Override
+  public long readyMessages(String queue) {
+    return broker.readyMessages(AmqpLimits.requireName("queue", queue));
+  }
+
+  @Override
+  public <T extends @Nullable Object> T withChannel(ChannelFunction<T> function) {
+    Objects.requireNonNull(function, "function");
+    return broker.withChannel(function);
   }
 }

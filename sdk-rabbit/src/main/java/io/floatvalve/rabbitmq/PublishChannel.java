@@ -28,9 +28,9 @@ final class PublishChannel implements PublishLink {
    */
   private record CachedValues(
       @Nullable String contentType, int priority, boolean persistent, boolean mandatory) {
-    boolean matches(Message message) {
+    boolean matches(Message message, boolean sentAsMandatory) {
       return message.persistent() == persistent
-          && message.mandatory() == mandatory
+          && sentAsMandatory == mandatory
           && message.priority() == priority
           && Objects.equals(message.contentType(), contentType);
     }
@@ -46,6 +46,7 @@ final class PublishChannel implements PublishLink {
   private final Channel channel;
   private final ConfirmHandler confirms;
   private final Address address;
+  private final Routing routing;
   private final long generation;
   private final WriteBuffer out;
   private final int frameMax;
@@ -61,12 +62,14 @@ final class PublishChannel implements PublishLink {
       Channel channel,
       ConfirmHandler confirms,
       Address address,
+      Routing routing,
       long generation)
       throws IOException {
     this.connection = connection;
     this.channel = channel;
     this.confirms = confirms;
     this.address = address;
+    this.routing = routing;
     this.generation = generation;
     this.out = connection.socket().output();
     this.frameMax = connection.clientConnection().getFrameMax();
@@ -102,44 +105,30 @@ final class PublishChannel implements PublishLink {
 
   @Override
   public void send(long sequence, Message message) throws IOException {
-    if (message.mandatory()) {
+    boolean mandatory = routing.isMandatory(message);
+    if (mandatory) {
       BIG_ENDIAN_LONG.set(sendId, 0, ConfirmHandler.sendId(generation, sequence));
       BIG_ENDIAN_LONG.set(sendId, Long.BYTES, System.currentTimeMillis());
     }
-    BasicProperties properties = properties(message);
+    BasicProperties properties = properties(message, mandatory);
     out.ignoreFlushes();
     try {
       channel.basicPublish(
-          exchange(address),
-          routingKey(message),
-          message.mandatory(),
-          properties,
-          message.payload());
+          exchange(address), routing.key(message), mandatory, properties, message.payload());
     } finally {
       out.allowFlushes();
     }
   }
 
-  /**
-   * Returns the routing key of a message. A message to an exchange can have its own routing key.
-   * For a queue, it is always the name of the queue.
-   */
-  private String routingKey(Message message) {
-    String keyOfMessage = message.routingKey();
-    return keyOfMessage == null || address.kind() == Address.Kind.QUEUE
-        ? address.routingKey()
-        : keyOfMessage;
-  }
-
-  private BasicProperties properties(Message message) {
+  private BasicProperties properties(Message message, boolean mandatory) {
     if (!MessageProperties.isPlain(message)) {
-      return MessageMapper.toAmqp(message, message.mandatory() ? sendId : null);
+      return MessageMapper.toAmqp(message, mandatory ? sendId : null);
     }
-    if (!cachedValues.matches(message)) {
+    if (!cachedValues.matches(message, mandatory)) {
       cachedValues =
           new CachedValues(
-              message.contentType(), message.priority(), message.persistent(), message.mandatory());
-      cachedProperties = MessageMapper.toAmqp(message, message.mandatory() ? sendId : null);
+              message.contentType(), message.priority(), message.persistent(), mandatory);
+      cachedProperties = MessageMapper.toAmqp(message, mandatory ? sendId : null);
     }
     return cachedProperties;
   }

@@ -9,12 +9,14 @@ import java.io.IOException;
 /** Opens a channel in confirm mode. */
 final class PublishChannelOpener extends ChannelOpener<PublishLink> {
   private final PublishRequest request;
+  private final Routing routing;
   private final ConfirmHandler confirms;
 
   PublishChannelOpener(
       SharedConnection sharedConnection,
       Declarations declarations,
       PublishRequest request,
+      Routing routing,
       ConfirmHandler confirms) {
     super(
         sharedConnection,
@@ -23,6 +25,7 @@ final class PublishChannelOpener extends ChannelOpener<PublishLink> {
         "publish to " + request.address(),
         request.timeout());
     this.request = request;
+    this.routing = routing;
     this.confirms = confirms;
   }
 
@@ -30,6 +33,7 @@ final class PublishChannelOpener extends ChannelOpener<PublishLink> {
   PublishLink open(AmqpConnection openConnection) throws IOException {
     String exchange = PublishChannel.exchange(request.address());
     if (!exchange.isEmpty()) {
+      declarations().restoreIfSelfDeleting(request.address(), openConnection);
       Channel probe = newChannel(openConnection);
       try {
         // The broker closes this separate channel if the exchange does not exist.
@@ -52,7 +56,7 @@ final class PublishChannelOpener extends ChannelOpener<PublishLink> {
       // This command enables confirms without that.
       channel.rpc(new AMQP.Confirm.Select.Builder().build());
       return new PublishChannel(
-          openConnection, channel, confirms, request.address(), request.generation());
+          openConnection, channel, confirms, request.address(), routing, request.generation());
     } catch (IOException | RuntimeException e) {
       confirms.stop();
       AmqpConnection.abort(channel);

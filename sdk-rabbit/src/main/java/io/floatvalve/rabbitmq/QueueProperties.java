@@ -33,7 +33,7 @@ record QueueProperties(QueueType type, Answer singleActive, Answer autoDelete) {
     return new QueueProperties(
         QueueType.named(String.valueOf(declared.arguments().getOrDefault(TYPE, "classic"))),
         Answer.of(Boolean.TRUE.equals(declared.arguments().get(SINGLE_ACTIVE))),
-        Answer.of(declared.isExclusive()));
+        Answer.of(declared.isAutoDelete()));
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.ShutdownSignalException;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
@@ -7,11 +9,14 @@ import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.rabbitmq.RabbitMessaging.ChannelFunction;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +35,7 @@ final class RabbitBroker implements Broker {
   private final SharedConnection publishConnection;
   private final SharedConnection consumeConnection;
   private final SharedConnection retryConnection;
+  private final SharedConnection commandConnection;
   private final Map<String, SharedConnection> connectionsByQueue = new ConcurrentHashMap<>();
   private final Declarations declarations;
   private final ConnectionSettings settings;
@@ -43,6 +49,8 @@ final class RabbitBroker implements Broker {
         new SharedConnection(settings, name + " (publishing)", PUBLISH_FRAME_MAX);
     this.consumeConnection = new SharedConnection(settings, name + " (consuming)", 0);
     this.retryConnection = new SharedConnection(settings, name + " (retries)", PUBLISH_FRAME_MAX);
+    this.commandConnection =
+        new SharedConnection(settings, name + " (commands)", PUBLISH_FRAME_MAX);
     this.declarations = new Declarations(consumeConnection);
   }
 
@@ -80,6 +88,37 @@ final class RabbitBroker implements Broker {
     return declarations;
   }
 
+  /** Asks on the connection of the consumers, because it owns the exclusive queues. */
+  long readyMessages(String queue) {
+    return run(
+        "count the messages of queue '" + queue + "'",
+        consumeConnection,
+        channel -> channel.messageCount(queue));
+  }
+
+  /** Uses a separate connection, because a wrong command can close or block it. */
+  <T extends @Nullable Object> T withChannel(ChannelFunction<T> commands) {
+    return run("run the commands of withChannel", commandConnection, commands);
+  }
+
+  private <T extends @Nullable Object> T run(
+      String what, SharedConnection connection, ChannelFunction<T> commands) {
+    try {
+      declarations.awaitStoredDeclarations();
+      Channel channel = connection.get(DeclarationSender.TIMEOUT).newChannel();
+      try {
+        return commands.apply(channel);
+      } finally {
+        AmqpConnection.abort(channel);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw BrokerErrors.commandFailure(what, e);
+    } catch (IOException | TimeoutException | ShutdownSignalException | BrokerException e) {
+      throw BrokerErrors.commandFailure(what, e);
+    }
+  }
+
   @Override
   public String describe() {
     return (publishConnection.current() == null ? consumeConnection : publishConnection).describe();
@@ -92,7 +131,10 @@ final class RabbitBroker implements Broker {
       throw new BrokerException(Kind.INVALID, refusal, null);
     }
     ConfirmHandler confirms = new ConfirmHandler(listener, request.generation());
-    return new PublishChannelOpener(publishConnection, declarations, request, confirms).await();
+    Routing routing =
+        nativeSettings(request.nativeSettings(), new Routing(request.address(), false));
+    return new PublishChannelOpener(publishConnection, declarations, request, routing, confirms)
+        .await();
   }
 
   private static <S> S nativeSettings(@Nullable Object settings, S defaults) {
@@ -179,7 +221,8 @@ final class RabbitBroker implements Broker {
     closed = true;
     List<Thread> closing = new ArrayList<>();
     List<SharedConnection> all =
-        new ArrayList<>(List.of(consumeConnection, publishConnection, retryConnection));
+        new ArrayList<>(
+            List.of(consumeConnection, publishConnection, retryConnection, commandConnection));
     all.addAll(connectionsByQueue.values());
     for (SharedConnection each : all) {
       closing.add(Threads.start("floatvalve-rabbit-close", () -> each.close(timeout)));

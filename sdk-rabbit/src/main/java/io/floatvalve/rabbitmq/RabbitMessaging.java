@@ -1,17 +1,29 @@
 package io.floatvalve.rabbitmq;
 
+import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.Codec;
 import io.floatvalve.Event;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Messaging;
 import io.floatvalve.PublisherBuilder;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 
-/** Messaging over RabbitMQ. */
+/**
+ * Messaging over RabbitMQ.
+ *
+ * <p>Methods that declare, bind, unbind or delete wait for the broker, and throw {@link
+ * io.floatvalve.MessagingException} if it refuses. If it cannot be reached, they return after at
+ * most 5 seconds, and take effect later, in the order of the calls. After a reconnect, everything
+ * that was declared and not removed since is declared again.
+ */
 public interface RabbitMessaging extends Messaging {
   /**
    * Connects in the background and returns at once. Queues and exchanges that are declared while
@@ -32,9 +44,19 @@ public interface RabbitMessaging extends Messaging {
 
   /**
    * Returns a builder for a publisher to an exchange. The routing key applies to all messages that
-   * have no routing key of their own.
+   * have no routing key of their own. A received message has one. Unless this key is empty, the
+   * first message with another key causes a warning in the log.
    */
   <T> PublisherBuilder<T> exchangePublisher(String exchange, String routingKey, Codec<T> codec);
+
+  /**
+   * Like {@link #exchangePublisher}, but no message is mandatory: if no queue is bound for a
+   * message, the broker drops and confirms it.
+   */
+  default <T> PublisherBuilder<T> broadcastPublisher(
+      String exchange, String routingKey, Codec<T> codec) {
+    throw new UnsupportedOperationException("broadcastPublisher");
+  }
 
   @Override
   <T> RabbitConsumerBuilder<T> consumer(String queue, Codec<T> codec);
@@ -45,8 +67,78 @@ public interface RabbitMessaging extends Messaging {
   /** Creates a queue and its bindings. Throws if it exists with other arguments. */
   void declare(RabbitQueue queue);
 
-  /** Creates a durable exchange of type direct, fanout, topic or headers. */
+  /** Creates an exchange. Throws if it exists with another type, or other flags or arguments. */
+  default void declare(RabbitExchange exchange) {
+    throw new UnsupportedOperationException("declare");
+  }
+
+  /**
+   * Creates a durable exchange of type direct, fanout, topic or headers. An existing exchange of
+   * this type is used as it is, even if it is not durable.
+   */
   void declareExchange(String name, String type);
+
+  /** Binds a queue to an exchange. Both must exist. */
+  default void bind(String queue, String exchange, String routingKey) {
+    bind(queue, exchange, routingKey, Map.of());
+  }
+
+  /** Binds a queue with arguments, such as those that a headers exchange matches. */
+  default void bind(String queue, String exchange, String routingKey, Map<String, ?> arguments) {
+    throw new UnsupportedOperationException("bind");
+  }
+
+  /** Removes a binding without arguments, if it exists. */
+  default void unbind(String queue, String exchange, String routingKey) {
+    unbind(queue, exchange, routingKey, Map.of());
+  }
+
+  /** Removes the binding with these arguments, if it exists. */
+  default void unbind(String queue, String exchange, String routingKey, Map<String, ?> arguments) {
+    throw new UnsupportedOperationException("unbind");
+  }
+
+  /**
+   * Deletes a queue with its messages and bindings, if it exists. Its retry queue and its
+   * dead-letter queue stay.
+   */
+  default void deleteQueue(String queue) {
+    throw new UnsupportedOperationException("deleteQueue");
+  }
+
+  /** Deletes an exchange with its bindings, if it exists. */
+  default void deleteExchange(String exchange) {
+    throw new UnsupportedOperationException("deleteExchange");
+  }
+
+  /**
+   * Asks the broker how many messages of a queue wait for a consumer. Unacknowledged messages and
+   * retries do not count. Throws {@link io.floatvalve.MessagingException} if the queue does not
+   * exist or the broker cannot be reached.
+   */
+  default long readyMessages(String queue) {
+    throw new UnsupportedOperationException("readyMessages");
+  }
+
+  /**
+   * Calls a function with a new channel of amqp-client, on this thread, and then closes the
+   * channel. Throws {@link io.floatvalve.MessagingException} if a command fails or the broker
+   * cannot be reached.
+   *
+   * <p>The channel has a separate connection, so it cannot use a queue that was declared as {@link
+   * RabbitQueue#exclusive}. A reconnect does not repeat its commands. Callbacks of the channel run
+   * on the thread that reads this connection, and must not block.
+   */
+  default <T extends @Nullable Object> T withChannel(ChannelFunction<T> function) {
+    throw new UnsupportedOperationException("withChannel");
+  }
+
+  /** Commands for {@link #withChannel}. */
+  @FunctionalInterface
+  interface ChannelFunction<T extends @Nullable Object> {
+    /** Uses the channel, which is open until this method returns. */
+    T apply(Channel channel) throws IOException, InterruptedException, TimeoutException;
+  }
 
   /** Settings of the connections. */
   interface Builder {

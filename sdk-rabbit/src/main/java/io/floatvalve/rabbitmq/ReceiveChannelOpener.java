@@ -66,12 +66,8 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
   ReceiveChannel open(AmqpConnection openConnection) throws IOException {
     Channel channel = newChannel(openConnection);
     try {
-      if (declared != null && declared.isExclusive()) {
-        // An exclusive queue is deleted when its connection is lost, so it must be declared again.
-        declared.declare(channel);
-      } else {
-        channel.queueDeclarePassive(queue);
-      }
+      declarations().restoreIfSelfDeleting(Address.queue(queue), openConnection);
+      channel.queueDeclarePassive(queue);
       QueueProperties properties = properties(openConnection);
       QueueType type = properties.type();
       if (settings.exclusive() && type == QueueType.QUORUM) {
@@ -136,15 +132,15 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
   /**
    * Returns whether failed messages wait in a retry queue. An ordered consumer has none, because it
    * would break the order. A stream needs none, because it keeps its messages, but one that exists
-   * may hold retries. An exclusive queue has none, because the retry queue would remain when the
-   * broker deletes the exclusive queue.
+   * may hold retries. An auto-delete queue has none, because the retry queue would remain when the
+   * broker deletes it.
    */
   private boolean usesRetryQueue(AmqpConnection openConnection, QueueType type) throws IOException {
     return request.ordering() == Ordering.NONE
         && settings.retryQueues()
         && (type != QueueType.STREAM
             || Declarations.exists(openConnection, FailureQueues.retryQueue(queue)))
-        && (declared == null || !declared.isExclusive());
+        && (declared == null || !declared.isAutoDelete());
   }
 
   private RetrySubscription retries(AmqpConnection openConnection, QueueSubscription source)

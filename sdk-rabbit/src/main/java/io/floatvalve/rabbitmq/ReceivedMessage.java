@@ -69,9 +69,12 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
     }
   }
 
-  /** Returns the routing key with which the message was published. */
+  /** Returns the routing key with which the message was published, also for a dead letter. */
   String routingKey() {
-    return envelope.getRoutingKey();
+    String origin = MessageMapper.text(header(CopyProperties.ORIGIN_QUEUE));
+    boolean deadLetter = origin != null && !origin.equals(queue);
+    String key = deadLetter ? MessageMapper.text(header(CopyProperties.ORIGIN_KEY)) : null;
+    return key == null ? envelope.getRoutingKey() : key;
   }
 
   @Override

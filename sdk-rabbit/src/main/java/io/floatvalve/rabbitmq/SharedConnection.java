@@ -113,6 +113,12 @@ final class SharedConnection {
     }
   }
 
+  boolean isClosed() {
+    synchronized (lock) {
+      return closed;
+    }
+  }
+
   private static boolean isUnusable(CompletableFuture<AmqpConnection> attempt) {
     if (!attempt.isDone()) {
       return false;

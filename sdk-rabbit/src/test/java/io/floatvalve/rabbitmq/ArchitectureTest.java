@@ -52,7 +52,8 @@ class ArchitectureTest {
             .areTopLevelClasses()
             .and(describe("are public", c -> c.getModifiers().contains(JavaModifier.PUBLIC)))
             .should()
-            .haveNameMatching(".*\\.(RabbitMessaging|RabbitConsumerBuilder|RabbitQueue)");
+            .haveNameMatching(
+                ".*\\.(RabbitMessaging|RabbitConsumerBuilder|RabbitQueue|RabbitExchange)");
 
     rule.allowEmptyShould(false).check(MAIN);
   }

@@ -1,0 +1,168 @@
+package io.floatvalve.rabbitmq;
+
+import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.floatvalve.Codec;
+import io.floatvalve.MessagingException;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.NullArguments;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+
+/** The commands for queues, exchanges and bindings, and their effect after a reconnect. */
+@NeedsRabbit(ownProcess = true)
+class TopologyTest extends TopologyFixture {
+  /** Returns when the application has restored its topology on a new connection. */
+  private void reconnect() throws Exception {
+    String marker = newName("marker");
+    messaging.declare(RabbitQueue.classic(marker));
+    duringOutage(c -> c.queueDelete(marker));
+    awaitRestored(marker);
+  }
+
+  private void awaitRestored(String name) {
+    await().atMost(TIMEOUT).ignoreExceptions().until(() -> messaging.readyMessages(name) == 0);
+  }
+
+  @Test
+  void exchange_hasItsFlagsAndArguments_alsoWhenRestored() throws Exception {
+    RabbitExchange plain = RabbitExchange.of(exchange, "topic");
+    messaging.declare(
+        plain.nonDurable().autoDelete().internal().argument("alternate-exchange", "other"));
+    assertThatThrownBy(() -> messaging.declare(plain)).hasMessageContainingAll(exchange, "durable");
+
+    loseQueueAndExchange();
+
+    awaitAccepted(c -> c.exchangeDeclarePassive(exchange));
+    awaitAccepted(
+        c ->
+            c.exchangeDeclare(
+                exchange, "topic", false, true, true, Map.of("alternate-exchange", "other")));
+  }
+
+  @Test
+  void removedBindings_areNotRestored() throws Exception {
+    messaging.declareExchange(exchange, "headers");
+    messaging.declare(RabbitQueue.classic(queue).bind(exchange, "all"));
+    messaging.bind(queue, exchange, "", Map.of("region", "eu"));
+    messaging.bind(queue, exchange, "", Map.of("region", new byte[] {1}));
+    messaging.unbind(queue, exchange, "", Map.of("region", new byte[] {1}));
+    messaging.unbind(queue, exchange, "all");
+
+    loseQueueAndExchange();
+    awaitRestored(queue);
+
+    var publisher = messaging.broadcastPublisher(exchange, "", Codec.text()).open();
+    publisher.publish("bound", m -> m.header("region", "eu"));
+    publisher.publish("unbound", m -> m.header("region", new byte[] {1}));
+    assertThat(broker.stored(queue)).containsExactly("bound");
+  }
+
+  @Test
+  void deletedQueueAndExchange_areNotRestored() throws Exception {
+    messaging.declareExchange(exchange, "direct");
+    messaging.declare(RabbitQueue.classic(queue).bind("amq.direct", queue));
+    messaging.declare(RabbitQueue.classic(newName("stays")).bind(exchange, "new"));
+    messaging.deleteQueue(queue);
+    messaging.deleteExchange(exchange);
+
+    reconnect();
+
+    assertNotFound(c -> c.queueDeclarePassive(queue));
+    assertNotFound(c -> c.exchangeDeclarePassive(exchange));
+    assertThat(messaging.health().findings()).isEmpty();
+  }
+
+  @Test
+  void temporaryQueue_getsTheChangesMadeDuringAnOutage() throws Exception {
+    RabbitQueue temporary = RabbitQueue.temporary("logs");
+    messaging.declare(RabbitExchange.of(exchange, "direct").autoDelete());
+    messaging.declare(temporary.bind(exchange, "old").bind(exchange, "kept"));
+    List<String> handled = consume(temporary.name());
+
+    duringOutage(
+        c -> {
+          messaging.bind(temporary.name(), exchange, "new");
+          messaging.unbind(temporary.name(), exchange, "old");
+          return true;
+        });
+
+    awaitRouted("new", handled);
+    awaitRouted("kept", handled);
+    var old = messaging.exchangePublisher(exchange, "old", Codec.text()).open();
+    assertThatThrownBy(() -> old.publish("one")).hasMessageContaining("NO_ROUTE");
+    assertThat(RabbitQueue.temporary("logs").name())
+        .startsWith("logs.")
+        .isNotEqualTo(temporary.name());
+  }
+
+  @Test
+  void autoDeleteQueue_isRestoredOnlyForAConsumer() throws Exception {
+    messaging.declareExchange(exchange, "direct");
+    messaging.declare(RabbitQueue.classic(queue).autoDelete().bind(exchange, "new"));
+    List<String> handled = new CopyOnWriteArrayList<>();
+    var consumer = messaging.consumer(queue, Codec.text()).start(d -> handled.add(d.value()));
+    loseQueueAndExchange();
+    awaitRouted("new", handled);
+
+    consumer.close();
+    await().atMost(TIMEOUT).untilAsserted(() -> assertNotFound(c -> c.queueDeclarePassive(queue)));
+    reconnect();
+
+    assertNotFound(c -> c.queueDeclarePassive(queue));
+    assertNotFound(c -> c.queueDeclarePassive(queue + ".retry"));
+  }
+
+  @Test
+  void broadcastWithoutAQueue_isConfirmed() {
+    messaging.declareExchange(exchange, "fanout");
+    var broadcast = messaging.broadcastPublisher(exchange, "", Codec.text()).open();
+    var mandatory = messaging.exchangePublisher(exchange, "", Codec.text()).open();
+
+    broadcast.publish("dropped");
+
+    assertThatThrownBy(() -> mandatory.publish("returned")).hasMessageContaining("NO_ROUTE");
+  }
+
+  @Test
+  void readyMessages_countsUntilWithChannelPurges() {
+    assertThatThrownBy(() -> messaging.readyMessages(queue))
+        .isInstanceOf(MessagingException.class)
+        .hasMessageContainingAll(queue, "Declare it first");
+    messaging.declare(RabbitQueue.classic(queue));
+    messaging.publisher(queue, Codec.text()).open().publishAll(List.of("a", "b", "c"));
+    assertThat(messaging.readyMessages(queue)).isEqualTo(3);
+
+    int purged = messaging.withChannel(c -> c.queuePurge(queue).getMessageCount());
+
+    assertThat(purged).isEqualTo(3);
+    assertThat(messaging.readyMessages(queue)).isZero();
+  }
+
+  @Test
+  void connectionErrorInWithChannel_sparesExclusiveQueues() {
+    messaging.declare(RabbitQueue.exclusive(queue));
+    messaging.publisher(queue, Codec.text()).open().publish("kept");
+
+    assertThatThrownBy(() -> messaging.withChannel(c -> c.basicRecover(false)))
+        .isInstanceOf(MessagingException.class)
+        .hasMessageContaining("NOT_IMPLEMENTED");
+
+    assertThat(messaging.readyMessages(queue)).isEqualTo(1);
+  }
+
+  @Test
+  void invalidSettings_areRefused() throws Exception {
+    assertThatThrownBy(() -> RabbitQueue.quorum(queue).autoDelete())
+        .hasMessageContaining("classic");
+    assertThatThrownBy(() -> RabbitQueue.stream(queue).nonDurable())
+        .hasMessageContaining("classic");
+    NullArguments.assertRefused(RabbitExchange.of(exchange, "topic"), RabbitExchange.class);
+  }
+}
