@@ -18,9 +18,15 @@ public final class MoveDeadLettersBack {
           .publishAll(List.of("invoice 1", "invoice 2", "invoice 3"));
 
       var invoices = messaging.publisher("invoices").open();
+      // Without this limit, messages that fail again at once would be moved for ever.
+      long count = messaging.readyMessages("invoices.dead");
       int moved = 0;
       try (var dead = messaging.consumer("invoices.dead").ordered().pull()) {
-        for (var d = dead.poll(ofSeconds(2)); d != null; d = dead.poll(ofSeconds(2))) {
+        while (moved < count) {
+          var d = dead.poll(ofSeconds(2));
+          if (d == null) {
+            break;
+          }
           invoices.publish(d.message()); // waits until the broker has stored the message
           d.ack();
           moved++;
