@@ -23,7 +23,10 @@ public final class PrefetchRule {
   private static final int MIN_AHEAD = 2;
   private static final int FIRST_AHEAD = 4;
   private static final int ENOUGH_HANDLED = 8; // the first messages may be fast by chance
-  private static final int USUAL_AHEAD = 64; // enough for a broker nearby, so that changes are rare
+
+  /** A sixteenth of the maximum is enough for a broker nearby, so that changes are rare. */
+  private static final int MAX_PER_USUAL_AHEAD = 16;
+
   private static final int FEW_HANDLERS = 16;
   private static final double MAX_AHEAD_NANOS = 500 * MILLISECOND;
   private static final double MAX_IDLE_SHARE = 0.05;
@@ -33,7 +36,8 @@ public final class PrefetchRule {
   private static final long GROW_EVERY_NANOS = 90 * MILLISECOND;
   private static final long SHRINK_EVERY_NANOS = SECOND;
 
-  private static final int RESERVE_PER_BLOCKED = 3;
+  private static final int RESERVE_PER_BLOCKED = 4;
+  private static final int FEW_BLOCKED = 64;
 
   /** Pulsar stops at 50,000 unacknowledged messages by default, and AMQP at 65,535. */
   private static final int MAX_RESERVE = 30_000;
@@ -89,7 +93,7 @@ public final class PrefetchRule {
   public PrefetchRule(int inHandlers, int maxAhead, long maxBytes, long now) {
     this.maxAhead = maxAhead;
     this.maxBytes = maxBytes;
-    usualAhead = Math.min(maxAhead, Math.max(USUAL_AHEAD, inHandlers));
+    usualAhead = Math.min(maxAhead, Math.max(maxAhead / MAX_PER_USUAL_AHEAD, 2 * inHandlers));
     maxReserve =
         (int) Math.max(LOWEST_RESERVE_LIMIT, Math.min(MAX_RESERVE, maxBytes / BYTES_PER_MESSAGE));
     ahead = usualAhead;
@@ -227,7 +231,7 @@ public final class PrefetchRule {
    * that this does not repeat, fewer blocked messages are received afterwards.
    */
   private void limitReserve(long now, Sample sample) {
-    if (sample.overdue && !last.overdue && sample.blocked > USUAL_AHEAD) {
+    if (sample.overdue && !last.overdue && sample.blocked > FEW_BLOCKED) {
       reserveLimit = sample.blocked / 4;
       overdueNanos = now;
     } else if (reserveLimit < maxReserve && now - overdueNanos > RECOVERY_NANOS) {
