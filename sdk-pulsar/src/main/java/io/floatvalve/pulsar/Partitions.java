@@ -149,7 +149,8 @@ final class Partitions {
         idle.add(each);
       }
     }
-    int total = Math.max(1, permits - polled - buffered);
+    // The queues fill again while the engine polls, so room for blocked messages needs no permits.
+    int total = Math.max(1, Math.min(subscription.maxPrefetch(), permits - polled - buffered));
     if (busy.isEmpty()) {
       shareEqually(total, idle);
       return;

@@ -267,4 +267,9 @@ final class Subscription {
             arrivals)
         : resizableQueue;
   }
+
+  /** Returns the most messages that the receive queues need together. */
+  int maxPrefetch() {
+    return request.maxPrefetch();
+  }
 }

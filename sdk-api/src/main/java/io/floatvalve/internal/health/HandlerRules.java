@@ -63,7 +63,7 @@ final class HandlerRules {
                 + bytes(current.bufferedBytes())
                 + " wait for a handler, "
                 + bytes(current.unsettledBytes())
-                + " are in handlers",
+                + " are in handlers or wait for their key or retry",
             List.of(current.waiting() + " messages wait for a handler"),
             "make the handlers faster, add consumers, or raise memoryLimit if the heap allows it"));
   }
@@ -79,8 +79,9 @@ final class HandlerRules {
             "handler-slow",
             !stuckOne
                 ? "handlers are slow: "
-                    + time(recentHandling(s).p50())
-                    + " for a message (median)"
+                    + (recentHandling(s).count() == 0
+                        ? "none has finished in the last seconds"
+                        : time(recentHandling(s).p50()) + " for a message (median)")
                     + (isSlower(s) ? ", was " + time(s.handlingBefore().p50()) + " before" : "")
                 : overdue.message() + " has been in its handler for " + time(overdue.age()),
             List.of(
