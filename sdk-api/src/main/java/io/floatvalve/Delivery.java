@@ -9,6 +9,10 @@ import java.time.Duration;
  * message.
  */
 public interface Delivery<T> {
+  /**
+   * Returns the decoded message. With a schema of Pulsar or {@code JsonCodec}, it is null for a
+   * {@link Message#isTombstone tombstone}.
+   */
   T value();
 
   Message message();

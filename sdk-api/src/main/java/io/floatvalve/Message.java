@@ -26,10 +26,12 @@ public final class Message {
 
   private final byte[] payload;
   private final Properties properties;
+  private final @Nullable Object attachment; // see MessageAttachment
 
-  private Message(byte[] payload, Properties properties) {
+  private Message(byte[] payload, Properties properties, @Nullable Object attachment) {
     this.payload = Objects.requireNonNull(payload, "payload");
     this.properties = properties;
+    this.attachment = attachment;
   }
 
   /** All properties of a message. Messages without properties share one instance to save memory. */
@@ -49,13 +51,24 @@ public final class Message {
       @Nullable Duration expiration,
       @Nullable Duration deliverAfter,
       boolean persistent,
-      boolean mandatory) {
+      boolean mandatory,
+      boolean tombstone) {
     static final Properties NONE = new Builder(new byte[0]).properties();
   }
 
   /** Returns a message without properties. */
   public static Message of(byte[] payload) {
-    return new Message(payload, Properties.NONE);
+    return new Message(payload, Properties.NONE, null);
+  }
+
+  /**
+   * Pulsar: returns a message without a value, which deletes its key from a compacted topic.
+   * RabbitMQ stores it as a message with an empty payload.
+   */
+  public static Message tombstone(@Nullable String key) {
+    Builder b = new Builder(new byte[0]).key(key);
+    b.tombstone = true;
+    return b.build();
   }
 
   /** Creates a builder with this payload. */
@@ -82,12 +95,19 @@ public final class Message {
     b.deliverAfter = properties.deliverAfter;
     b.persistent = properties.persistent;
     b.mandatory = properties.mandatory;
+    b.tombstone = properties.tombstone;
+    b.attachment = attachment;
     return b;
   }
 
   /** Returns the payload itself, not a copy. */
   public byte[] payload() {
     return payload;
+  }
+
+  /** Pulsar: returns whether the message has no value. Its {@link #payload} is then empty. */
+  public boolean isTombstone() {
+    return properties.tombstone;
   }
 
   /** Returns the headers (RabbitMQ) or properties (Pulsar) as an unmodifiable map. */
@@ -210,6 +230,8 @@ public final class Message {
     private @Nullable Duration deliverAfter;
     private boolean persistent = true;
     private boolean mandatory = true;
+    private boolean tombstone;
+    private @Nullable Object attachment;
 
     private Builder(byte[] payload) {
       this.payload = Objects.requireNonNull(payload, "payload");
@@ -356,7 +378,7 @@ public final class Message {
 
     /** Creates the message. The builder can be reused. */
     public Message build() {
-      return new Message(payload, properties());
+      return new Message(payload, properties(), attachment);
     }
 
     private Properties properties() {
@@ -376,7 +398,8 @@ public final class Message {
           expiration,
           deliverAfter,
           persistent,
-          mandatory);
+          mandatory,
+          tombstone);
     }
 
     /** Returns an unmodifiable copy of a header value. Throws if its type is not supported. */

@@ -93,8 +93,13 @@ public final class JsonCodec<T> implements Codec<T> {
     return Message.builder(writer.apply(value)).contentType("application/json").build();
   }
 
+  /** Returns null only for a {@link Message#isTombstone tombstone}. */
   @Override
+  @SuppressWarnings("NullAway") // only topics with tombstones have null values
   public T decode(Message message) {
+    if (message.isTombstone()) {
+      return null;
+    }
     @Nullable T value = reader.readValue(message.payload());
     if (value == null) {
       throw new IllegalArgumentException("the payload is the JSON value null");

@@ -51,6 +51,11 @@ final class JsonCodecTest {
   private final JsonCodec<Order> codec = JsonCodec.of(Order.class);
 
   @Test
+  void tombstone_isDecodedAsNull() throws Exception {
+    assertThat(JsonCodec.of(String.class).decode(Message.tombstone("k"))).isNull();
+  }
+
+  @Test
   void value_isTheSameAfterEncodingAndDecoding() {
     var order = new Order("Łucja", 3, Instant.parse("2026-12-17T14:05:11.123456789Z"));
     assertThat(codec.decode(codec.encode(order))).isEqualTo(order);

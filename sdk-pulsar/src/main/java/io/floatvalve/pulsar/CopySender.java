@@ -3,13 +3,13 @@ package io.floatvalve.pulsar;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.CompressionType;
 import org.apache.pulsar.client.api.Message;
@@ -27,36 +27,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends copies of failed messages to the retry topic and to the dead-letter topic. Thread-safe.
  *
- * <p>A copy has the schema and the encryption keys of the original. It is compressed and, if
- * necessary, split into chunks, so that the broker does not refuse it as too large.
+ * <p>A copy has the schema and the encryption keys of the original, or it is not sent. It is
+ * compressed and, if necessary, split into chunks, so that the broker does not refuse it as too
+ * large.
  */
 final class CopySender {
-  /** The prefix of the headers that explain why a message became a dead letter. */
-  private static final String DEAD_LETTER_PREFIX = "x-floatvalve-";
-
-  /** A header of dead letters: the reason why the last attempt failed. */
-  static final String REASON = DEAD_LETTER_PREFIX + "reason";
-
-  /** A header of dead letters: how many times a handler received the message. */
-  static final String ATTEMPTS = DEAD_LETTER_PREFIX + "attempts";
-
-  /** A header of dead letters: the time at which the last attempt failed. */
-  static final String FAILED_AT = DEAD_LETTER_PREFIX + "failed-at";
-
-  /** A header of dead letters: the topic to which the message was published. */
-  static final String ORIGIN_TOPIC = DEAD_LETTER_PREFIX + "origin-topic";
-
-  /** A header of dead letters: the message id in the original topic. */
-  static final String ORIGIN_ID = DEAD_LETTER_PREFIX + "origin-id";
-
-  /**
-   * A property of messages in the retry topic: the topic to which the message was first published.
-   */
-  private static final String RETRY_ORIGIN_TOPIC = HeaderProperties.PREFIX + "origin-topic";
-
-  /** A property of messages in the retry topic: the message id in the original topic. */
-  private static final String RETRY_ORIGIN_ID = HeaderProperties.PREFIX + "origin-id";
-
   /**
    * A setting of Pulsar's producer: the subscription to create if the producer creates the topic.
    * Without a subscription, the broker would not store the copy.
@@ -64,22 +39,27 @@ final class CopySender {
   private static final String INITIAL_SUBSCRIPTION_SETTING = "initialSubscriptionName";
 
   private static final Logger LOG = LoggerFactory.getLogger(CopySender.class);
-  private static final int MAX_REASON_LENGTH = 1_000;
+
+  /** For this long, further copies fail without another request for a refused producer. */
+  private static final Executor AFTER_REFUSAL =
+      CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS, Runnable::run);
 
   /**
    * By default, a broker delivers a delayed message up to one second too early, because it looks
    * for such messages only once a second ({@code delayedDeliveryTickTimeMillis}).
    */
-  private static final Duration MAX_EARLY_DELIVERY = Duration.ofSeconds(1);
+  static final Duration MAX_EARLY_DELIVERY = Duration.ofSeconds(1);
 
   private final PulsarClient client;
   private final Duration timeout;
   private final Map<Target, CompletableFuture<Producer<byte[]>>> producers =
       new ConcurrentHashMap<>();
-  private final Map<String, SubscriptionKeeper> subscriptionKeepers = new ConcurrentHashMap<>();
+  private final Subscription subscription;
+  private final SubscriptionKeeper deadLetterSubscription;
 
   /** Copies with equal targets use the same producer. */
-  private record Target(String topic, String source, List<Byte> schema, Set<String> keys) {}
+  private record Target(
+      String topic, String source, List<Byte> schema, Set<String> keys, boolean maySubscribe) {}
 
   /**
    * Creates a sender.
@@ -88,50 +68,67 @@ final class CopySender {
    *     delay them
    * @param timeout the time in which the broker must confirm a copy
    */
-  CopySender(PulsarClient client, Duration timeout) {
+  CopySender(PulsarClient client, Subscription subscription, Duration timeout) {
     this.client = client;
     this.timeout = timeout;
+    this.subscription = subscription;
+    this.deadLetterSubscription =
+        new SubscriptionKeeper(client, subscription.deadLetterTopic(), subscription.name());
   }
 
   /**
-   * Creates a subscription if it is missing. Without a subscription, the broker would delete the
-   * messages of the topic.
+   * Creates the subscription of the dead-letter topic, or renews it so that it does not expire.
+   * Without a subscription, the broker would delete the dead letters.
    */
-  CompletableFuture<Void> createSubscriptionIfMissing(String topic, String subscription) {
-    return subscriptionKeepers
-        .computeIfAbsent(topic, name -> new SubscriptionKeeper(client, name, subscription))
-        .createIfMissing();
+  CompletableFuture<Void> keepDeadLetterSubscription() {
+    return deadLetterSubscription.createIfMissing();
+  }
+
+  String topicOf(ReceiveLink.CopyDetails copy) {
+    return copy.deadLetter() ? subscription.deadLetterTopic() : subscription.retryTopic();
   }
 
   /**
    * Sends a copy. The result completes when the broker has confirmed the copy, and fails after the
    * timeout.
    */
-  CompletableFuture<Void> send(
-      String topic,
-      ReceivedMessage original,
-      ReceiveLink.CopyDetails copy,
-      Subscription subscription) {
-    // Somebody may have deleted the subscription of the dead-letter topic.
-    CompletableFuture<Void> ready =
-        copy.deadLetter()
-            ? createSubscriptionIfMissing(topic, subscription.name())
-            : CompletableFuture.completedFuture(null);
-    Target target = target(topic, original);
+  CompletableFuture<Void> send(ReceivedMessage original, ReceiveLink.CopyDetails copy) {
+    CompletableFuture<Boolean> ready =
+        copy.deadLetter() ? prepareDeadLetterTopic() : CompletableFuture.completedFuture(true);
     return ready
-        .thenCompose(nothing -> producer(target, original, subscription))
-        .thenCompose(producer -> send(producer, target, original, copy))
+        .thenApply(maySubscribe -> target(topicOf(copy), original, maySubscribe))
+        .thenCompose(
+            target ->
+                producer(target, original)
+                    .thenCompose(producer -> send(producer, target, original, copy)))
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  private static Target target(String topic, ReceivedMessage original) {
+  /**
+   * Creates the subscription again, in case somebody has deleted it. The result is false if the
+   * role may not subscribe. The topic must then exist, because a new one would have no
+   * subscription.
+   */
+  private CompletableFuture<Boolean> prepareDeadLetterTopic() {
+    return keepDeadLetterSubscription()
+        .thenApply(nothing -> true)
+        .exceptionallyCompose(
+            failure ->
+                Failures.cause(failure) instanceof PulsarClientException.AuthorizationException
+                    ? client
+                        .getPartitionsForTopic(subscription.deadLetterTopic(), false)
+                        .thenApply(existing -> false)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static Target target(String topic, ReceivedMessage original, boolean maySubscribe) {
     Message<byte[]> message = original.nativeMessage();
     byte[] version = message.getSchemaVersion();
     Byte[] schema = new Byte[version == null ? 0 : version.length];
     Arrays.setAll(schema, i -> version[i]);
     Set<String> keys = new TreeSet<>();
     message.getEncryptionCtx().ifPresent(context -> keys.addAll(context.getKeys().keySet()));
-    return new Target(topic, original.partition().topic(), List.of(schema), keys);
+    return new Target(topic, original.partition().topic(), List.of(schema), keys, maySubscribe);
   }
 
   private CompletableFuture<Void> send(
@@ -164,19 +161,22 @@ final class CopySender {
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // the result completes `created`
-  private CompletableFuture<Producer<byte[]>> producer(
-      Target target, ReceivedMessage original, Subscription subscription) {
+  private CompletableFuture<Producer<byte[]>> producer(Target target, ReceivedMessage original) {
     CompletableFuture<Producer<byte[]>> created = new CompletableFuture<>();
     CompletableFuture<Producer<byte[]>> known = producers.putIfAbsent(target, created);
     if (known != null) {
       return known;
     }
-    schema(original.nativeMessage())
-        .thenCompose(info -> create(target, info, subscription))
+    EncodedSchema.writerOf(original.nativeMessage())
+        .thenCompose(info -> create(target, info))
         .whenComplete(
             (producer, failure) -> {
               if (failure != null) {
-                producers.remove(target, created);
+                Executor when =
+                    CopyRefusal.explain(Failures.cause(failure)) == null
+                        ? Runnable::run
+                        : AFTER_REFUSAL;
+                when.execute(() -> producers.remove(target, created));
                 created.completeExceptionally(failure);
               } else {
                 created.complete(producer);
@@ -185,19 +185,22 @@ final class CopySender {
     return created;
   }
 
-  private static CompletableFuture<@Nullable SchemaInfo> schema(Message<byte[]> message) {
-    Schema<?> reader = message.getReaderSchema().orElse(null);
-    return reader instanceof EncodedSchema encoded
-        ? encoded.lookUp(message.getSchemaVersion())
-        : CompletableFuture.completedFuture(null);
-  }
-
-  private CompletableFuture<Producer<byte[]>> create(
-      Target target, @Nullable SchemaInfo info, Subscription subscription) {
+  private CompletableFuture<Producer<byte[]>> create(Target target, @Nullable SchemaInfo info) {
+    // A dead letter is stored even so, because nobody can bring a deleted schema back.
+    if (info == null && !target.schema().isEmpty() && subscription.isRetryTopic(target.topic())) {
+      return CompletableFuture.failedFuture(
+          new CopyRefusal(
+              "the schema of the message was deleted from "
+                  + target.source()
+                  + ". Keep schemas as long as their messages"));
+    }
     ProducerBuilder<byte[]> b =
         client
             .newProducer(info == null ? EncodedSchema.of((Schema<?>) null) : EncodedSchema.of(info))
-            .loadConf(Map.of(INITIAL_SUBSCRIPTION_SETTING, subscription.name()))
+            .loadConf(
+                target.maySubscribe()
+                    ? Map.of(INITIAL_SUBSCRIPTION_SETTING, subscription.name())
+                    : Map.of())
             .topic(target.topic())
             .enableBatching(false)
             .enableChunking(true)
@@ -216,42 +219,14 @@ final class CopySender {
       b.cryptoKeyReader(reader);
       target.keys().forEach(b::addEncryptionKey);
     }
-    CompletableFuture<Producer<byte[]>> creating = b.createAsync();
-    return info == null
-        ? creating
-        : creating.exceptionallyCompose(failure -> withoutSchema(target, subscription, failure));
-  }
-
-  /** Creates a producer without a schema if the topic refuses the schema of the original topic. */
-  private CompletableFuture<Producer<byte[]>> withoutSchema(
-      Target target, Subscription subscription, Throwable failure) {
-    Throwable cause = Failures.cause(failure);
-    if (!(cause instanceof PulsarClientException.IncompatibleSchemaException)) {
-      return CompletableFuture.failedFuture(cause);
-    }
-    LOG.warn(
-        "{}: the schema of {} is refused; copies are sent without a schema: {}",
-        target.topic(),
-        target.source(),
-        Failures.describe(cause));
-    return create(target, null, subscription);
+    return b.createAsync();
   }
 
   private static TypedMessageBuilder<byte[]> copyInto(
       TypedMessageBuilder<byte[]> b, ReceivedMessage received, ReceiveLink.CopyDetails copy) {
     Message<byte[]> original = received.nativeMessage();
-    Map<String, String> properties = properties(received, copy);
-    b.value(received.data()).properties(properties);
-    if (original.hasKey()) {
-      if (original.hasBase64EncodedKey()) {
-        b.keyBytes(original.getKeyBytes());
-      } else {
-        b.key(original.getKey());
-      }
-    }
-    if (original.hasOrderingKey()) {
-      b.orderingKey(original.getOrderingKey());
-    }
+    b.value(received.data()).properties(CopyProperties.of(received, copy));
+    new NativeFields(original).copyKeysTo(b);
     if (original.getEventTime() > 0) {
       b.eventTime(original.getEventTime());
     }
@@ -259,45 +234,6 @@ final class CopySender {
       b.deliverAfter(copy.delay().plus(MAX_EARLY_DELIVERY).toMillis(), TimeUnit.MILLISECONDS);
     }
     return b;
-  }
-
-  private static Map<String, String> properties(
-      ReceivedMessage received, ReceiveLink.CopyDetails copy) {
-    Message<byte[]> original = received.nativeMessage();
-    Map<String, String> properties = new HashMap<>(original.getProperties());
-    String originTopic = original.getTopicName();
-    String originId = original.getMessageId().toString();
-    // A message from the retry topic is itself a copy, so its properties contain the original topic
-    // and id.
-    if (received.partition().isRetryTopic()) {
-      originTopic = properties.getOrDefault(RETRY_ORIGIN_TOPIC, originTopic);
-      originId = properties.getOrDefault(RETRY_ORIGIN_ID, originId);
-    }
-    properties
-        .keySet()
-        .removeAll(Set.of(MessageMapper.ATTEMPTS, RETRY_ORIGIN_TOPIC, RETRY_ORIGIN_ID));
-    // A dead letter that was moved back to its topic still has these headers.
-    for (String name : List.of(REASON, ATTEMPTS, FAILED_AT, ORIGIN_TOPIC, ORIGIN_ID)) {
-      HeaderProperties.remove(properties, name);
-    }
-    if (!copy.deadLetter()) {
-      properties.put(MessageMapper.ATTEMPTS, Integer.toString(copy.attempts()));
-      properties.put(RETRY_ORIGIN_TOPIC, originTopic);
-      properties.put(RETRY_ORIGIN_ID, originId);
-    } else if (copy.headers()) {
-      HeaderProperties.put(properties, REASON, shorten(copy.reason()));
-      HeaderProperties.put(properties, ATTEMPTS, copy.attempts());
-      HeaderProperties.put(properties, FAILED_AT, copy.at());
-      HeaderProperties.put(properties, ORIGIN_TOPIC, originTopic);
-      HeaderProperties.put(properties, ORIGIN_ID, originId);
-    }
-    return properties;
-  }
-
-  private static String shorten(String reason) {
-    return reason.length() <= MAX_REASON_LENGTH
-        ? reason
-        : reason.substring(0, MAX_REASON_LENGTH) + "…";
   }
 
   /** Closes all producers, including those that are still being created. Does not wait. */

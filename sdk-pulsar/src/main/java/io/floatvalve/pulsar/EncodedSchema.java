@@ -1,9 +1,12 @@
 package io.floatvalve.pulsar;
 
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.Schema;
 import org.apache.pulsar.client.api.schema.SchemaInfoProvider;
 import org.apache.pulsar.common.schema.SchemaInfo;
+import org.apache.pulsar.common.schema.SchemaType;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +17,14 @@ import org.jspecify.annotations.Nullable;
  * schema versions of the topic in it.
  */
 final class EncodedSchema implements Schema<byte[]> {
+  private static final SchemaInfo ANY =
+      SchemaInfo.builder()
+          .name("AutoConsume")
+          .type(SchemaType.AUTO_CONSUME)
+          .schema(new byte[0])
+          .properties(Map.of())
+          .build();
+
   private final @Nullable Schema<?> values;
   private final SchemaInfo info;
   private volatile @Nullable SchemaInfoProvider versions;
@@ -34,9 +45,15 @@ final class EncodedSchema implements Schema<byte[]> {
         : new EncodedSchema(values.clone(), values.getSchemaInfo());
   }
 
-  /** Like {@link #of(Schema)}, but the schema is not registered with the topic. */
-  static EncodedSchema unregistered(@Nullable Schema<?> values) {
-    return new EncodedSchema(values == null ? null : values.clone(), Schema.BYTES.getSchemaInfo());
+  /**
+   * Like {@link #of(Schema)}, but the schema is not registered with the topic.
+   *
+   * @param announce whether the broker learns that the consumer accepts any schema. If not, the
+   *     broker refuses consumers with a schema beside it, as long as the topic has none
+   */
+  static EncodedSchema unregistered(@Nullable Schema<?> values, boolean announce) {
+    return new EncodedSchema(
+        values == null ? null : values.clone(), announce ? ANY : Schema.BYTES.getSchemaInfo());
   }
 
   /** Returns a schema for payloads of which only the {@link SchemaInfo} is known. */
@@ -59,11 +76,15 @@ final class EncodedSchema implements Schema<byte[]> {
   }
 
   /**
-   * Looks up a version of the topic's schema. The result is null if {@code version} is null or
-   * empty.
+   * Looks up the schema with which a received message was written. The result is null if the
+   * message has none, or if it was deleted.
    */
-  CompletableFuture<@Nullable SchemaInfo> lookUp(byte @Nullable [] version) {
-    SchemaInfoProvider from = versions;
+  static CompletableFuture<@Nullable SchemaInfo> writerOf(Message<byte[]> message) {
+    byte[] version = message.getSchemaVersion();
+    SchemaInfoProvider from =
+        message.getReaderSchema().orElse(null) instanceof EncodedSchema reader
+            ? reader.versions
+            : null;
     return version == null || version.length == 0 || from == null
         ? CompletableFuture.completedFuture(null)
         : from.getSchemaByVersion(version);

@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar;
 
 import io.floatvalve.Message;
+import io.floatvalve.internal.util.MessageAttachment;
 import io.floatvalve.internal.util.Unicode;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
@@ -9,7 +10,10 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.TypedMessageBuilder;
+import org.apache.pulsar.common.schema.SchemaInfo;
+import org.apache.pulsar.common.schema.SchemaType;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +53,14 @@ final class MessageMapper {
 
   private MessageMapper() {}
 
+  /** Returns why a producer with this type of schema cannot send a message, or null if it can. */
+  static @Nullable String refusal(Message message, SchemaType schemaType) {
+    NativeFields fields = NativeFields.of(message);
+    return fields != null && fields.lacksSchemaFor(schemaType)
+        ? "the broker did not send the schema of this received message: receive it again"
+        : refusal(message);
+  }
+
   /** Returns why a message cannot be sent to Pulsar, or null if it can. */
   static @Nullable String refusal(Message message) {
     if (message.expiration() != null) {
@@ -80,10 +92,18 @@ final class MessageMapper {
    * Copies the payload and all properties of a message into a message builder of Pulsar's client.
    * Requires that {@link #refusal} has returned null for the message.
    */
-  static TypedMessageBuilder<byte[]> toPulsar(TypedMessageBuilder<byte[]> b, Message message) {
-    b.value(message.payload());
+  static TypedMessageBuilder<byte[]> toPulsar(
+      Producer<byte[]> producer, SchemaType schemaType, Message message) {
+    NativeFields fields = NativeFields.of(message);
+    SchemaInfo schema = fields == null ? null : fields.schemaFor(schemaType);
+    TypedMessageBuilder<byte[]> b =
+        schema == null ? producer.newMessage() : producer.newMessage(EncodedSchema.of(schema));
+    b.value(message.isTombstone() ? null : message.payload());
+    NativeFields keys = NativeFields.keysOf(message);
     String key = message.key();
-    if (key != null && !key.isEmpty()) {
+    if (keys != null) {
+      keys.copyKeysTo(b);
+    } else if (key != null && !key.isEmpty()) {
       b.key(key);
     }
     if (!message.headers().isEmpty()) {
@@ -114,6 +134,12 @@ final class MessageMapper {
     return b;
   }
 
+  /** Returns the key that chooses the partition, or null. An ordering key does not. */
+  static @Nullable String partitionKey(Message message) {
+    NativeFields keys = NativeFields.keysOf(message);
+    return keys == null ? message.key() : keys.partitionKey();
+  }
+
   private static void addPropertyUnlessNull(
       TypedMessageBuilder<byte[]> b, String name, @Nullable String value) {
     if (value != null) {
@@ -129,7 +155,7 @@ final class MessageMapper {
       org.apache.pulsar.client.api.Message<byte[]> message, byte @Nullable [] data) {
     Map<String, String> properties = message.getProperties();
     Message.Builder b =
-        Message.builder(data == null ? new byte[0] : data)
+        (data == null ? Message.tombstone(null).toBuilder() : Message.builder(data))
             .headers(HeaderProperties.headers(properties))
             .key(key(message))
             .contentType(properties.get(CONTENT_TYPE))
@@ -154,6 +180,9 @@ final class MessageMapper {
         b.expiration(null);
       }
     }
+    if (NativeFields.areNeededFor(message)) {
+      MessageAttachment.set(b, new NativeFields(message));
+    }
     return b.build();
   }
 
@@ -166,16 +195,11 @@ final class MessageMapper {
     return key == null || key.isEmpty() ? null : key;
   }
 
-  /** Returns how often a message from the retry topic was handled before. */
-  static int attempts(org.apache.pulsar.client.api.Message<byte[]> message) {
-    return number(message.getProperty(ATTEMPTS));
-  }
-
   /**
    * Parses a number, and limits it to the range from 0 to 1,000,000, because any publisher can set
    * the property to any text.
    */
-  private static int number(@Nullable String text) {
+  static int number(@Nullable String text) {
     if (text == null) {
       return 0;
     }

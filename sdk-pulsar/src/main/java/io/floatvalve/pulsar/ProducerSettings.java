@@ -11,6 +11,8 @@ import org.apache.pulsar.client.api.ProducerAccessMode;
 import org.apache.pulsar.client.api.ProducerBuilder;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.Schema;
+import org.apache.pulsar.common.schema.SchemaInfo;
+import org.apache.pulsar.common.schema.SchemaType;
 import org.jspecify.annotations.Nullable;
 
 /** The settings of a publisher that exist only for Pulsar. */
@@ -55,7 +57,13 @@ final class ProducerSettings {
       @Nullable PartitionRouter router,
       boolean batching,
       boolean exclusive,
-      PartitionProducers partitions) {}
+      PartitionProducers partitions,
+      SchemaType schemaType) {}
+
+  private SchemaType schemaType() {
+    SchemaInfo info = schema == null ? null : schema.getSchemaInfo();
+    return info == null ? SchemaType.BYTES : info.getType();
+  }
 
   /** Must be called when a producer was opened. Only the first one may fence other producers. */
   void producerOpened() {
@@ -88,7 +96,7 @@ final class ProducerSettings {
         .maxPendingMessages(0)
         .sendTimeout(0, TimeUnit.MILLISECONDS);
     if (set.has("messageRouter")) {
-      return new ConfiguredBuilder(b, null, batching, exclusive, partitions);
+      return new ConfiguredBuilder(b, null, batching, exclusive, partitions, schemaType());
     }
     PartitionRouter router =
         new PartitionRouter(
@@ -97,6 +105,6 @@ final class ProducerSettings {
             batching,
             set.duration("batchingMaxPublishDelay", BATCH_DELAY).toMillis());
     b.messageRoutingMode(MessageRoutingMode.CustomPartition).messageRouter(router);
-    return new ConfiguredBuilder(b, router, batching, exclusive, partitions);
+    return new ConfiguredBuilder(b, router, batching, exclusive, partitions, schemaType());
   }
 }

@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar;
 
+import io.floatvalve.internal.admin.AdminHttp;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
@@ -23,6 +24,7 @@ import java.util.stream.Collectors;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.PulsarClientException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,6 +54,7 @@ final class PulsarBroker implements Broker {
   private final Map<Purpose, PulsarClient> clients = new EnumMap<>(Purpose.class);
   private boolean closed; // guarded by this
   private volatile boolean unreachable;
+  private volatile @Nullable AdminHttp admin;
 
   /** Creates a broker that connects when the first publisher or consumer is opened. */
   PulsarBroker(ClientSettings settings) {
@@ -183,7 +186,8 @@ final class PulsarBroker implements Broker {
                   subscription,
                   listener,
                   scheduler,
-                  new CopySender(client(Purpose.COPY), request.timeout()));
+                  new CopySender(client(Purpose.COPY), subscription, request.timeout()),
+                  new ExpiryPolicies(admin, subscription));
           try {
             await(consumer.open(topics), deadline);
             await(consumer.openRetriesAndDeadLetters(), deadline);
@@ -258,6 +262,11 @@ final class PulsarBroker implements Broker {
     }
     return new BrokerException(
         Failures.openFailureKind(cause), what + Failures.describe(cause), cause);
+  }
+
+  /** Lets consumers that are opened from now on read the policies of their topics. */
+  void useAdminApi(AdminHttp admin) {
+    this.admin = admin;
   }
 
   ClientSettings settings() {

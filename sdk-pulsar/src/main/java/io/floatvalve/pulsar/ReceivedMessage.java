@@ -4,6 +4,7 @@ import io.floatvalve.Message;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.MessageIdAdv;
 import org.jspecify.annotations.Nullable;
@@ -131,7 +132,15 @@ final class ReceivedMessage implements ReceiveLink.Received {
    */
   @Override
   public int attempts() {
-    return partition.isRetryTopic() ? MessageMapper.attempts(message) : 0;
+    return partition.isRetryTopic() ? CopyProperties.attempts(message) : 0;
+  }
+
+  @Override
+  public long nanosUntilDue() {
+    return partition.isRetryTopic()
+        ? TimeUnit.MILLISECONDS.toNanos(
+            CopyProperties.millisUntilDue(message, System.currentTimeMillis()))
+        : 0;
   }
 
   @Override

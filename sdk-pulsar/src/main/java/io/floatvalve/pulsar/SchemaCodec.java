@@ -36,14 +36,17 @@ record SchemaCodec<T>(Schema<T> schema) implements Codec<T> {
     return schema.decode(unshared(message.payload()));
   }
 
-  /** Decodes a payload with the publisher's version of the schema. */
+  /** Decodes a payload with the publisher's version of the schema. A tombstone is null. */
   @SuppressWarnings({
     "unchecked",
     "NullAway"
   }) // the schema decodes values of type T, which may be null
-  T decode(byte[] payload, org.apache.pulsar.client.api.Message<?> message) {
+  T decode(Message received, org.apache.pulsar.client.api.Message<?> message) {
+    if (received.isTombstone()) {
+      return null;
+    }
     EncodedSchema written = (EncodedSchema) message.getReaderSchema().orElseThrow();
-    return (T) written.decodeValue(unshared(payload), message.getSchemaVersion());
+    return (T) written.decodeValue(unshared(received.payload()), message.getSchemaVersion());
   }
 
   /** Copies the payload for schemas of bytes, whose values would share its array. */

@@ -204,9 +204,17 @@ final class Subscription {
         .thenApply(nothing -> parts.stream().flatMap(part -> part.join().stream()).toList());
   }
 
-  /** Looks up the partitions of the retry topic. Creates the topic if the broker allows that. */
-  CompletableFuture<List<String>> retryPartitions() {
-    return client.getPartitionsForTopic(retryTopic(), true);
+  /**
+   * Looks up the partitions of the retry topic.
+   *
+   * @param create whether the broker may create it
+   */
+  CompletableFuture<List<String>> retryPartitions(boolean create) {
+    return client.getPartitionsForTopic(retryTopic(), create);
+  }
+
+  List<Duration> retryDelays() {
+    return request.retryDelays();
   }
 
   /**
@@ -217,15 +225,32 @@ final class Subscription {
    *     missed
    * @param size the size of the receive queue
    */
-  @SuppressWarnings("unchecked") // `intercept` has a generic varargs parameter
   CompletableFuture<Consumer<byte[]>> subscribe(
       String topic, boolean existedAtStart, int size, ConsumerInterceptor<byte[]> interceptor) {
+    return schemaFor(topic)
+        .thenCompose(schema -> subscribe(schema, topic, existedAtStart, size, interceptor));
+  }
+
+  private CompletableFuture<EncodedSchema> schemaFor(String topic) {
+    if (!isRetryTopic(topic)) {
+      return CompletableFuture.completedFuture(EncodedSchema.of(settings.schema()));
+    }
+    // Only brokers since 3.0 know consumers of any schema. Older ones also lack this kind of
+    // lookup.
+    return partitions(false)
+        .handle((found, failure) -> EncodedSchema.unregistered(settings.schema(), failure == null));
+  }
+
+  @SuppressWarnings("unchecked") // `intercept` has a generic varargs parameter
+  private CompletableFuture<Consumer<byte[]>> subscribe(
+      EncodedSchema schema,
+      String topic,
+      boolean existedAtStart,
+      int size,
+      ConsumerInterceptor<byte[]> interceptor) {
     ConsumerBuilder<byte[]> b =
         client
-            .newConsumer(
-                isRetryTopic(topic)
-                    ? EncodedSchema.unregistered(settings.schema())
-                    : EncodedSchema.of(settings.schema()))
+            .newConsumer(schema)
             .maxPendingChunkedMessage(MAX_INCOMPLETE_MESSAGES)
             .expireTimeOfIncompleteChunkedMessage(INCOMPLETE_MESSAGE_DAYS, TimeUnit.DAYS)
             .acknowledgmentGroupTime(ACKNOWLEDGEMENT_DELAY.toNanos(), TimeUnit.NANOSECONDS)

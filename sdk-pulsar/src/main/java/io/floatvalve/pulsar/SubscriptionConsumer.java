@@ -1,6 +1,6 @@
 package io.floatvalve.pulsar;
 
-import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.Health;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -22,7 +22,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.MessageIdAdv;
-import org.apache.pulsar.client.api.PulsarClientException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,11 +54,10 @@ final class SubscriptionConsumer implements ReceiveLink {
   private final Subscription subscription;
   private final Listener listener;
   private final ScheduledExecutorService scheduler;
-  private final CopySender copies;
+  private final FailureTopics failureTopics;
   private final Partitions partitions;
   private final SubscriptionWatch watch;
   private final List<String> restrictions = new ArrayList<>(); // not changed after `start`
-  private boolean hasRetryTopic; // not changed after `start`
   private volatile @Nullable Traits traits;
 
   private final Object polling = new Object();
@@ -75,12 +73,13 @@ final class SubscriptionConsumer implements ReceiveLink {
       Subscription subscription,
       Listener listener,
       ScheduledExecutorService scheduler,
-      CopySender copies) {
+      CopySender copies,
+      ExpiryPolicies policies) {
     this.subscription = subscription;
     this.listener = listener;
     this.scheduler = scheduler;
-    this.copies = copies;
     this.partitions = new Partitions(subscription, this::handleArrivingMessage);
+    this.failureTopics = new FailureTopics(subscription, partitions, copies, policies);
     this.watch =
         new SubscriptionWatch(
             subscription, partitions, listener, this::runPeriodicTasks, this::closeAndReport);
@@ -96,53 +95,8 @@ final class SubscriptionConsumer implements ReceiveLink {
     return partitions.open(topics);
   }
 
-  /**
-   * Subscribes to the retry topic, and creates the subscription of the dead-letter topic. If the
-   * broker refuses one of them, the consumer still starts, and {@link Traits#note} contains the
-   * reason.
-   */
   CompletableFuture<Void> openRetriesAndDeadLetters() {
-    CompletableFuture<Void> retryTopicOpened =
-        subscription.isShared()
-            ? startEvenIfRefused(
-                subscription
-                    .retryPartitions()
-                    .thenCompose(partitions::add)
-                    .thenRun(() -> hasRetryTopic = true),
-                "Failed messages wait in this process for their next attempt, because the"
-                    + " retry topic "
-                    + subscription.retryTopic()
-                    + " cannot be used")
-            : CompletableFuture.completedFuture(null);
-    return subscription.hasDeadLetterTopic()
-        ? retryTopicOpened.thenCompose(
-            nothing ->
-                startEvenIfRefused(
-                    copies.createSubscriptionIfMissing(
-                        subscription.deadLetterTopic(), subscription.name()),
-                    "Dead letters cannot be stored, because the topic "
-                        + subscription.deadLetterTopic()
-                        + " cannot be used"))
-        : retryTopicOpened;
-  }
-
-  private CompletableFuture<Void> startEvenIfRefused(
-      CompletableFuture<Void> opening, String effect) {
-    return opening.exceptionallyCompose(
-        failure -> {
-          Throwable cause = Failures.cause(failure);
-          if (Failures.openFailureKind(cause) == Kind.UNREACHABLE) {
-            return CompletableFuture.failedFuture(cause);
-          }
-          String restriction =
-              effect
-                  + " ("
-                  + Failures.describe(cause)
-                  + "). Create the topic and restart the consumer";
-          restrictions.add(restriction);
-          LOG.warn("Subscription '{}': {}", subscription.name(), restriction);
-          return CompletableFuture.completedFuture(null);
-        });
+    return failureTopics.open().thenRun(() -> restrictions.addAll(failureTopics.restrictions()));
   }
 
   /**
@@ -160,7 +114,7 @@ final class SubscriptionConsumer implements ReceiveLink {
             Duration.ZERO,
             0,
             subscription.isSharedOrKeyShared(),
-            hasRetryTopic,
+            failureTopics.storesRetries(),
             String.join("; ", restrictions));
     watch.start(scheduler);
   }
@@ -239,6 +193,7 @@ final class SubscriptionConsumer implements ReceiveLink {
   }
 
   private void runPeriodicTasks() {
+    failureTopics.refreshIfDue(System.nanoTime());
     partitions.redistributePrefetch(bufferedCount);
     partitions.pauseIfLimitReached(0);
     if (partitions.isPausedFor(REQUEUE_AFTER_NANOS) && waiting() > 0) {
@@ -392,25 +347,13 @@ final class SubscriptionConsumer implements ReceiveLink {
   }
 
   @Override
-  @SuppressWarnings("FutureReturnValueIgnored") // the result is passed to `done`
   public void publishCopy(Received original, CopyDetails copy, CopyListener done) {
-    String topic = copy.deadLetter() ? subscription.deadLetterTopic() : subscription.retryTopic();
-    copies
-        .send(topic, (ReceivedMessage) original, copy, subscription)
-        .whenComplete(
-            (nothing, failure) -> {
-              if (failure == null) {
-                done.done(null);
-                return;
-              }
-              Throwable cause = Failures.cause(failure);
-              String reason = "copy to " + topic + ": " + Failures.describe(cause);
-              if (cause instanceof PulsarClientException.InvalidMessageException) {
-                done.tooLarge(reason);
-              } else {
-                done.done(reason);
-              }
-            });
+    failureTopics.publishCopy((ReceivedMessage) original, copy, done);
+  }
+
+  @Override
+  public List<Health.Finding> findings() {
+    return failureTopics.findings();
   }
 
   private synchronized void closeAndReport(String reason) {
@@ -467,7 +410,7 @@ final class SubscriptionConsumer implements ReceiveLink {
     closed = true;
     watch.cancel();
     List<CompletableFuture<Void>> closing = partitions.close();
-    closing.add(copies.close());
+    closing.add(failureTopics.close());
     try {
       CompletableFuture.allOf(closing.toArray(CompletableFuture[]::new))
           .get(timeout.toNanos(), TimeUnit.NANOSECONDS);

@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.PulsarClient;
@@ -13,6 +14,14 @@ import org.jspecify.annotations.Nullable;
  * subscriptions that exist when the message is published. Thread-safe.
  */
 final class SubscriptionKeeper {
+  /** A namespace can forbid types. The type of a subscription ends with its last consumer. */
+  private static final List<SubscriptionType> TYPES =
+      List.of(
+          SubscriptionType.Shared,
+          SubscriptionType.Failover,
+          SubscriptionType.Key_Shared,
+          SubscriptionType.Exclusive);
+
   private final PulsarClient client;
   private final String topic;
   private final String subscription;
@@ -69,11 +78,25 @@ final class SubscriptionKeeper {
 
   /** Creates a subscription that begins at the earliest message, unless it exists. */
   static CompletableFuture<Void> create(PulsarClient client, String topic, String subscription) {
+    CompletableFuture<Void> result = create(client, topic, subscription, TYPES.get(0));
+    for (SubscriptionType next : TYPES.subList(1, TYPES.size())) {
+      result =
+          result.exceptionallyCompose(
+              failure ->
+                  Failures.cause(failure) instanceof PulsarClientException.NotAllowedException
+                      ? create(client, topic, subscription, next)
+                      : CompletableFuture.failedFuture(failure));
+    }
+    return result;
+  }
+
+  private static CompletableFuture<Void> create(
+      PulsarClient client, String topic, String subscription, SubscriptionType type) {
     return client
         .newConsumer()
         .topic(topic)
         .subscriptionName(subscription)
-        .subscriptionType(SubscriptionType.Shared)
+        .subscriptionType(type)
         .subscriptionInitialPosition(SubscriptionInitialPosition.Earliest)
         .startPaused(true)
         .receiverQueueSize(1)

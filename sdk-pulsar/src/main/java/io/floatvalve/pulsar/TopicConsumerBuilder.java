@@ -61,8 +61,16 @@ final class TopicConsumerBuilder<T> extends AbstractConsumerBuilder<T, PulsarCon
 
   @Override
   protected Decoder<T> decoder() {
-    return codec instanceof SchemaCodec<T> c
-        ? received -> c.decode(received.message().payload(), received.unwrap(Message.class))
-        : super.decoder();
+    Decoder<T> values =
+        codec instanceof SchemaCodec<T> c
+            ? received -> c.decode(received.message(), received.unwrap(Message.class))
+            : super.decoder();
+    return received -> {
+      NativeFields fields = NativeFields.of(received.message());
+      if (fields != null) {
+        fields.awaitSchema();
+      }
+      return values.decode(received);
+    };
   }
 }

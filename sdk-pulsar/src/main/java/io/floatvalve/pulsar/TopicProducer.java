@@ -18,6 +18,7 @@ import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.MessageIdAdv;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.PulsarClientException;
+import org.apache.pulsar.common.schema.SchemaType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +49,7 @@ final class TopicProducer implements PublishLink {
   private final Producer<byte[]> producer;
   private final @Nullable PartitionRouter router; // null if the application has set another router
   private final boolean batching;
+  private final SchemaType schemaType;
   private final boolean exclusive;
   private final PartitionProducers partitions;
   private final ProducerWatch watch;
@@ -84,6 +86,7 @@ final class TopicProducer implements PublishLink {
     this.producer = producer;
     this.router = configured.router();
     this.batching = configured.batching();
+    this.schemaType = configured.schemaType();
     this.exclusive = configured.exclusive();
     this.partitions = configured.partitions();
     this.watch = new ProducerWatch(producer, configured, lookup, listener);
@@ -96,7 +99,7 @@ final class TopicProducer implements PublishLink {
 
   @Override
   public @Nullable String refusal(Message message) {
-    return MessageMapper.refusal(message);
+    return MessageMapper.refusal(message, schemaType);
   }
 
   @Override
@@ -104,7 +107,7 @@ final class TopicProducer implements PublishLink {
     long sentMillis = System.currentTimeMillis();
     sent = sequence;
     CompletableFuture<MessageId> answer =
-        MessageMapper.toPulsar(producer.newMessage(), message).sendAsync();
+        MessageMapper.toPulsar(producer, schemaType, message).sendAsync();
     Producer<?> partition = partitions.lastUsedOr(producer);
     var unused =
         answer.whenComplete(
@@ -128,7 +131,7 @@ final class TopicProducer implements PublishLink {
   public int partition(Message message) {
     int count = router == null ? 0 : producer.getNumOfPartitions();
     return count > 0 && router != null
-        ? router.choose(message.key(), count, System.nanoTime())
+        ? router.choose(MessageMapper.partitionKey(message), count, System.nanoTime())
         : -1;
   }
 

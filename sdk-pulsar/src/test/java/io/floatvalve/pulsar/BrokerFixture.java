@@ -1,6 +1,8 @@
 package io.floatvalve.pulsar;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.internal.spi.Address;
@@ -267,6 +269,18 @@ final class BrokerFixture implements AutoCloseable {
 
   static long backlog(PulsarNode node, String topic) {
     return node.rest().topicStats(topic).number("subscriptions", "s", "msgBacklog");
+  }
+
+  /** Waits for a finding that has this code and contains all these texts. */
+  static void awaitFinding(PulsarMessaging messaging, String code, String... texts) {
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(messaging.health().findings())
+                    .anySatisfy(
+                        each ->
+                            assertThat(each.toString()).contains("code=" + code).contains(texts)));
   }
 
   /** Receives {@code count} messages, and waits for them if necessary. */

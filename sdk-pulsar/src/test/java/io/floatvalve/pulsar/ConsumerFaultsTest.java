@@ -150,7 +150,7 @@ final class ConsumerFaultsTest {
   }
 
   /** An RSA key pair in the format that Pulsar's client reads. */
-  private static final class Keys implements CryptoKeyReader {
+  static final class Keys implements CryptoKeyReader {
     private static final long serialVersionUID = 1L;
     private final byte[] publicKey;
     private final byte[] privateKey;

@@ -22,6 +22,7 @@ import org.apache.pulsar.client.api.MessageRoutingMode;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.PulsarClientException;
 import org.apache.pulsar.client.api.TypedMessageBuilder;
+import org.apache.pulsar.common.schema.SchemaType;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -95,7 +96,7 @@ final class TopicProducerTest {
   @SuppressWarnings("NullAway") // the builder is only used to create the producer
   private static ProducerSettings.ConfiguredBuilder configuredBuilder(PartitionRouter router) {
     return new ProducerSettings.ConfiguredBuilder(
-        null, router, true, false, new PartitionProducers());
+        null, router, true, false, new PartitionProducers(), SchemaType.BYTES);
   }
 
   private TopicProducer link() {

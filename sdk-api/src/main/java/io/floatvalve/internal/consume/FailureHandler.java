@@ -286,6 +286,17 @@ final class FailureHandler {
     }
   }
 
+  /** Returns true if a received retry is not due yet. It then waits in this process. */
+  boolean delayIfEarly(InboundDelivery d, long now) {
+    assert engine.lock.isHeldByCurrentThread();
+    long nanos = d.received.nanosUntilDue();
+    if (nanos > 0) {
+      engine.unsettled().changeStage(d, UnsettledDeliveries.Stage.DELAYED);
+      addWaiting(new Waiting(now + nanos, d, null, 1));
+    }
+    return nanos > 0;
+  }
+
   private void addWaiting(Waiting entry) {
     engine.lock.lock();
     try {

@@ -232,6 +232,14 @@ final class MessageSelector {
   }
 
   private @Nullable InboundDelivery receive(long now) {
+    InboundDelivery next;
+    do {
+      next = receiveWithinLimits(now);
+    } while (next != null && engine.failures().delayIfEarly(next, now));
+    return next;
+  }
+
+  private @Nullable InboundDelivery receiveWithinLimits(long now) {
     ConsumerChannel channel = engine.channel();
     if (channel == null || channel.isLost()) {
       return null;

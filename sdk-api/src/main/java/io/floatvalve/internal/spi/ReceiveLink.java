@@ -343,6 +343,11 @@ public interface ReceiveLink {
      */
     int attempts();
 
+    /** Returns how long a retry must still wait, if the broker has delivered it early; else 0. */
+    default long nanosUntilDue() {
+      return 0;
+    }
+
     /**
      * Returns how often the broker has delivered the message, from 1; 0 if the broker does not
      * count deliveries.

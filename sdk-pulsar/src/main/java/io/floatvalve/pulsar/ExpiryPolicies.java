@@ -1,0 +1,112 @@
+package io.floatvalve.pulsar;
+
+import io.floatvalve.Health;
+import io.floatvalve.internal.admin.AdminHttp;
+import io.floatvalve.internal.admin.Json;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The policies by which the broker deletes retries and dead letters, as far as the admin API shows
+ * them. Thread-safe.
+ */
+final class ExpiryPolicies {
+  private final @Nullable AdminHttp admin;
+  private final Subscription subscription;
+  // 0 means that there is no such policy, or that it is unknown.
+  private volatile long retryTtlSeconds;
+  private volatile long deadLetterTtlSeconds;
+  private volatile long subscriptionMinutes;
+
+  ExpiryPolicies(@Nullable AdminHttp admin, Subscription subscription) {
+    this.admin = admin;
+    this.subscription = subscription;
+  }
+
+  /** Reads the policies. The result never fails: a policy that cannot be read keeps its value. */
+  CompletableFuture<Void> read() {
+    List<CompletableFuture<Void>> reading = new ArrayList<>();
+    if (subscription.isShared()) {
+      reading.add(
+          ttl(subscription.retryTopic())
+              .thenAccept(n -> retryTtlSeconds = n.orElse(retryTtlSeconds)));
+    }
+    if (subscription.hasDeadLetterTopic()) {
+      String topic = subscription.deadLetterTopic();
+      reading.add(
+          ttl(topic).thenAccept(n -> deadLetterTtlSeconds = n.orElse(deadLetterTtlSeconds)));
+      reading.add(
+          number(namespacePath(topic), json -> json.at("subscription_expiration_time_minutes"))
+              .thenAccept(n -> subscriptionMinutes = n.orElse(subscriptionMinutes)));
+    }
+    return CompletableFuture.allOf(reading.toArray(CompletableFuture[]::new));
+  }
+
+  /** A broker without topic policies answers only for the namespace. */
+  private CompletableFuture<OptionalLong> ttl(String topic) {
+    return number(AdminReader.adminPath(topic) + "/messageTTL?applied=true", json -> json)
+        .thenCompose(
+            own ->
+                own.isPresent()
+                    ? CompletableFuture.completedFuture(own)
+                    : number(namespacePath(topic), json -> json.at("message_ttl_in_seconds")));
+  }
+
+  private static String namespacePath(String topic) {
+    String path = AdminReader.adminPath(topic).replaceFirst("persistent", "namespaces");
+    return path.substring(0, path.lastIndexOf('/'));
+  }
+
+  private CompletableFuture<OptionalLong> number(String path, UnaryOperator<Json> field) {
+    return admin == null
+        ? CompletableFuture.completedFuture(OptionalLong.empty())
+        : admin
+            .get(path)
+            .thenApply(json -> OptionalLong.of(field.apply(json).number().orElse(0)))
+            .exceptionally(failure -> OptionalLong.empty());
+  }
+
+  /** Returns whether the broker may delete a retry with this delay before it is due. */
+  boolean deletesRetry(Duration delay) {
+    long ttl = retryTtlSeconds;
+    return ttl > 0 && delay.plus(CopySender.MAX_EARLY_DELIVERY).toSeconds() >= ttl;
+  }
+
+  List<Health.Finding> findings() {
+    List<Health.Finding> all = new ArrayList<>();
+    String removeTtl = "set the message TTL of this topic to 0";
+    if (subscription.retryDelays().stream().anyMatch(this::deletesRetry)) {
+      all.add(
+          finding(
+              subscription.retryTopic(),
+              "a message TTL of " + retryTtlSeconds + " s ends before a retry is due",
+              removeTtl));
+    }
+    if (deadLetterTtlSeconds > 0) {
+      all.add(
+          finding(
+              subscription.deadLetterTopic(),
+              "a message TTL of " + deadLetterTtlSeconds + " s deletes dead letters",
+              removeTtl));
+    }
+    if (subscriptionMinutes > 0) {
+      all.add(
+          finding(
+              subscription.deadLetterTopic(),
+              "the broker deletes dead letters with their subscription if no consumer runs for "
+                  + subscriptionMinutes
+                  + " min",
+              "set the subscription expiration time of the namespace to 0"));
+    }
+    return all;
+  }
+
+  private static Health.Finding finding(String topic, String problem, String advice) {
+    return new Health.Finding("harmful-policy", topic, problem, advice);
+  }
+}

@@ -1,0 +1,236 @@
+package io.floatvalve.pulsar;
+
+import io.floatvalve.Health;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.spi.ReceiveLink.CopyDetails;
+import io.floatvalve.internal.spi.ReceiveLink.CopyListener;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.pulsar.client.api.MessageId;
+import org.apache.pulsar.client.api.PulsarClientException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The retry topic and the dead-letter topic of one consumer. Thread-safe. */
+final class FailureTopics {
+  private static final Logger LOG = LoggerFactory.getLogger(FailureTopics.class);
+
+  /** The broker can let an unused subscription expire after one minute. */
+  private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(25);
+
+  private static final long REFUSAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private record Refusal(MessageId message, String reason, long nanos) {}
+
+  private final Subscription subscription;
+  private final Partitions partitions;
+  private final CopySender copies;
+  private final ExpiryPolicies policies;
+  private final List<String> restrictions = new ArrayList<>(); // not changed after `open`
+  private boolean storesRetries; // not changed after `open`
+  private volatile CompletableFuture<Void> policiesRead = CompletableFuture.completedFuture(null);
+  private volatile @Nullable Refusal refusedDeadLetter;
+  private volatile @Nullable String whyRetriesAreUnread;
+  // The following fields are used only by `refreshIfDue`.
+  private long refreshedNanos = System.nanoTime();
+  private CompletableFuture<Void> searching = CompletableFuture.completedFuture(null);
+
+  FailureTopics(
+      Subscription subscription,
+      Partitions partitions,
+      CopySender copies,
+      ExpiryPolicies policies) {
+    this.subscription = subscription;
+    this.partitions = partitions;
+    this.copies = copies;
+    this.policies = policies;
+  }
+
+  /**
+   * Subscribes to the retry topic, and creates the subscription of the dead-letter topic. If the
+   * broker refuses one of them, the consumer still starts, with {@link #restrictions}.
+   */
+  CompletableFuture<Void> open() {
+    return openRetries()
+        .thenCompose(nothing -> openDeadLetters())
+        .thenRun(() -> policiesRead = policies.read());
+  }
+
+  private CompletableFuture<Void> openRetries() {
+    if (!subscription.isShared()) {
+      return readExistingRetries();
+    }
+    return startEvenIfRefused(
+        subscription
+            .retryPartitions(true)
+            .thenCompose(partitions::add)
+            .thenRun(() -> storesRetries = true),
+        "Failed messages wait in this process for their next attempt, because the retry topic "
+            + subscription.retryTopic()
+            + " cannot be used");
+  }
+
+  /**
+   * Earlier or other consumers of the subscription may store retries, even if this one does not.
+   */
+  private CompletableFuture<Void> readExistingRetries() {
+    return subscription
+        .retryPartitions(false)
+        .thenCompose(
+            existing ->
+                partitions
+                    .add(existing)
+                    .whenComplete(
+                        (nothing, failure) ->
+                            whyRetriesAreUnread =
+                                failure == null
+                                    ? null
+                                    : Failures.describe(Failures.cause(failure))))
+        .exceptionally(
+            failure -> {
+              LOG.debug(
+                  "{} is not read: {}",
+                  subscription.retryTopic(),
+                  Failures.describe(Failures.cause(failure)));
+              return null;
+            });
+  }
+
+  private CompletableFuture<Void> openDeadLetters() {
+    return subscription.hasDeadLetterTopic()
+        ? startEvenIfRefused(
+            copies.keepDeadLetterSubscription(),
+            "The subscription that keeps the dead letters in "
+                + subscription.deadLetterTopic()
+                + " cannot be created or renewed")
+        : CompletableFuture.completedFuture(null);
+  }
+
+  private CompletableFuture<Void> startEvenIfRefused(
+      CompletableFuture<Void> opening, String effect) {
+    return opening.exceptionallyCompose(
+        failure -> {
+          Throwable cause = Failures.cause(failure);
+          Kind kind = Failures.openFailureKind(cause);
+          if (kind == Kind.UNREACHABLE) {
+            return CompletableFuture.failedFuture(cause);
+          }
+          String remedy =
+              kind == Kind.REFUSED
+                  ? "Grant the permissions produce and consume on the topic"
+                  : "Create the topic with its subscription";
+          String restriction =
+              effect
+                  + " ("
+                  + Failures.describe(cause)
+                  + "). "
+                  + remedy
+                  + ", and restart the consumer";
+          restrictions.add(restriction);
+          LOG.warn("Subscription '{}': {}", subscription.name(), restriction);
+          return CompletableFuture.completedFuture(null);
+        });
+  }
+
+  boolean storesRetries() {
+    return storesRetries;
+  }
+
+  List<String> restrictions() {
+    return restrictions;
+  }
+
+  /** Follows changes on the broker. Called by one thread. Does not wait. */
+  @SuppressWarnings("FutureReturnValueIgnored") // the next refresh repeats what has failed
+  void refreshIfDue(long now) {
+    if (now - refreshedNanos
+        < Math.min(REFRESH_NANOS, subscription.partitionSearchInterval().toNanos())) {
+      return;
+    }
+    refreshedNanos = now;
+    if (searching.isDone()) {
+      searching = readExistingRetries();
+    }
+    if (subscription.hasDeadLetterTopic()) {
+      copies.keepDeadLetterSubscription();
+    }
+    policies.read();
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // the result is passed to `listener`
+  void publishCopy(ReceivedMessage original, CopyDetails copy, CopyListener listener) {
+    policiesRead
+        .thenCompose(nothing -> send(original, copy))
+        .whenComplete(
+            (nothing, failure) -> {
+              if (failure != null) {
+                reportFailure(original, copy, Failures.cause(failure), listener);
+                return;
+              }
+              Refusal last = refusedDeadLetter;
+              if (last != null && last.message().equals(original.id())) {
+                refusedDeadLetter = null;
+              }
+              listener.done(null);
+            });
+  }
+
+  private CompletableFuture<Void> send(ReceivedMessage original, CopyDetails copy) {
+    return !copy.deadLetter() && policies.deletesRetry(copy.delay())
+        ? CompletableFuture.failedFuture(
+            new CopyRefusal(
+                "the message TTL ends before the retry is due. Set the topic's TTL to 0"))
+        : copies.send(original, copy);
+  }
+
+  private void reportFailure(
+      ReceivedMessage original, CopyDetails copy, Throwable cause, CopyListener listener) {
+    String refusal = CopyRefusal.explain(cause);
+    String reason =
+        "copy to "
+            + copies.topicOf(copy)
+            + ": "
+            + (refusal == null ? Failures.describe(cause) : refusal);
+    if (cause instanceof PulsarClientException.InvalidMessageException) {
+      listener.tooLarge(reason);
+    } else if (refusal == null) {
+      listener.done(reason);
+    } else {
+      if (copy.deadLetter()) {
+        refusedDeadLetter = new Refusal(original.id(), refusal, System.nanoTime());
+      }
+      listener.refused(reason);
+    }
+  }
+
+  List<Health.Finding> findings() {
+    List<Health.Finding> all = new ArrayList<>(policies.findings());
+    String unread = whyRetriesAreUnread;
+    if (unread != null) {
+      all.add(
+          new Health.Finding(
+              "retries-not-read",
+              subscription.retryTopic(),
+              "the retry topic exists, but cannot be read: " + unread,
+              "grant the permission consume, and close its consumers of another subscription type"));
+    }
+    Refusal last = refusedDeadLetter;
+    if (last != null && System.nanoTime() - last.nanos() < REFUSAL_NANOS) {
+      all.add(
+          new Health.Finding(
+              "dead-letters-refused",
+              subscription.deadLetterTopic(),
+              "a dead letter cannot be stored unchanged: " + last.reason(),
+              "remove the cause. Until then the message stays unacknowledged"));
+    }
+    return all;
+  }
+
+  /** Closes the producers. Does not wait. */
+  CompletableFuture<Void> close() {
+    return copies.close();
+  }
+}

@@ -1,0 +1,278 @@
+package io.floatvalve.pulsar;
+
+import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.floatvalve.Codec;
+import io.floatvalve.Delivery;
+import io.floatvalve.PullConsumer;
+import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarNode;
+import io.floatvalve.testkit.PulsarTokens;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.pulsar.client.api.AuthenticationFactory;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.Schema;
+import org.apache.pulsar.client.api.SubscriptionType;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Retries and dead letters under the policies and permissions that an operator has set. */
+@NeedsPulsar(ownProcess = true)
+@Tag("slow")
+@Timeout(180)
+final class FailureTopicsTest {
+  private static final Duration DELAY = Duration.ofSeconds(2);
+  private static final String ROOT_TOKEN = PulsarTokens.issue("root", Duration.ofDays(1));
+  private static PulsarNode node;
+  private static PulsarClient plain;
+
+  private final String namespace = "public/" + topic("operated");
+  private final String topic = "persistent://" + namespace + "/orders";
+  private final String retries = topic + "-s-RETRY";
+  private final String dead = topic + "-dead";
+  private final PulsarMessaging messaging =
+      BrokerFixture.builder(node.serviceUrl())
+          .token(() -> PulsarTokens.issue("app", Duration.ofDays(1)))
+          .build();
+
+  @BeforeAll
+  static void startBroker() throws Exception {
+    List<String> settings = new ArrayList<>(PulsarTokens.settings());
+    settings.add("anonymousUserRole=root"); // `rest()` sends no token
+    node = PulsarNode.start(settings);
+    plain =
+        PulsarClient.builder()
+            .serviceUrl(node.serviceUrl())
+            .authentication(AuthenticationFactory.token(ROOT_TOKEN))
+            .build();
+  }
+
+  @AfterAll
+  static void stopBroker() throws Exception {
+    plain.shutdown();
+    node.close();
+  }
+
+  @BeforeEach
+  void createNamespace() {
+    node.rest().createNamespace(namespace);
+    setPolicy("permissions/app", "[\"produce\",\"consume\"]");
+  }
+
+  @AfterEach
+  void closeMessaging() {
+    messaging.close();
+  }
+
+  private void setPolicy(String name, String json) {
+    node.rest().send("POST", "namespaces/" + namespace + "/" + name, json);
+  }
+
+  private static String path(String topic) {
+    return topic.replace(":/", "");
+  }
+
+  private PulsarConsumerBuilder<String> consumer() {
+    return messaging.consumer(topic, Codec.text()).subscription("s").retryDelays(DELAY);
+  }
+
+  private static void send(String topic, Map<String, String> properties) throws Exception {
+    try (var producer = plain.newProducer(Schema.STRING).topic(topic).create()) {
+      producer.newMessage().value("order").key("k").properties(properties).send();
+    }
+  }
+
+  private Delivery<String> sendAndReceive(PullConsumer<String> consumer) throws Exception {
+    send(topic, Map.of());
+    return requireNonNull(consumer.poll(TIMEOUT));
+  }
+
+  private static void assertSecondAttempt(PullConsumer<String> consumer) throws Exception {
+    Delivery<String> again = requireNonNull(consumer.poll(TIMEOUT));
+    assertThat(again.value()).isEqualTo("order");
+    assertThat(again.attempt()).isEqualTo(2);
+    again.ack();
+  }
+
+  private static void awaitBacklog(String topic, long messages) {
+    await()
+        .atMost(TIMEOUT)
+        .ignoreExceptions()
+        .until(() -> BrokerFixture.backlog(node, topic) == messages);
+  }
+
+  @Test
+  void withoutProducePermission_retriesWaitInTheProcess() throws Exception {
+    setPolicy("permissions/app", "[\"consume\"]");
+    var consumer = consumer().pull();
+    sendAndReceive(consumer).retry();
+
+    assertSecondAttempt(consumer);
+    BrokerFixture.awaitFinding(messaging, "retries-in-process", retries, "permission produce");
+  }
+
+  @Test
+  void delayAboveTheBrokersLimit_waitsInTheProcess() throws Exception {
+    setPolicy(
+        "delayedDelivery", "{\"active\":true,\"tickTime\":1000,\"maxDeliveryDelayInMillis\":100}");
+    var consumer = consumer().pull();
+    sendAndReceive(consumer).retry();
+
+    assertSecondAttempt(consumer);
+    BrokerFixture.awaitFinding(messaging, "retries-in-process", retries, "delay");
+  }
+
+  @Test
+  void withoutDelayedDelivery_delaysHold() throws Exception {
+    setPolicy("delayedDelivery", "{\"active\":false,\"tickTime\":1000}");
+    var consumer = consumer().pull();
+    sendAndReceive(consumer).retryAfter(Duration.ofHours(1));
+    awaitBacklog(retries, 1);
+    Delivery<String> second = sendAndReceive(consumer);
+    assertThat(second.attempt()).isEqualTo(1);
+    long failed = System.currentTimeMillis();
+    second.retry();
+
+    assertSecondAttempt(consumer);
+    assertThat(System.currentTimeMillis() - failed).isGreaterThan(DELAY.toMillis() - 100);
+    consumer.close();
+    awaitBacklog(retries, 1);
+  }
+
+  /** The retry has only the properties that all versions of Floatvalve write. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void consumerWithAnOrder_readsWaitingRetries(boolean byKey) throws Exception {
+    node.rest().createTopic(retries);
+    node.rest().createSubscriptionFromFirst(retries, "s");
+    send(
+        retries,
+        Map.of(
+            "floatvalve-attempts",
+            "1",
+            "floatvalve-origin-topic",
+            topic,
+            "floatvalve-origin-id",
+            "1:2:-1"));
+
+    assertSecondAttempt((byKey ? consumer().orderedBy(m -> m.key()) : consumer().ordered()).pull());
+    awaitBacklog(retries, 0);
+  }
+
+  @Test
+  void retryTopicThatAppearsLater_isRead() throws Exception {
+    var consumer =
+        consumer()
+            .ordered()
+            .configureConsumer(c -> c.autoUpdatePartitionsInterval(1, TimeUnit.SECONDS))
+            .pull();
+    sendAndReceive(consumer).ack();
+    assertThat(node.rest().send("GET", "persistent/" + namespace, ""))
+        .contains(topic)
+        .doesNotContain(retries);
+
+    node.rest().createPartitionedTopic(retries, 2);
+    send(retries, Map.of("RECONSUMETIMES", "1", "DELAY_TIME", "no number"));
+
+    assertSecondAttempt(consumer);
+  }
+
+  @Test
+  void retryTopicThatCannotBeRead_isReported() throws Exception {
+    var other =
+        plain
+            .newConsumer()
+            .topic(retries)
+            .subscriptionName("s")
+            .subscriptionType(SubscriptionType.Exclusive)
+            .subscribe();
+    var unused = consumer().ordered().pull();
+
+    BrokerFixture.awaitFinding(messaging, "retries-not-read", retries);
+    other.close();
+  }
+
+  @Test
+  void preparedDeadLetterTopic_needsOnlyProducePermission() throws Exception {
+    setPolicy("permissions/app", "[\"produce\"]");
+    node.rest().createTopic(topic);
+    node.rest().send("POST", path(topic) + "/permissions/app", "[\"consume\"]");
+    sendAndReceive(consumer().deadLetter(dead).pull()).deadLetter("bad");
+    // In a topic that the producer creates, no subscription would keep the dead letter.
+    BrokerFixture.awaitFinding(messaging, "dead-letters-refused", dead, "Create the topic");
+
+    node.rest().createTopic(dead);
+    node.rest().createSubscriptionFromFirst(dead, "s");
+
+    awaitBacklog(dead, 1);
+    awaitBacklog(topic, 0);
+  }
+
+  @Test
+  void withoutSharedSubscriptions_deadLettersAreStored() throws Exception {
+    setPolicy("subscriptionTypesEnabled", "[\"Failover\"]");
+
+    sendAndReceive(consumer().ordered().deadLetter(dead).pull()).deadLetter("bad");
+
+    awaitBacklog(dead, 1);
+  }
+
+  /** The broker lets a subscription expire by the time at which a consumer last used it. */
+  @Test
+  void deadLetterSubscription_isRenewedWithoutDeadLetters() throws Exception {
+    var consumer =
+        consumer()
+            .deadLetter(dead)
+            .configureConsumer(c -> c.autoUpdatePartitionsInterval(1, TimeUnit.SECONDS))
+            .pull();
+
+    sendAndReceive(consumer).ack();
+    node.rest().send("DELETE", path(dead) + "/subscription/s?force=true", "");
+
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> node.rest().send("GET", path(dead) + "/subscriptions", "").contains("\"s\""));
+  }
+
+  @Test
+  void policiesThatDeleteCopies_areReported() throws Exception {
+    setPolicy("messageTTL", "600");
+    setPolicy("subscriptionExpirationTime", "5");
+    try (PulsarMessaging admin =
+        BrokerFixture.builder(node.serviceUrl())
+            .adminUrl(node.adminUrl())
+            .token(() -> ROOT_TOKEN)
+            .build()) {
+      var consumer =
+          admin
+              .consumer(topic, Codec.text())
+              .subscription("s")
+              .retryDelays(Duration.ofHours(1))
+              .deadLetter(dead)
+              .pull();
+      BrokerFixture.awaitFinding(admin, "harmful-policy", retries, "TTL of 600 s");
+      BrokerFixture.awaitFinding(admin, "harmful-policy", dead, "TTL of 600 s");
+      BrokerFixture.awaitFinding(admin, "harmful-policy", dead, "5 min");
+
+      sendAndReceive(consumer).retry();
+
+      BrokerFixture.awaitFinding(admin, "retries-in-process", retries, "TTL");
+      assertThat(BrokerFixture.backlog(node, retries)).isZero();
+    }
+  }
+}
