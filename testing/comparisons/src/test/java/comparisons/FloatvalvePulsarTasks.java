@@ -1,9 +1,9 @@
 package comparisons;
 
 import io.floatvalve.Messaging;
-import io.floatvalve.jackson.JsonCodec;
 import io.floatvalve.pulsar.PulsarMessaging;
 import java.util.function.Consumer;
+import org.apache.pulsar.client.api.Schema;
 
 /** Publishes and consumes with dead letters on Pulsar, with Floatvalve. */
 final class FloatvalvePulsarTasks {
@@ -12,10 +12,10 @@ final class FloatvalvePulsarTasks {
   static Messaging run(String url, Order order, Consumer<Order> bill) {
     // Task 12 of docs/comparison.md
     var messaging = PulsarMessaging.create(url);
-    var orders = messaging.publisher("orders", JsonCodec.of(Order.class)).open();
+    var orders = messaging.publisher("orders", Schema.JSON(Order.class)).open();
     orders.publish(order);
     messaging
-        .consumer("orders", JsonCodec.of(Order.class))
+        .consumer("orders", Schema.JSON(Order.class))
         .subscription("billing")
         .deadLetter("orders.dead")
         .start(delivery -> bill.accept(delivery.value()));
