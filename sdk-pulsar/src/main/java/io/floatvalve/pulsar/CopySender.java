@@ -84,8 +84,8 @@ final class CopySender {
     return deadLetterSubscription.createIfMissing();
   }
 
-  String topicOf(ReceiveLink.CopyDetails copy) {
-    return copy.deadLetter() ? subscription.deadLetterTopic() : subscription.retryTopic();
+  String topicOf(ReceivedMessage original, ReceiveLink.CopyDetails copy) {
+    return copy.deadLetter() ? subscription.deadLetterTopic() : subscription.retryTopicOf(original);
   }
 
   /**
@@ -96,7 +96,7 @@ final class CopySender {
     CompletableFuture<Boolean> ready =
         copy.deadLetter() ? prepareDeadLetterTopic() : CompletableFuture.completedFuture(true);
     return ready
-        .thenApply(maySubscribe -> target(topicOf(copy), original, maySubscribe))
+        .thenApply(maySubscribe -> target(topicOf(original, copy), original, maySubscribe))
         .thenCompose(
             target ->
                 producer(target, original)

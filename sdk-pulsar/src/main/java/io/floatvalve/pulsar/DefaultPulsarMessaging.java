@@ -8,6 +8,8 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
 import org.apache.pulsar.client.api.Schema;
 import org.jspecify.annotations.Nullable;
 
@@ -79,7 +81,13 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
 
   @Override
   public <T> PulsarConsumerBuilder<T> consumer(String topic, Codec<T> codec) {
-    return new TopicConsumerBuilder<>(consumers(), Address.topic(topic), codec, interceptor());
+    return consumer(List.of(Objects.requireNonNull(topic, "topic")), codec);
+  }
+
+  @Override
+  public <T> PulsarConsumerBuilder<T> consumer(List<String> topics, Codec<T> codec) {
+    List<Address> addresses = topics.stream().distinct().map(Address::topic).toList();
+    return new TopicConsumerBuilder<>(consumers(), addresses, codec, interceptor());
   }
 
   @Override

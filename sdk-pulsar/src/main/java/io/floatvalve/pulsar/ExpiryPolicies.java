@@ -6,8 +6,10 @@ import io.floatvalve.internal.admin.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +21,7 @@ final class ExpiryPolicies {
   private final @Nullable AdminHttp admin;
   private final Subscription subscription;
   // 0 means that there is no such policy, or that it is unknown.
-  private volatile long retryTtlSeconds;
+  private final Map<String, Long> retryTtlSeconds = new ConcurrentHashMap<>();
   private volatile long deadLetterTtlSeconds;
   private volatile long subscriptionMinutes;
 
@@ -32,9 +34,10 @@ final class ExpiryPolicies {
   CompletableFuture<Void> read() {
     List<CompletableFuture<Void>> reading = new ArrayList<>();
     if (subscription.isShared()) {
-      reading.add(
-          ttl(subscription.retryTopic())
-              .thenAccept(n -> retryTtlSeconds = n.orElse(retryTtlSeconds)));
+      for (String topic : subscription.retryTopics()) {
+        reading.add(
+            ttl(topic).thenAccept(n -> n.ifPresent(ttl -> retryTtlSeconds.put(topic, ttl))));
+      }
     }
     if (subscription.hasDeadLetterTopic()) {
       String topic = subscription.deadLetterTopic();
@@ -72,20 +75,22 @@ final class ExpiryPolicies {
   }
 
   /** Returns whether the broker may delete a retry with this delay before it is due. */
-  boolean deletesRetry(Duration delay) {
-    long ttl = retryTtlSeconds;
+  boolean deletesRetry(String topic, Duration delay) {
+    long ttl = retryTtlSeconds.getOrDefault(topic, 0L);
     return ttl > 0 && delay.plus(CopySender.MAX_EARLY_DELIVERY).toSeconds() >= ttl;
   }
 
   List<Health.Finding> findings() {
     List<Health.Finding> all = new ArrayList<>();
     String removeTtl = "set the message TTL of this topic to 0";
-    if (subscription.retryDelays().stream().anyMatch(this::deletesRetry)) {
-      all.add(
-          finding(
-              subscription.retryTopic(),
-              "a message TTL of " + retryTtlSeconds + " s ends before a retry is due",
-              removeTtl));
+    for (String topic : subscription.retryTopics()) {
+      if (subscription.retryDelays().stream().anyMatch(delay -> deletesRetry(topic, delay))) {
+        all.add(
+            finding(
+                topic,
+                "a message TTL of " + retryTtlSeconds.get(topic) + " s ends before a retry is due",
+                removeTtl));
+      }
     }
     if (deadLetterTtlSeconds > 0) {
       all.add(

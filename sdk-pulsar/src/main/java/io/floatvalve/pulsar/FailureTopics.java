@@ -6,15 +6,18 @@ import io.floatvalve.internal.spi.ReceiveLink.CopyDetails;
 import io.floatvalve.internal.spi.ReceiveLink.CopyListener;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.PulsarClientException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The retry topic and the dead-letter topic of one consumer. Thread-safe. */
+/** The retry topics and the dead-letter topic of one consumer. Thread-safe. */
 final class FailureTopics {
   private static final Logger LOG = LoggerFactory.getLogger(FailureTopics.class);
 
@@ -33,7 +36,7 @@ final class FailureTopics {
   private boolean storesRetries; // not changed after `open`
   private volatile CompletableFuture<Void> policiesRead = CompletableFuture.completedFuture(null);
   private volatile @Nullable Refusal refusedDeadLetter;
-  private volatile @Nullable String whyRetriesAreUnread;
+  private final Map<String, String> whyRetriesAreUnread = new ConcurrentHashMap<>(); // by topic
   // The following fields are used only by `refreshIfDue`.
   private long refreshedNanos = System.nanoTime();
   private CompletableFuture<Void> searching = CompletableFuture.completedFuture(null);
@@ -59,44 +62,49 @@ final class FailureTopics {
         .thenRun(() -> policiesRead = policies.read());
   }
 
+  private CompletableFuture<Void> forEachRetryTopic(
+      Function<String, CompletableFuture<Void>> action) {
+    return CompletableFuture.allOf(
+        subscription.retryTopics().stream().map(action).toArray(CompletableFuture[]::new));
+  }
+
   private CompletableFuture<Void> openRetries() {
     if (!subscription.isShared()) {
-      return readExistingRetries();
+      return forEachRetryTopic(this::readExistingRetries);
     }
     return startEvenIfRefused(
-        subscription
-            .retryPartitions(true)
-            .thenCompose(partitions::add)
+        forEachRetryTopic(
+                topic -> subscription.retryPartitions(topic, true).thenCompose(partitions::add))
             .thenRun(() -> storesRetries = true),
         "Failed messages wait in this process for their next attempt, because the retry topic "
-            + subscription.retryTopic()
+            + String.join(" or ", subscription.retryTopics())
             + " cannot be used");
   }
 
   /**
    * Earlier or other consumers of the subscription may store retries, even if this one does not.
    */
-  private CompletableFuture<Void> readExistingRetries() {
+  private CompletableFuture<Void> readExistingRetries(String topic) {
     return subscription
-        .retryPartitions(false)
+        .retryPartitions(topic, false)
         .thenCompose(
             existing ->
                 partitions
                     .add(existing)
-                    .whenComplete(
-                        (nothing, failure) ->
-                            whyRetriesAreUnread =
-                                failure == null
-                                    ? null
-                                    : Failures.describe(Failures.cause(failure))))
+                    .whenComplete((nothing, failure) -> recordWhyUnread(topic, failure)))
         .exceptionally(
             failure -> {
-              LOG.debug(
-                  "{} is not read: {}",
-                  subscription.retryTopic(),
-                  Failures.describe(Failures.cause(failure)));
+              LOG.debug("{} is not read: {}", topic, Failures.describe(Failures.cause(failure)));
               return null;
             });
+  }
+
+  private void recordWhyUnread(String topic, @Nullable Throwable failure) {
+    if (failure == null) {
+      whyRetriesAreUnread.remove(topic);
+    } else {
+      whyRetriesAreUnread.put(topic, Failures.describe(Failures.cause(failure)));
+    }
   }
 
   private CompletableFuture<Void> openDeadLetters() {
@@ -152,7 +160,7 @@ final class FailureTopics {
     }
     refreshedNanos = now;
     if (searching.isDone()) {
-      searching = readExistingRetries();
+      searching = forEachRetryTopic(this::readExistingRetries);
     }
     if (subscription.hasDeadLetterTopic()) {
       copies.keepDeadLetterSubscription();
@@ -179,7 +187,8 @@ final class FailureTopics {
   }
 
   private CompletableFuture<Void> send(ReceivedMessage original, CopyDetails copy) {
-    return !copy.deadLetter() && policies.deletesRetry(copy.delay())
+    return !copy.deadLetter()
+            && policies.deletesRetry(subscription.retryTopicOf(original), copy.delay())
         ? CompletableFuture.failedFuture(
             new CopyRefusal(
                 "the message TTL ends before the retry is due. Set the topic's TTL to 0"))
@@ -191,7 +200,7 @@ final class FailureTopics {
     String refusal = CopyRefusal.explain(cause);
     String reason =
         "copy to "
-            + copies.topicOf(copy)
+            + copies.topicOf(original, copy)
             + ": "
             + (refusal == null ? Failures.describe(cause) : refusal);
     if (cause instanceof PulsarClientException.InvalidMessageException) {
@@ -208,13 +217,12 @@ final class FailureTopics {
 
   List<Health.Finding> findings() {
     List<Health.Finding> all = new ArrayList<>(policies.findings());
-    String unread = whyRetriesAreUnread;
-    if (unread != null) {
+    for (Map.Entry<String, String> unread : whyRetriesAreUnread.entrySet()) {
       all.add(
           new Health.Finding(
               "retries-not-read",
-              subscription.retryTopic(),
-              "the retry topic exists, but cannot be read: " + unread,
+              unread.getKey(),
+              "the retry topic exists, but cannot be read: " + unread.getValue(),
               "grant the permission consume, and close its consumers of another subscription type"));
     }
     Refusal last = refusedDeadLetter;

@@ -34,6 +34,7 @@ final class PartitionConsumer {
   private final Subscription subscription;
   private final java.util.function.Consumer<ReceiveQueue> onArrival;
   private final boolean isRetryTopic;
+  private final int addressIndex;
   private final AtomicLong received = new AtomicLong();
   private final AtomicLong tracked = new AtomicLong(); // written by one thread at a time
   private final AtomicLong settled = new AtomicLong();
@@ -81,12 +82,17 @@ final class PartitionConsumer {
     this.subscription = subscription;
     this.onArrival = onArrival;
     this.isRetryTopic = subscription.isRetryTopic(topic);
+    this.addressIndex = subscription.addressIndex(topic);
     this.acks = new AckSender(topic, subscription.ackReceiptsEnabled());
     this.prefetch = prefetch;
   }
 
   String topic() {
     return topic;
+  }
+
+  int addressIndex() {
+    return addressIndex;
   }
 
   boolean isRetryTopic() {

@@ -7,6 +7,7 @@ import io.floatvalve.Messaging;
 import io.floatvalve.MessagingException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pulsar.client.api.ClientBuilder;
@@ -55,6 +56,22 @@ public interface PulsarMessaging extends Messaging {
 
   /** Returns a builder for a consumer of values with a schema of Pulsar's client. */
   <T> PulsarConsumerBuilder<T> consumer(String topic, Schema<T> schema);
+
+  /**
+   * Returns a builder for one consumer of several topics. They share its handlers, limits and
+   * dead-letter topic. Each has its own retry topic, so the list may change between releases. There
+   * is no order between topics.
+   *
+   * @throws IllegalArgumentException if the list is empty
+   */
+  default <T> PulsarConsumerBuilder<T> consumer(List<String> topics, Codec<T> codec) {
+    throw new UnsupportedOperationException(getClass().getName() + " takes no list of topics");
+  }
+
+  /** Like {@link #consumer(List, Codec)}, with a schema of Pulsar's client. */
+  default <T> PulsarConsumerBuilder<T> consumer(List<String> topics, Schema<T> schema) {
+    return consumer(topics, new SchemaCodec<>(schema));
+  }
 
   /**
    * Creates a topic if it does not exist. The broker must allow that ({@code

@@ -103,6 +103,11 @@ final class ReceivedMessage implements ReceiveLink.Received {
   }
 
   @Override
+  public int addressIndex() {
+    return partition.addressIndex();
+  }
+
+  @Override
   public int partitionIndex() {
     return message.getMessageId() instanceof MessageIdAdv id ? id.getPartitionIndex() : -1;
   }

@@ -7,9 +7,7 @@ import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -55,6 +53,7 @@ final class Subscription {
   private final SubscriptionSettings settings;
   private final NativeSettings.Values values;
   private final List<String> topics;
+  private final List<String> retryTopics; // of the topic with the same index
   private final String name;
   private final SubscriptionType type;
   private final String consumerName;
@@ -78,9 +77,7 @@ final class Subscription {
     this.request = request;
     this.settings = settings;
     this.resizable = resizable;
-    Set<String> all = new LinkedHashSet<>();
-    request.addresses().forEach(each -> all.add(TopicNames.persistent(each.name())));
-    topics = List.copyOf(all);
+    topics = request.addresses().stream().map(each -> TopicNames.persistent(each.name())).toList();
     String group = request.group();
     if (group == null) {
       throw invalid(
@@ -88,6 +85,7 @@ final class Subscription {
               + " remembers what was acknowledged");
     }
     name = group;
+    retryTopics = topics.stream().map(each -> TopicNames.retryTopic(each, group)).toList();
     type = type(request.ordering(), settings.type());
     Address requested = request.deadLetter();
     deadLetterTopic =
@@ -185,9 +183,25 @@ final class Subscription {
     return request.deadLetter() != null;
   }
 
-  /** Returns the topic in which failed messages wait for their next attempt. */
-  String retryTopic() {
-    return TopicNames.retryTopic(topics.get(0), name);
+  /**
+   * Returns the topics in which failed messages wait for their next attempt. Each topic has its
+   * own, so that its retries are found after the list of topics has changed.
+   */
+  List<String> retryTopics() {
+    return retryTopics.stream().distinct().toList();
+  }
+
+  String retryTopicOf(ReceivedMessage message) {
+    return retryTopics.get(message.addressIndex());
+  }
+
+  /** Returns the index of the topic to which a partition or a retry topic belongs. */
+  int addressIndex(String partition) {
+    if (topics.contains(partition)) {
+      return topics.indexOf(partition);
+    }
+    String topic = TopicNames.withoutPartition(partition);
+    return Math.max(0, (isRetryTopic(topic) ? retryTopics : topics).indexOf(topic));
   }
 
   /**
@@ -201,16 +215,17 @@ final class Subscription {
       parts.add(client.getPartitionsForTopic(topic, create));
     }
     return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-        .thenApply(nothing -> parts.stream().flatMap(part -> part.join().stream()).toList());
+        .thenApply(
+            nothing -> parts.stream().flatMap(part -> part.join().stream()).distinct().toList());
   }
 
   /**
-   * Looks up the partitions of the retry topic.
+   * Looks up the partitions of a retry topic.
    *
    * @param create whether the broker may create it
    */
-  CompletableFuture<List<String>> retryPartitions(boolean create) {
-    return client.getPartitionsForTopic(retryTopic(), create);
+  CompletableFuture<List<String>> retryPartitions(String retryTopic, boolean create) {
+    return client.getPartitionsForTopic(retryTopic, create);
   }
 
   List<Duration> retryDelays() {
@@ -276,9 +291,9 @@ final class Subscription {
         .subscribeAsync();
   }
 
-  /** Returns whether this is the retry topic or a partition of it. */
+  /** Returns whether this is a retry topic or a partition of it. */
   boolean isRetryTopic(String topic) {
-    return TopicNames.withoutPartition(topic).equals(retryTopic());
+    return retryTopics.contains(TopicNames.withoutPartition(topic));
   }
 
   ReceiveQueue createReceiveQueue(Consumer<byte[]> consumer, int size, ArrivalTimes arrivals) {

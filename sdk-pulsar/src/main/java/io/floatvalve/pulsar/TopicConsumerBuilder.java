@@ -6,6 +6,7 @@ import io.floatvalve.internal.consume.AbstractConsumerBuilder;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.consume.Decoder;
 import io.floatvalve.internal.spi.Address;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.apache.pulsar.client.api.ConsumerBuilder;
@@ -14,7 +15,7 @@ import org.apache.pulsar.client.api.SubscriptionInitialPosition;
 import org.apache.pulsar.client.api.SubscriptionType;
 import org.jspecify.annotations.Nullable;
 
-/** Settings of a consumer of one topic. */
+/** Settings of a consumer of one or more topics. */
 final class TopicConsumerBuilder<T> extends AbstractConsumerBuilder<T, PulsarConsumerBuilder<T>>
     implements PulsarConsumerBuilder<T> {
   /** The maximum prefetch of all partitions together. */
@@ -26,8 +27,8 @@ final class TopicConsumerBuilder<T> extends AbstractConsumerBuilder<T, PulsarCon
   private Consumer<ConsumerBuilder<?>> settings = consumer -> {};
 
   TopicConsumerBuilder(
-      Consumers side, Address topic, Codec<T> codec, @Nullable Interceptor interceptor) {
-    super(side, topic, codec, interceptor);
+      Consumers side, List<Address> topics, Codec<T> codec, @Nullable Interceptor interceptor) {
+    super(side, topics, codec, interceptor);
     maxAdaptivePrefetch(MAX_ADAPTIVE_PREFETCH);
     this.codec = codec;
   }

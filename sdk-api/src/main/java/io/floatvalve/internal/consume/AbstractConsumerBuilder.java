@@ -35,7 +35,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   private static final int MAX_DELAYS = 16;
 
   private final Consumers consumers;
-  private final Address address;
+  private final List<Address> addresses;
   private final Codec<T> codec;
   private final @Nullable Interceptor interceptor;
   private String name;
@@ -65,11 +65,23 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
    */
   protected AbstractConsumerBuilder(
       Consumers consumers, Address address, Codec<T> codec, @Nullable Interceptor interceptor) {
+    this(consumers, List.of(address), codec, interceptor);
+  }
+
+  /** Creates a builder for a consumer of one or more topics. */
+  protected AbstractConsumerBuilder(
+      Consumers consumers,
+      List<Address> addresses,
+      Codec<T> codec,
+      @Nullable Interceptor interceptor) {
+    if (addresses.isEmpty()) {
+      throw new IllegalArgumentException("a consumer needs at least one topic");
+    }
     this.consumers = consumers;
-    this.address = address;
+    this.addresses = addresses;
     this.codec = Objects.requireNonNull(codec, "codec");
     this.interceptor = interceptor;
-    this.name = address.name();
+    this.name = String.join(",", addresses.stream().map(Address::name).toList());
   }
 
   /** Returns the broker-specific settings, or null. */
@@ -157,7 +169,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   public B deadLetter(String destination) {
     Objects.requireNonNull(destination, "destination");
     return deadLetterTo(
-        address.kind() == Address.Kind.TOPIC
+        addresses.get(0).kind() == Address.Kind.TOPIC
             ? Address.topic(destination)
             : Address.queue(destination));
   }
@@ -206,7 +218,9 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   private void checkCombination() {
     refuseIf(ordered && keyOf != null, "set ordered() or orderedBy(...), not both");
     refuseIf(deadLetter != null && discardFailed, "set a dead letter or discardFailed(), not both");
-    refuseIf(Objects.equals(address, deadLetter), "a queue cannot be its own dead letter");
+    refuseIf(
+        deadLetter != null && addresses.contains(deadLetter),
+        "a queue cannot be its own dead letter");
     refuseIf(
         maxAttempts != 0 && !hasLastAttempt(),
         "maxAttempts needs deadLetter(...) or discardFailed(). Without them, a message is"
@@ -223,7 +237,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
     int attempts = maxAttempts == 0 ? DEFAULT_ATTEMPTS : maxAttempts;
     return new ConsumerSettings(
         name,
-        List.of(address),
+        addresses,
         subscription,
         ordered ? Ordering.TOTAL : keyOf == null ? Ordering.NONE : Ordering.BY_KEY,
         keyOf,
@@ -257,7 +271,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   }
 
   private HandlerChain<T> chain() {
-    return new HandlerChain<>(address.name(), decoder(), interceptor);
+    return new HandlerChain<>(addresses, decoder(), interceptor);
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.MessageHandler;
 import io.floatvalve.PublishException;
 import io.floatvalve.PublishOutcome;
+import io.floatvalve.internal.spi.Address;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -19,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The way of a message to the application's handler: the decoder, then the interceptors. */
 final class HandlerChain<T> {
-  private final String source;
+  private final List<Address> sources;
   private final Decoder<T> decoder;
   private final @Nullable Interceptor interceptor;
 
-  HandlerChain(String source, Decoder<T> decoder, @Nullable Interceptor interceptor) {
-    this.source = source;
+  HandlerChain(List<Address> sources, Decoder<T> decoder, @Nullable Interceptor interceptor) {
+    this.sources = sources;
     this.decoder = decoder;
     this.interceptor = interceptor;
   }
@@ -65,7 +66,12 @@ final class HandlerChain<T> {
       throws Exception {
     return interceptor == null
         ? next.call()
-        : Objects.requireNonNullElse(interceptor.handle(source, delivery, next), Dispatcher.DONE);
+        : Objects.requireNonNullElse(
+            interceptor.handle(sourceOf(delivery), delivery, next), Dispatcher.DONE);
+  }
+
+  private String sourceOf(Delivery<?> delivery) {
+    return sources.get(((InboundDelivery) delivery).received.addressIndex()).name();
   }
 
   /** Returns null if the message cannot be decoded or has no key. The attempt has then failed. */

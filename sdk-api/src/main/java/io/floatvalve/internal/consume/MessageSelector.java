@@ -209,7 +209,10 @@ final class MessageSelector {
 
   /** Names the partition as publishers do, which may share the rate limit. */
   private String partitionOf(InboundDelivery d) {
-    String name = settings.addresses().get(0).name() + '#' + d.received.partitionIndex();
+    String name =
+        settings.addresses().get(d.received.addressIndex()).name()
+            + '#'
+            + d.received.partitionIndex();
     prefetch.countPartition(name);
     return name;
   }

@@ -310,6 +310,11 @@ public interface ReceiveLink {
     /** Returns the key of the message, or null. The key is never empty. */
     @Nullable String key();
 
+    /** Returns which of the consumer's addresses the message was published to, from 0. */
+    default int addressIndex() {
+      return 0;
+    }
+
     /** Returns the partition of the Pulsar topic, from 0; -1 if there are no partitions. */
     default int partitionIndex() {
       return -1;
