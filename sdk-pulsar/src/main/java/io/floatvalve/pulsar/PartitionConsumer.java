@@ -43,7 +43,6 @@ final class PartitionConsumer {
   private final UnreadableEntries unreadable = new UnreadableEntries();
   private final CurrentBatches batches = new CurrentBatches();
 
-  private volatile RepeatedDeliveries repeated = new RepeatedDeliveries();
   private volatile @Nullable Consumer<byte[]> consumer;
   private volatile @Nullable ReceiveQueue queue;
   private volatile ArrivalTimes arrivalTimes = new ArrivalTimes(); // of the current Pulsar consumer
@@ -155,7 +154,6 @@ final class PartitionConsumer {
       return;
     }
     arrivalTimes = times;
-    repeated = new RepeatedDeliveries();
     queue = subscription.createReceiveQueue(subscribed, size, times);
     consumer = subscribed;
     long now = System.nanoTime();
@@ -309,17 +307,13 @@ final class PartitionConsumer {
   /**
    * Tracks a message until it is acknowledged or redelivered. Called by one thread at a time.
    *
-   * @return null if the message was already acknowledged on this connection, was sent twice, or
-   *     cannot be decrypted
+   * @return null if the message was already acknowledged on this connection, or cannot be decrypted
    */
   @Nullable ReceivedMessage track(Message<byte[]> message) {
     long arrived = arrivalTimes.remove(message);
     int encrypted = Undecryptable.count(message);
     if (encrypted > 0) {
       skipUndecryptable(message, encrypted);
-      return null;
-    }
-    if (isRepeated(message)) {
       return null;
     }
     warnIfDelayIsIgnored(message);
@@ -335,17 +329,6 @@ final class PartitionConsumer {
     }
     tracked.lazySet(tracked.get() + 1);
     return new ReceivedMessage(this, message, batch, index, arrived, connection.isReconnected());
-  }
-
-  /**
-   * Returns whether the broker has sent this message twice. Must be called once for each message.
-   * Called by one thread at a time.
-   */
-  boolean isRepeated(Message<byte[]> message) {
-    Consumer<byte[]> c = consumer;
-    return c != null
-        && subscription.isSharedOrKeyShared()
-        && repeated.isRepeated(message, c, size());
   }
 
   /**

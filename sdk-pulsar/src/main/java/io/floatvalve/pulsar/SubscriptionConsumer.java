@@ -306,8 +306,6 @@ final class SubscriptionConsumer implements ReceiveLink {
         List<Message<byte[]>> arriving = incompleteBatch(redelivery);
         arriving.forEach(message -> addToBuffer(partition, message));
         arriving.clear();
-        // If the broker has sent a message twice, a handler may be processing it already.
-        redelivery.removeIf(partition::isRepeated);
         requeued += redelivery.size();
         partition.redeliver(redelivery);
       }

@@ -19,15 +19,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.pulsar.client.api.ConsumerBuilder;
-import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.SubscriptionType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -352,53 +349,6 @@ final class SubscriptionConsumerTest {
   @SuppressWarnings("unchecked") // all consumers of Floatvalve receive bytes
   private static void intercept(ConsumerBuilder<?> consumer, ArrivalInterceptor interceptor) {
     ((ConsumerBuilder<byte[]>) consumer).intercept(interceptor);
-  }
-
-  /** A busy broker can send a message twice, although nobody has requested that. */
-  @Test
-  @Tag("slow")
-  void messageThatTheBrokerSendsTwice_isReceivedOnce(PulsarNode node) throws Exception {
-    try (BrokerFixture fixture = new BrokerFixture(node)) {
-      String topic = topic("twice");
-      fixture.send(topic, 0, 300);
-      fixture.sendBatches(topic, 300, 303, 3);
-      ReceiveLink link = fixture.open(topic);
-      link.setPrefetch(400, 0);
-      List<Received> received = fixture.receive(link, 303);
-      received.subList(0, 301).forEach(link::ack);
-
-      for (Received each : received) {
-        ReceivedMessage message = (ReceivedMessage) each;
-        assertThat(message.partition().track(message.nativeMessage())).isNull();
-      }
-    }
-  }
-
-  @Test
-  void requeuedMessageThatTheBrokerSendsTwice_isReceivedOnce(PulsarNode node) throws Exception {
-    Queue<Message<byte[]>> arrived = new ConcurrentLinkedQueue<>();
-    try (BrokerFixture fixture = new BrokerFixture(node)) {
-      String topic = topic("twice-waiting");
-      fixture.send(topic, 0, 2);
-      ReceiveLink link =
-          fixture.open(
-              BrokerFixture.request(
-                  topic,
-                  Ordering.NONE,
-                  BrokerFixture.subscription(
-                      c -> intercept(c, new ArrivalInterceptor(arrived::add)))));
-      link.setPrefetch(10, 0);
-      await().atMost(TIMEOUT).until(() -> link.waiting() == 2);
-      PartitionConsumer partition = ((ReceivedMessage) link.poll()).partition();
-      List<Message<byte[]>> firstDeliveries = List.copyOf(arrived);
-
-      assertThat(link.requeueWaiting(0)).isEqualTo(1);
-
-      assertThat(firstDeliveries).hasSize(2).allMatch(each -> partition.track(each) == null);
-      Received again = fixture.receive(link, 1).get(0);
-      assertThat(BrokerFixture.number(again)).isEqualTo(1);
-      assertThat(again.redelivered()).isTrue();
-    }
   }
 
   @Test

@@ -48,9 +48,6 @@ final class PulsarTestBroker implements TestBroker {
     // A client without a token has all permissions.
     settings.add("anonymousUserRole=" + PulsarTokens.ROOT);
     settings.add("backlogQuotaCheckIntervalInSeconds=1");
-    // With the default value, a busy broker can send a message to two consumers. The test would
-    // report that as a violation.
-    settings.add("dispatcherDispatchMessagesInSubscriptionThread=false");
     node = PulsarNode.start(settings);
     proxy = node.openProxy();
     // Keep acknowledged messages, since the broker must deliver them again after a reset of the

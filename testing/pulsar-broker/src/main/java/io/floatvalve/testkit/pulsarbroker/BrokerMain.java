@@ -133,6 +133,10 @@ public final class BrokerMain {
     c.setManagedLedgerDefaultMarkDeleteRateLimit(1000);
     c.setManagedLedgerMinLedgerRolloverTimeMinutes(0);
     c.setBookkeeperNumberOfChannelsPerBookie(1);
+    // By default, a busy broker can send a message twice (docs/internals/pulsar.md). Tests could
+    // not
+    // distinguish that from a duplicate that Floatvalve has caused.
+    c.setDispatcherDispatchMessagesInSubscriptionThread(false);
 
     c.setLoadBalancerEnabled(false);
     c.setLoadManagerClassName(NoopLoadManager.class.getName());
