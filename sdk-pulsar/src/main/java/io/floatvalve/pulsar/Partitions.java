@@ -28,6 +28,7 @@ final class Partitions {
   private int buffered;
   private boolean paused;
   private long pausedNanos;
+  private boolean handlersBusy;
   private boolean stopped;
   private boolean closed;
 
@@ -85,7 +86,7 @@ final class Partitions {
     List<PartitionConsumer> more = new ArrayList<>(List.of(all));
     more.add(added);
     all = more.toArray(PartitionConsumer[]::new);
-    added.setPaused(paused);
+    added.setPaused(paused || handlersBusy);
     if (stopped) {
       added.stop();
     }
@@ -196,10 +197,20 @@ final class Partitions {
       if (reached != paused) {
         paused = reached;
         pausedNanos = System.nanoTime();
-        for (PartitionConsumer each : all) {
-          each.setPaused(reached);
-        }
+        applyPause();
       }
+    }
+  }
+
+  /** While the handlers are busy, no messages are requested from the broker. */
+  synchronized void setHandlersBusy(boolean busy) {
+    handlersBusy = busy;
+    applyPause();
+  }
+
+  private synchronized void applyPause() {
+    for (PartitionConsumer each : all) {
+      each.setPaused(paused || handlersBusy);
     }
   }
 

@@ -63,6 +63,9 @@ final class SubscriptionConsumer implements ReceiveLink {
   private final Object polling = new Object();
   private final Deque<ReceivedMessage> buffer = new ArrayDeque<>(); // guarded by polling
   private int nextPartition; // guarded by polling
+  // After `requeueWaiting`, no messages are requested until a poll leaves at most this many in the
+  // buffer. Otherwise -1. Guarded by polling.
+  private int requestAgainAt = -1;
   private final AtomicInteger notification = new AtomicInteger(NOT_NEEDED);
 
   private volatile int bufferedCount;
@@ -141,6 +144,7 @@ final class SubscriptionConsumer implements ReceiveLink {
         return null;
       }
       ReceivedMessage first = buffer.poll();
+      requestAgainIfNeeded();
       if (first != null) {
         bufferedCount = buffer.size();
         return first;
@@ -160,6 +164,15 @@ final class SubscriptionConsumer implements ReceiveLink {
         each.runWhenMessagesAreQueued(this::notifyEngine);
       }
       return null;
+    }
+  }
+
+  /** Called when a handler is free. */
+  private void requestAgainIfNeeded() {
+    assert Thread.holdsLock(polling);
+    if (buffer.size() <= requestAgainAt) {
+      requestAgainAt = -1;
+      partitions.setHandlersBusy(false);
     }
   }
 
@@ -196,7 +209,7 @@ final class SubscriptionConsumer implements ReceiveLink {
     failureTopics.refreshIfDue(System.nanoTime());
     partitions.redistributePrefetch(bufferedCount);
     partitions.pauseIfLimitReached(0);
-    if (partitions.isPausedFor(REQUEUE_AFTER_NANOS) && waiting() > 0) {
+    if (!stopped && partitions.isPausedFor(REQUEUE_AFTER_NANOS) && waiting() > 0) {
       // The application has reached its limit of unacknowledged messages. So waiting messages are
       // requeued, and other consumers can handle them.
       int unused = requeueWaiting(0);
@@ -281,6 +294,8 @@ final class SubscriptionConsumer implements ReceiveLink {
       return 0;
     }
     synchronized (polling) {
+      requestAgainAt = keep;
+      partitions.setHandlersBusy(true);
       if (keep > buffer.size()) {
         bufferedCount = keep;
         // The following loop moves up to `keep` messages to `buffer`. They still count as
@@ -297,7 +312,9 @@ final class SubscriptionConsumer implements ReceiveLink {
           if (message == null) {
             break;
           }
-          if (buffer.size() < keep || partition.isOfPartlyReceivedBatch(message)) {
+          if (buffer.size() < keep
+              || wasReturnedBefore(message)
+              || partition.isOfPartlyReceivedBatch(message)) {
             addToBuffer(partition, message);
           } else {
             redelivery.add(message);
@@ -310,8 +327,19 @@ final class SubscriptionConsumer implements ReceiveLink {
         partition.redeliver(redelivery);
       }
       bufferedCount = buffer.size();
+      if (notification.get() != NOT_NEEDED) {
+        requestAgainIfNeeded(); // a handler waits already, and polls only after a notification
+      }
       return requeued;
     }
+  }
+
+  /**
+   * Each return raises the count by which consumers of Pulsar's client dead-letter a message. So
+   * only a consumer that closes returns a message again.
+   */
+  private boolean wasReturnedBefore(Message<byte[]> message) {
+    return !stopped && message.getRedeliveryCount() > 0;
   }
 
   /** Caller must hold the lock of `polling`. */
