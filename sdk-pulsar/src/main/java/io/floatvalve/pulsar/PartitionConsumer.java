@@ -340,9 +340,7 @@ final class PartitionConsumer {
   private void skipUndecryptable(Message<byte[]> message, int count) {
     ReceiveQueue q = queue;
     // The batch has used one permit for each message, but Pulsar's client returns only one permit.
-    if (q == null || !q.grant(count - 1)) {
-      unreadable.addEntryMissingInStatistics();
-    }
+    unreadable.addUndecryptable(count, q == null || !q.grant(count - 1));
     LOG.warn(
         "{}: message {} cannot be decrypted and stays in the topic. Set a cryptoKeyReader with its"
             + " private key and restart the consumer.",

@@ -32,10 +32,11 @@ final class Subscription {
   private static final int MAX_FIXED_QUEUE = 100;
 
   /**
-   * How many chunked messages may be incomplete at the same time. If there are more, Pulsar's
-   * client drops the oldest one, and loses a permit when its last chunk arrives.
+   * How many chunked messages may be incomplete at the same time; 0 means any number. Above a
+   * limit, Pulsar's client silently drops the oldest one, and loses a permit when its last chunk
+   * arrives.
    */
-  private static final int MAX_INCOMPLETE_MESSAGES = 100;
+  private static final int MAX_INCOMPLETE_MESSAGES = 0;
 
   /**
    * After this time, Pulsar's client acknowledges the chunks of an incomplete message, and the

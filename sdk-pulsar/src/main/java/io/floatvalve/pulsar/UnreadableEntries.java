@@ -7,16 +7,20 @@ import org.apache.pulsar.client.api.ConsumerStats;
 /**
  * Counts the entries of one partition that Pulsar's client could not read. An entry is a batch or a
  * single message. The client does not return the permits of these entries to the broker. Guarded by
- * the lock of its {@link PartitionConsumer}, except for {@link #addEntryMissingInStatistics}.
+ * the lock of its {@link PartitionConsumer}, except for {@link #addUndecryptable}.
  */
 final class UnreadableEntries {
   // The number of unreadable entries that are missing in the statistics of Pulsar's client.
   private final AtomicLong uncounted = new AtomicLong();
+  private final AtomicLong otherUndecryptable = new AtomicLong(); // not included in `uncounted`
   private long ofEarlierConsumers; // entries of earlier Pulsar consumers
   private long repaired; // entries whose permits the broker has received again
 
-  void addEntryMissingInStatistics() {
-    uncounted.incrementAndGet();
+  /** Counts each message of an entry that cannot be decrypted. */
+  void addUndecryptable(int messages, boolean permitsLost) {
+    int lost = permitsLost ? 1 : 0;
+    uncounted.addAndGet(lost);
+    otherUndecryptable.addAndGet(messages - lost);
   }
 
   /**
@@ -42,7 +46,7 @@ final class UnreadableEntries {
    * Pulsar consumer.
    */
   long countExceptCurrent() {
-    return ofEarlierConsumers + uncounted.get();
+    return ofEarlierConsumers + uncounted.get() + otherUndecryptable.get();
   }
 
   /** Returns the number of unreadable entries since this Pulsar consumer was created. */

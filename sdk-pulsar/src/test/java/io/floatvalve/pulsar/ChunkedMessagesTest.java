@@ -35,18 +35,18 @@ final class ChunkedMessagesTest {
   }
 
   /**
-   * The chunks of 25 messages are interleaved, as if 25 publishers sent them at the same time. Five
-   * messages never get their second chunk.
+   * The chunks of 135 messages are interleaved, as if 135 publishers sent them at the same time.
+   * Five messages never get their second chunk.
    */
   @Test
   void interleavedChunks_areCombinedIntoMessages(PulsarNode node) throws Exception {
     try (BrokerFixture fixture = new BrokerFixture(node)) {
       String topic = topic("chunks");
       try (Producer<byte[]> producer = producer(fixture, topic)) {
-        for (int i = 0; i < 25; i++) {
+        for (int i = 0; i < 135; i++) {
           sendChunk(producer, "m" + i, 0);
         }
-        for (int i = 0; i < 20; i++) {
+        for (int i = 0; i < 130; i++) {
           sendChunk(producer, "m" + i, 1);
         }
       }
@@ -54,7 +54,7 @@ final class ChunkedMessagesTest {
       ReceiveLink link = fixture.open(topic);
       link.setPrefetch(4, 0);
 
-      assertThat(fixture.receive(link, 25)).hasSize(25);
+      assertThat(fixture.receive(link, 135)).hasSize(135);
     }
   }
 

@@ -225,6 +225,9 @@ final class ConsumerFaultsTest {
       readable.forEach(link::ack);
 
       assertThat(readable).extracting(BrokerFixture::number).containsExactly(0, 1, 2, 3, 4);
+      if (Undecryptable.CAN_BE_RECOGNIZED) {
+        assertThat(link.observe().broken()).isEqualTo(20);
+      }
       await()
           .atMost(TIMEOUT)
           .until(
