@@ -23,6 +23,11 @@ final class CurrentBatches {
     return tracker;
   }
 
+  /** Forgets all batches. Called by the thread that receives messages. */
+  void clear() {
+    tracker = new BatchTracker();
+  }
+
   /** Returns whether a batch arrived on the current connection. */
   boolean contains(BatchTracker.Batch batch, @Nullable Consumer<?> consumer) {
     return batch.belongsTo(tracker)

@@ -42,6 +42,8 @@ final class PartitionConsumer {
   private final ConnectionState connection = new ConnectionState();
   private final UnreadableEntries unreadable = new UnreadableEntries();
   private final CurrentBatches batches = new CurrentBatches();
+  private final FailoverRole role = new FailoverRole();
+  private final OrderWatch order;
 
   private volatile @Nullable Consumer<byte[]> consumer;
   private volatile @Nullable ReceiveQueue queue;
@@ -83,6 +85,7 @@ final class PartitionConsumer {
     this.isRetryTopic = subscription.isRetryTopic(topic);
     this.addressIndex = subscription.addressIndex(topic);
     this.acks = new AckSender(topic, subscription.ackReceiptsEnabled());
+    this.order = new OrderWatch(topic, subscription.orderAtRisk());
     this.prefetch = prefetch;
   }
 
@@ -143,7 +146,8 @@ final class PartitionConsumer {
             topic,
             existedAtStart,
             size,
-            new ArrivalInterceptor(message -> recordArrival(message, times)))
+            new ArrivalInterceptor(message -> recordArrival(message, times)),
+            role)
         .thenAccept(subscribed -> useNewPulsarConsumer(subscribed, size, times));
   }
 
@@ -246,10 +250,39 @@ final class PartitionConsumer {
     return connection.hasSentPermits(c.getLastDisconnectedTimestamp(), System.nanoTime());
   }
 
-  /** Returns how many messages are in the receive queue. */
+  /** Returns how many messages of the receive queue may be received. */
   int depth() {
     ReceiveQueue q = queue;
-    return q == null || resubscribing ? 0 : q.depth();
+    return q == null || resubscribing || mayHaveBeenReplaced() ? 0 : q.depth();
+  }
+
+  /** Returns whether another consumer may be handling the messages of the receive queue. */
+  private boolean mayHaveBeenReplaced() {
+    Consumer<byte[]> c = consumer;
+    return subscription.isFailover()
+        && (role.hasEnded(role.queueGeneration()) || c == null || !c.isConnected());
+  }
+
+  OrderWatch order() {
+    return order;
+  }
+
+  FailoverRole role() {
+    return role;
+  }
+
+  /**
+   * Drops the messages that the broker has given to another consumer. None may be received
+   * meanwhile.
+   */
+  void dropRevokedMessages() {
+    Consumer<byte[]> c = consumer;
+    if (c != null && role.clearOutdatedQueue(c, received.get())) {
+      batches.clear();
+      synchronized (this) {
+        connection.handleNewConsumer();
+      }
+    }
   }
 
   /**
@@ -317,6 +350,7 @@ final class PartitionConsumer {
       return null;
     }
     warnIfDelayIsIgnored(message);
+    order.record(message, arrived);
     BatchTracker.Batch batch = null;
     int index = -1;
     if (message.getMessageId() instanceof MessageIdAdv id && id.getBatchSize() > 0) {
@@ -569,7 +603,7 @@ final class PartitionConsumer {
   void runWhenMessagesAreQueued(Runnable action) {
     ReceiveQueue q = queue;
     ArrivalTimes times = arrivalTimes;
-    if (q != null && !resubscribing && !times.isEmpty()) {
+    if (q != null && !resubscribing && !mayHaveBeenReplaced() && !times.isEmpty()) {
       q.runWhenMessagesAreQueued(
           () -> {
             if (q.depth() == 0) {

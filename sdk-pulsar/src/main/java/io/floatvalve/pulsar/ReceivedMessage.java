@@ -28,6 +28,7 @@ final class ReceivedMessage implements ReceiveLink.Received {
   private final int batchIndex;
   private final long arrivedNanos;
   private final boolean redelivered;
+  private final int generation;
 
   @SuppressWarnings("UnusedVariable") // SETTLED reads and writes it
   private volatile boolean settled;
@@ -48,6 +49,7 @@ final class ReceivedMessage implements ReceiveLink.Received {
     this.batchIndex = batchIndex;
     this.arrivedNanos = arrivedNanos;
     this.redelivered = redelivered;
+    this.generation = partition.role().queueGeneration();
   }
 
   PartitionConsumer partition() {
@@ -156,6 +158,11 @@ final class ReceivedMessage implements ReceiveLink.Received {
   @Override
   public boolean redelivered() {
     return redelivered || message.getRedeliveryCount() > 0;
+  }
+
+  @Override
+  public boolean isRevoked() {
+    return partition.role().hasEnded(generation);
   }
 
   @Override

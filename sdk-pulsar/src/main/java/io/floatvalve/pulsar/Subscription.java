@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.ConsumerBuilder;
 import org.apache.pulsar.client.api.ConsumerCryptoFailureAction;
+import org.apache.pulsar.client.api.ConsumerEventListener;
 import org.apache.pulsar.client.api.ConsumerInterceptor;
 import org.apache.pulsar.client.api.CryptoKeyReader;
 import org.apache.pulsar.client.api.PulsarClient;
@@ -150,6 +151,20 @@ final class Subscription {
     return type == SubscriptionType.Shared || type == SubscriptionType.Key_Shared;
   }
 
+  /**
+   * Returns the order that depends on batches and partitions. A single active consumer receives all
+   * keys.
+   */
+  Ordering orderAtRisk() {
+    return request.ordering() == Ordering.BY_KEY && type != SubscriptionType.Key_Shared
+        ? Ordering.NONE
+        : request.ordering();
+  }
+
+  boolean isFailover() {
+    return type == SubscriptionType.Failover;
+  }
+
   boolean ackReceiptsEnabled() {
     return values.get("isAckReceiptEnabled", false);
   }
@@ -242,9 +257,13 @@ final class Subscription {
    * @param size the size of the receive queue
    */
   CompletableFuture<Consumer<byte[]>> subscribe(
-      String topic, boolean existedAtStart, int size, ConsumerInterceptor<byte[]> interceptor) {
+      String topic,
+      boolean existedAtStart,
+      int size,
+      ConsumerInterceptor<byte[]> interceptor,
+      FailoverRole role) {
     return schemaFor(topic)
-        .thenCompose(schema -> subscribe(schema, topic, existedAtStart, size, interceptor));
+        .thenCompose(schema -> subscribe(schema, topic, existedAtStart, size, interceptor, role));
   }
 
   private CompletableFuture<EncodedSchema> schemaFor(String topic) {
@@ -263,7 +282,8 @@ final class Subscription {
       String topic,
       boolean existedAtStart,
       int size,
-      ConsumerInterceptor<byte[]> interceptor) {
+      ConsumerInterceptor<byte[]> interceptor,
+      FailoverRole role) {
     ConsumerBuilder<byte[]> b =
         client
             .newConsumer(schema)
@@ -274,6 +294,10 @@ final class Subscription {
     var unused = settings.custom().applyTo(b);
     if (!existedAtStart) {
       b.subscriptionInitialPosition(SubscriptionInitialPosition.Earliest);
+    }
+    if (isFailover()) {
+      b.consumerEventListener(
+          role.listener((ConsumerEventListener) values.find("consumerEventListener")));
     }
     return b.topic(topic)
         .subscriptionName(name)

@@ -207,6 +207,13 @@ final class SubscriptionConsumer implements ReceiveLink {
 
   private void runPeriodicTasks() {
     failureTopics.refreshIfDue(System.nanoTime());
+    if (subscription.isFailover()) {
+      synchronized (polling) {
+        for (PartitionConsumer each : partitions.all()) {
+          each.dropRevokedMessages();
+        }
+      }
+    }
     partitions.redistributePrefetch(bufferedCount);
     partitions.pauseIfLimitReached(0);
     if (!stopped && partitions.isPausedFor(REQUEUE_AFTER_NANOS) && waiting() > 0) {
@@ -246,6 +253,14 @@ final class SubscriptionConsumer implements ReceiveLink {
       partitions.pauseIfLimitReached(0);
     }
     return true;
+  }
+
+  @Override
+  public void forget(Received revoked) {
+    ReceivedMessage received = (ReceivedMessage) revoked;
+    if (received.markSettled()) {
+      received.partition().countRequeued(1);
+    }
   }
 
   @Override
@@ -379,7 +394,10 @@ final class SubscriptionConsumer implements ReceiveLink {
 
   @Override
   public List<Health.Finding> findings() {
-    return failureTopics.findings();
+    List<Health.Finding> all = new ArrayList<>(failureTopics.findings());
+    OrderWatch.finding(subscription.orderAtRisk(), partitions.all(), System.nanoTime())
+        .ifPresent(all::add);
+    return all;
   }
 
   private synchronized void closeAndReport(String reason) {

@@ -1,6 +1,7 @@
 package io.floatvalve.internal.consume;
 
 import io.floatvalve.Message;
+import io.floatvalve.internal.consume.UnsettledDeliveries.Outcome;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.spi.Ordering;
@@ -132,8 +133,18 @@ final class MessageSelector {
     }
     withdrawOffer();
     List<InboundDelivery> messages = batch.removeAll();
+    messages.removeIf(this::dropIfRevoked);
     messages.forEach(each -> start(each, now));
-    return messages;
+    return messages.isEmpty() ? nextBatch(now) : messages;
+  }
+
+  private boolean dropIfRevoked(InboundDelivery d) {
+    if (!d.received.isRevoked()) {
+      return false;
+    }
+    d.channel.link().forget(d.received);
+    engine.settler().remove(d, Outcome.REQUEUED);
+    return true;
   }
 
   /** If the open batch has this key, makes the next message with the key the next one to join. */
@@ -175,6 +186,9 @@ final class MessageSelector {
       }
       if (next == null) {
         return null;
+      }
+      if (dropIfRevoked(next)) {
+        continue;
       }
       if (!next.orderChecked && keyFunctionRuns) {
         wakeAfterKeyFunction = true;

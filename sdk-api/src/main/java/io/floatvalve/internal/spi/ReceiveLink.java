@@ -111,6 +111,12 @@ public interface ReceiveLink {
   boolean ack(Received message);
 
   /**
+   * Stops counting a {@linkplain Received#isRevoked revoked} message as unacknowledged. The caller
+   * holds a lock.
+   */
+  default void forget(Received revoked) {}
+
+  /**
    * Requeues polled messages that no handler has started. RabbitMQ: {@code basic.nack} with {@code
    * requeue}, because {@code basic.reject} counts as a failed delivery. Pulsar: requests the
    * redelivery of the messages. If {@link Traits#requeues} is false, this does nothing, and the
@@ -364,6 +370,14 @@ public interface ReceiveLink {
      * redelivered, or it arrived after a reconnection.
      */
     boolean redelivered();
+
+    /**
+     * Returns whether the broker has given the message to another consumer. The engine then starts
+     * no further attempt.
+     */
+    default boolean isRevoked() {
+      return false;
+    }
 
     /**
      * Returns an object that is equal for all deliveries of the same message, or null if the broker
