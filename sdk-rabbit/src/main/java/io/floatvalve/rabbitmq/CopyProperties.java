@@ -71,7 +71,7 @@ final class CopyProperties {
   static BasicProperties forMoveToEnd(ReceivedMessage original) {
     Map<String, Object> headers = headersOf(original.properties());
     for (String name : new String[] {RETRY_ATTEMPTS, RETRY_AT, DELAY, ORIGIN_KEY}) {
-      Object value = original.properties().getHeaders().get(name);
+      Object value = original.header(name);
       if (value != null) {
         headers.put(name, value);
       }

@@ -97,6 +97,25 @@ final class CopySender {
       }
     }
 
+    void reportRefusal(String why) {
+      if (reported.compareAndSet(false, true)) {
+        done.refused(why);
+      }
+    }
+
+    /** Reports a missing permission as a refusal, because another attempt would fail too. */
+    void reportError(Exception error) {
+      BrokerErrors.CloseReason closing = BrokerErrors.closeReason(error);
+      if (closing != null && closing.code() == AMQP.ACCESS_REFUSED) {
+        reportRefusal(closing + ". Give the user this permission");
+      } else {
+        reportFailure(
+            error instanceof BrokerException
+                ? String.valueOf(error.getMessage())
+                : BrokerErrors.detail(error));
+      }
+    }
+
     void reportTooLarge(String why) {
       if (reported.compareAndSet(false, true)) {
         done.tooLarge(why);
@@ -144,8 +163,7 @@ final class CopySender {
         }
         openChannel().send(copy);
       } catch (IOException | RuntimeException e) {
-        copy.reportFailure(
-            e instanceof BrokerException ? String.valueOf(e.getMessage()) : BrokerErrors.detail(e));
+        copy.reportError(e);
         if (!copy.returned) {
           closeChannel();
         }
@@ -250,11 +268,7 @@ final class CopySender {
     CopyChannel(AmqpConnection connection) throws IOException {
       this.connection = connection;
       out = connection.socket().output();
-      Channel newChannel = connection.clientConnection().createChannel();
-      if (newChannel == null) {
-        throw new IOException("all channels of the connection are in use");
-      }
-      channel = newChannel;
+      channel = connection.newChannel();
       try {
         channel.addConfirmListener(this::handleAck, this::handleNack);
         channel.addReturnListener(
@@ -319,7 +333,8 @@ final class CopySender {
 
     private void handleNack(long tag, boolean multiple) {
       nackedNanos = nackedNanos == 0 ? System.nanoTime() : nackedNanos;
-      completeCopies(tag, multiple, "the broker nacked the message");
+      completeCopies(
+          tag, multiple, "the broker nacked the message; the queue is full or unavailable");
     }
 
     private void completeCopies(long tag, boolean multiple, @Nullable String failure) {
@@ -331,7 +346,7 @@ final class CopySender {
         if (failure == null) {
           copy.reportSuccess();
         } else {
-          copy.reportFailure(failure);
+          copy.reportRefusal(failure);
         }
       }
     }
@@ -357,7 +372,10 @@ final class CopySender {
       if (closing != null && closing.code() == AMQP.PRECONDITION_FAILED) {
         failTooLargeCopies(closing.text());
       }
-      failUnconfirmedCopies(signal == null ? "connection lost" : BrokerErrors.detail(signal));
+      if (signal != null) {
+        unconfirmed.values().forEach(copy -> copy.reportError(signal));
+      }
+      failUnconfirmedCopies("connection lost");
     }
 
     /**

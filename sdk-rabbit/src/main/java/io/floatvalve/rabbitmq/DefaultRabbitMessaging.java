@@ -39,12 +39,13 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
       if (managementUri.startsWith("http://") && !isLocal(managementUri)) {
         LOG.warn("{} receives the password unencrypted: use https", managementUri);
       }
-      useStatisticsReader(
+      Management management =
           Management.at(managementUri)
               .withCredentials(settings::credentials)
               .withVirtualHost(settings.virtualHost())
-              .withTls(settings::tls)
-              .statisticsReader());
+              .withTls(settings::tls);
+      useStatisticsReader(management.statisticsReader());
+      broker.watchPolicies(management.harmfulPolicies());
     }
     broker.declarations().setListener(new DeclarationReporter());
     broker.connectInBackground(this::reportConnectFailure, this::reportConnected);

@@ -77,6 +77,10 @@ final class Management {
     return new ManagementViews(http(), virtualHost, interval);
   }
 
+  HarmfulPolicies harmfulPolicies() {
+    return new HarmfulPolicies(http(), virtualHost);
+  }
+
   private AdminHttp http() {
     return new AdminHttp(url, this::authorization, TIMEOUT, null, tls);
   }

@@ -17,6 +17,7 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
   private boolean exclusive;
   private @Nullable StreamOffset streamOffset;
   private boolean retryQueues = true;
+  private @Nullable String retryQueue;
 
   QueueConsumerBuilder(
       Consumers side,
@@ -36,7 +37,8 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
         exclusive,
         streamOffset,
         RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY,
-        retryQueues);
+        retryQueues,
+        retryQueue);
   }
 
   @Override
@@ -52,6 +54,12 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
   @Override
   public RabbitConsumerBuilder<T> declareRetryQueues(boolean declare) {
     this.retryQueues = declare;
+    return this;
+  }
+
+  @Override
+  public RabbitConsumerBuilder<T> retryQueue(String queue) {
+    this.retryQueue = DefaultRabbitMessaging.queue(queue).name();
     return this;
   }
 

@@ -6,9 +6,15 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What a consumer must know about its queue. */
-record QueueProperties(QueueType type, Answer singleActive, Answer autoDelete) {
-  static final QueueProperties STREAM = new QueueProperties(QueueType.STREAM, Answer.NO, Answer.NO);
+/**
+ * What a consumer must know about its queue.
+ *
+ * @param arguments those that are known; the queue may have more
+ */
+record QueueProperties(
+    QueueType type, Answer singleActive, Answer autoDelete, Map<String, Object> arguments) {
+  static final QueueProperties STREAM =
+      new QueueProperties(QueueType.STREAM, Answer.NO, Answer.NO, Map.of());
 
   private static final String TYPE = "x-queue-type";
   private static final String SINGLE_ACTIVE = "x-single-active-consumer";
@@ -33,7 +39,8 @@ record QueueProperties(QueueType type, Answer singleActive, Answer autoDelete) {
     return new QueueProperties(
         QueueType.named(String.valueOf(declared.arguments().getOrDefault(TYPE, "classic"))),
         Answer.of(Boolean.TRUE.equals(declared.arguments().get(SINGLE_ACTIVE))),
-        Answer.of(declared.isAutoDelete()));
+        Answer.of(declared.isAutoDelete()),
+        declared.arguments());
   }
 
   /**
@@ -57,7 +64,8 @@ record QueueProperties(QueueType type, Answer singleActive, Answer autoDelete) {
           return new QueueProperties(
               value == null ? QueueType.CLASSIC : QueueType.named(value),
               Answer.of(Boolean.TRUE.equals(arguments.get(SINGLE_ACTIVE))),
-              Answer.of(autoDelete));
+              Answer.of(autoDelete),
+              arguments);
         }
         case "durable" -> durable = false;
         case "auto_delete" -> autoDelete = true;
@@ -67,7 +75,8 @@ record QueueProperties(QueueType type, Answer singleActive, Answer autoDelete) {
                 parse(String.valueOf(value), String.valueOf(difference.group(3))));
       }
     }
-    return new QueueProperties(QueueType.of(connection, queue), Answer.UNKNOWN, Answer.UNKNOWN);
+    return new QueueProperties(
+        QueueType.of(connection, queue), Answer.UNKNOWN, Answer.UNKNOWN, arguments);
   }
 
   private static String declare(

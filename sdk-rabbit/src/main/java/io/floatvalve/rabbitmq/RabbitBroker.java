@@ -6,7 +6,6 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
-import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.rabbitmq.RabbitMessaging.ChannelFunction;
@@ -40,6 +39,7 @@ final class RabbitBroker implements Broker {
   private final Declarations declarations;
   private final ConnectionSettings settings;
   private volatile boolean closed;
+  private volatile @Nullable HarmfulPolicies policies;
 
   /** Creates an object that connects when the first channel is opened. */
   RabbitBroker(ConnectionSettings settings) {
@@ -82,6 +82,10 @@ final class RabbitBroker implements Broker {
             Threads.backOff(attempt);
           }
         });
+  }
+
+  void watchPolicies(HarmfulPolicies policies) {
+    this.policies = policies;
   }
 
   Declarations declarations() {
@@ -175,16 +179,9 @@ final class RabbitBroker implements Broker {
     }
     RabbitConsumerSettings settings =
         nativeSettings(request.nativeSettings(), RabbitConsumerSettings.defaults());
-    if (settings.retryQueues() && request.ordering() == Ordering.NONE) {
-      String retries = FailureQueues.retryQueue(address.name());
-      refusal = AmqpLimits.shortStringRefusal("the name of the retry queue", retries);
-      if (refusal != null) {
-        throw new BrokerException(
-            Kind.INVALID,
-            refusal
-                + "; or call declareRetryQueues(false), and failed messages wait in this process",
-            null);
-      }
+    refusal = FailureQueues.retryQueueRefusal(request, settings);
+    if (refusal != null) {
+      throw new BrokerException(Kind.INVALID, refusal, null);
     }
     Address deadLetter = request.deadLetter();
     refusal = deadLetter == null ? null : PublishChannel.refusal(deadLetter);
@@ -197,6 +194,7 @@ final class RabbitBroker implements Broker {
             declarations,
             request,
             settings,
+            policies,
             listener)
         .await();
   }

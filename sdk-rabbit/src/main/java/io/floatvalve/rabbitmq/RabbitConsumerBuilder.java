@@ -25,6 +25,15 @@ public interface RabbitConsumerBuilder<T> extends ConsumerBuilder<T> {
   RabbitConsumerBuilder<T> declareRetryQueues(boolean declare);
 
   /**
+   * Sets the name of the retry queue. Default: {@code <source>.retry}. The consumer handles every
+   * message in this queue, so nothing else may use it, not even the consumer of another queue.
+   * {@code start} throws if the consumer is ordered or has {@code declareRetryQueues(false)}.
+   */
+  default RabbitConsumerBuilder<T> retryQueue(String queue) {
+    throw new UnsupportedOperationException("this builder does not support retryQueue");
+  }
+
+  /**
    * Sets the priority of this consumer. The broker sends messages to consumers with a higher
    * priority first. Default: 0.
    */

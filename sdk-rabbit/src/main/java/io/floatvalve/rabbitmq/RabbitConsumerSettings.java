@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param streamOffset where to begin in a stream; null if it is not set
  * @param acknowledgementDelay how long an acknowledgement may wait to be sent together with others
  * @param retryQueues whether failed messages wait in a retry queue, instead of in this process
+ * @param retryQueue the name of the retry queue; null for the default
  */
 record RabbitConsumerSettings(
     @Nullable RabbitQueue queue,
@@ -19,10 +20,15 @@ record RabbitConsumerSettings(
     boolean exclusive,
     @Nullable StreamOffset streamOffset,
     Duration acknowledgementDelay,
-    boolean retryQueues) {
+    boolean retryQueues,
+    @Nullable String retryQueue) {
   static final Duration ACKNOWLEDGEMENT_DELAY = Duration.ofMillis(20);
 
   static RabbitConsumerSettings defaults() {
-    return new RabbitConsumerSettings(null, 0, false, null, ACKNOWLEDGEMENT_DELAY, true);
+    return new RabbitConsumerSettings(null, 0, false, null, ACKNOWLEDGEMENT_DELAY, true, null);
+  }
+
+  String retryQueueOf(String source) {
+    return retryQueue != null ? retryQueue : source + ".retry";
   }
 }

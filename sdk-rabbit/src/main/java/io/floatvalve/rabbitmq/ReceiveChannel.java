@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.Health;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.ReceiveLink;
@@ -25,6 +26,9 @@ final class ReceiveChannel implements ReceiveLink {
   private final @Nullable RetrySubscription retries;
   private final @Nullable CopySender deadLetters;
   private final @Nullable Address deadLetter;
+  private final @Nullable String deadLetterQueue;
+  private final @Nullable QueueLease lease;
+  private final @Nullable HarmfulPolicies policies;
   private final Traits traits;
   private final Duration consumerTimeout;
   private boolean retriesStarted; // only used by `prefetch`
@@ -41,11 +45,16 @@ final class ReceiveChannel implements ReceiveLink {
       RabbitConsumerSettings settings,
       QueueSubscription source,
       @Nullable RetrySubscription retries,
-      @Nullable CopySender deadLetters) {
+      @Nullable CopySender deadLetters,
+      @Nullable QueueLease lease,
+      @Nullable HarmfulPolicies policies) {
     this.source = source;
     this.retries = retries;
     this.deadLetters = deadLetters;
     this.deadLetter = request.deadLetter();
+    this.deadLetterQueue = FailureQueues.deadLetterQueue(request);
+    this.lease = lease;
+    this.policies = policies;
     this.consumerTimeout = consumerTimeout(settings.queue());
     this.traits =
         new Traits(
@@ -70,7 +79,10 @@ final class ReceiveChannel implements ReceiveLink {
 
   private void closeRetryAndDeadLetterChannels() {
     if (retries != null) {
-      retries.close();
+      retries.closeInBackground();
+    }
+    if (lease != null) {
+      lease.close();
     }
     if (deadLetters != null) {
       deadLetters.close();
@@ -119,6 +131,21 @@ final class ReceiveChannel implements ReceiveLink {
   }
 
   @Override
+  public List<Health.Finding> findings() {
+    List<Health.Finding> all = new ArrayList<>();
+    if (retries != null) {
+      all.addAll(retries.findings());
+      all.addAll(policyFindings(retries.queue()));
+    }
+    all.addAll(policyFindings(deadLetterQueue));
+    return all;
+  }
+
+  private List<Health.Finding> policyFindings(@Nullable String queue) {
+    return policies == null || queue == null ? List.of() : policies.findings(queue);
+  }
+
+  @Override
   public void setPrefetch(int messages, int polled) {
     if (retries != null && !retriesStarted) {
       retriesStarted = true;
@@ -149,7 +176,7 @@ final class ReceiveChannel implements ReceiveLink {
     List<ReceivedMessage> others = new ArrayList<>(messages.size());
     for (Received each : messages) {
       if (each instanceof RetryMessage retry) {
-        Objects.requireNonNull(retries).requeue(retry);
+        Objects.requireNonNull(retries).release(retry);
       } else {
         others.add((ReceivedMessage) each);
       }
@@ -192,14 +219,8 @@ final class ReceiveChannel implements ReceiveLink {
               withDestination(to.toString(), done));
     } else {
       RetrySubscription subscription = Objects.requireNonNull(retries);
-      subscription
-          .copies()
-          .send(
-              "",
-              subscription.queue(),
-              CopyProperties.forRetryQueue(message, copy),
-              message.body(),
-              withDestination("queue '" + subscription.queue() + "'", done));
+      subscription.publishCopy(
+          message, copy, withDestination("queue '" + subscription.queue() + "'", done));
     }
   }
 
@@ -212,6 +233,11 @@ final class ReceiveChannel implements ReceiveLink {
       }
 
       @Override
+      public void refused(String reason) {
+        done.refused("copy to " + destination + ": " + reason);
+      }
+
+      @Override
       public void tooLarge(String reason) {
         done.tooLarge("copy to " + destination + ": " + reason);
       }
@@ -220,17 +246,21 @@ final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public void stop(Duration timeout) {
-    long deadline = System.nanoTime() + timeout.toNanos();
-    if (source.stop(timeout) && retries != null) {
-      retries.stop(deadline);
+    if (retries != null) {
+      retries.stop();
     }
+    source.stop(timeout);
   }
 
   @Override
   public void close(Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
     source.stopNotifications();
-    flush(timeout);
+    source.flush(deadline);
+    if (retries != null) {
+      // The source keeps a part of the time, to close without a delivery in transit.
+      retries.close(deadline - timeout.toNanos() / 4);
+    }
     source.close(deadline);
   }
 

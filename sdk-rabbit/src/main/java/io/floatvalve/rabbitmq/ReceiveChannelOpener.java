@@ -24,6 +24,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
   private final ReceiveNotifier notifier;
   private final String queue;
   private final @Nullable RabbitQueue declared;
+  private final @Nullable HarmfulPolicies policies;
 
   ReceiveChannelOpener(
       SharedConnection consumeConnection,
@@ -31,6 +32,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
       Declarations declarations,
       ReceiveRequest request,
       RabbitConsumerSettings settings,
+      @Nullable HarmfulPolicies policies,
       ReceiveLink.Listener listener) {
     this(
         consumeConnection,
@@ -38,6 +40,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
         declarations,
         request,
         settings,
+        policies,
         new ReceiveNotifier(listener, request.generation()));
   }
 
@@ -47,6 +50,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
       Declarations declarations,
       ReceiveRequest request,
       RabbitConsumerSettings settings,
+      @Nullable HarmfulPolicies policies,
       ReceiveNotifier notifier) {
     super(
         consumeConnection,
@@ -57,6 +61,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     this.retryConnection = retryConnection;
     this.request = request;
     this.settings = settings;
+    this.policies = policies;
     this.notifier = notifier;
     this.queue = request.addresses().get(0).name();
     this.declared = settings.queue();
@@ -84,7 +89,8 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               consumerArguments(type),
               properties,
               openConnection.majorVersion());
-      CopySender deadLetters = deadLetters(openConnection);
+      FailureQueues queues = new FailureQueues(queue, properties, settings);
+      CopySender deadLetters = deadLetters(openConnection, queues);
       QueueSubscription source =
           new QueueSubscription(
               openConnection,
@@ -95,8 +101,11 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               new Subscriber(openConnection, channel, type),
               consumed);
       RetrySubscription retries =
-          usesRetryQueue(openConnection, type) ? retries(openConnection, source) : null;
-      return new ReceiveChannel(request, settings, source, retries, deadLetters);
+          usesRetryQueue(openConnection, properties)
+              ? retries(openConnection, queues, source)
+              : null;
+      return new ReceiveChannel(
+          request, settings, source, retries, deadLetters, lease(openConnection, queues), policies);
     } catch (IOException | RuntimeException e) {
       notifier.stop();
       AmqpConnection.abort(channel);
@@ -131,59 +140,75 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
 
   /**
    * Returns whether failed messages wait in a retry queue. An ordered consumer has none, because it
-   * would break the order. A stream needs none, because it keeps its messages, but one that exists
-   * may hold retries. An auto-delete queue has none, because the retry queue would remain when the
-   * broker deletes it.
+   * would break the order. A stream needs none, because it keeps its messages. The retry queue of
+   * an exclusive or auto-delete queue would outlive it. But one that exists may hold retries.
    */
-  private boolean usesRetryQueue(AmqpConnection openConnection, QueueType type) throws IOException {
-    return request.ordering() == Ordering.NONE
-        && settings.retryQueues()
-        && (type != QueueType.STREAM
-            || Declarations.exists(openConnection, FailureQueues.retryQueue(queue)))
-        && (declared == null || !declared.isAutoDelete());
+  private boolean usesRetryQueue(AmqpConnection openConnection, QueueProperties properties)
+      throws IOException {
+    if (request.ordering() != Ordering.NONE || !settings.retryQueues()) {
+      return false;
+    }
+    if (settings.retryQueue() != null) {
+      return true;
+    }
+    boolean needed =
+        properties.type() != QueueType.STREAM
+            && properties.autoDelete() != QueueProperties.Answer.YES;
+    return (declared == null || !declared.isAutoDelete())
+        && (needed || Declarations.exists(openConnection, settings.retryQueueOf(queue)));
   }
 
-  private RetrySubscription retries(AmqpConnection openConnection, QueueSubscription source)
+  private RetrySubscription retries(
+      AmqpConnection openConnection, FailureQueues queues, QueueSubscription source)
       throws IOException {
     createQueueIfMissing(
         openConnection,
-        FailureQueues.retryQueue(queue),
+        queues,
+        settings.retryQueueOf(queue),
         "; or call declareRetryQueues(false), and failed messages wait in this process");
     return new RetrySubscription(
         openConnection,
-        newChannel(openConnection),
-        queue,
+        queues.inspectRetryQueue(openConnection),
+        queues,
         request.maxBytes(),
-        copySender(),
+        copySender(queues),
         notifier,
-        source::closeAfterFailure);
+        detail -> source.closeAfterFailure(true, detail));
+  }
+
+  private @Nullable QueueLease lease(AmqpConnection openConnection, FailureQueues queues)
+      throws IOException {
+    String name = FailureQueues.deadLetterQueue(request);
+    return name != null && queues.type() == QueueType.CLASSIC
+        ? new QueueLease(openConnection, name)
+        : null;
   }
 
   /** Returns the sender for dead letters, or null if the consumer has no destination for them. */
-  private @Nullable CopySender deadLetters(AmqpConnection openConnection) throws IOException {
+  private @Nullable CopySender deadLetters(AmqpConnection openConnection, FailureQueues queues)
+      throws IOException {
     Address to = request.deadLetter();
     if (to == null) {
       return null;
     }
     String exchange = PublishChannel.exchange(to);
     if (exchange.isEmpty()) {
-      createQueueIfMissing(openConnection, to.routingKey(), "");
+      createQueueIfMissing(openConnection, queues, to.routingKey(), "");
     } else {
       openConnection.onNewChannel(c -> c.exchangeDeclarePassive(exchange));
     }
-    return copySender();
+    return copySender(queues);
   }
 
-  private CopySender copySender() {
-    return new CopySender(
-        retryConnection,
-        (connection, name) -> FailureQueues.createQueueIfMissing(connection, name, queue));
+  private CopySender copySender(FailureQueues queues) {
+    return new CopySender(retryConnection, queues::createIfMissing);
   }
 
-  private void createQueueIfMissing(AmqpConnection openConnection, String name, String advice)
+  private void createQueueIfMissing(
+      AmqpConnection openConnection, FailureQueues queues, String name, String advice)
       throws IOException {
     try {
-      FailureQueues.createQueueIfMissing(openConnection, name, queue);
+      queues.createIfMissing(openConnection, name);
     } catch (IOException e) {
       BrokerErrors.CloseReason closing = BrokerErrors.closeReason(e);
       if (closing == null || closing.code() != AMQP.ACCESS_REFUSED) {

@@ -11,13 +11,25 @@ import java.util.Map;
 final class RetryMessage extends ReceivedMessage {
   private static final int MAX_ATTEMPTS = 1_000_000;
 
+  /** The estimated memory that a message takes in addition to its body and headers. */
+  private static final int OBJECT_BYTES = 1_000;
+
   /** The time of the next attempt, measured with {@link AckWriter#now}. */
   final long retryNanos;
 
   final long receivedNanos;
+  final RetryChannel channel;
+
+  /** The estimated memory that the message takes. */
+  final long bytes;
 
   RetryMessage(
-      String queue, Envelope envelope, BasicProperties properties, byte[] body, long nowNanos) {
+      RetryChannel channel,
+      String queue,
+      Envelope envelope,
+      BasicProperties properties,
+      byte[] body,
+      long nowNanos) {
     super(
         queue,
         new DeliveryTracker.ConsumerDeliveries(),
@@ -25,6 +37,10 @@ final class RetryMessage extends ReceivedMessage {
         properties,
         body,
         System.nanoTime());
+    Map<String, Object> headers = properties.getHeaders();
+    this.bytes =
+        (long) OBJECT_BYTES + body.length + (headers == null ? 0 : AmqpLimits.tableBytes(headers));
+    this.channel = channel;
     this.receivedNanos = nowNanos;
     this.retryNanos = nowNanos + waitMillis(System.currentTimeMillis()) * 1_000_000;
   }
@@ -39,10 +55,9 @@ final class RetryMessage extends ReceivedMessage {
     return header(header) instanceof Number number ? number.longValue() : 0;
   }
 
-  /** Returns the size of the body and the headers in bytes. */
-  long bytes() {
-    Map<String, Object> headers = properties().getHeaders();
-    return size() + (headers == null ? 0 : AmqpLimits.tableBytes(headers));
+  /** Returns whether Floatvalve has published this message as a retry. */
+  boolean isCopy() {
+    return header(CopyProperties.RETRY_AT) != null;
   }
 
   /** Returns whether a durable classic queue keeps this message when its node restarts. */

@@ -6,6 +6,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /** Starts daemon threads, for calls that can block. */
 final class Threads {
@@ -53,6 +54,17 @@ final class Threads {
   static void backOff(int attempt) {
     long millis = Math.min(2_000, 100L << Math.min(attempt - 1, 10));
     LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(millis / 2, millis) * 1_000_000);
+  }
+
+  /** Waits for a condition until a {@link System#nanoTime}. Caller must hold {@code lock}. */
+  static void await(Object lock, BooleanSupplier condition, long deadline) {
+    try {
+      while (!condition.getAsBoolean() && deadline - System.nanoTime() > 0) {
+        TimeUnit.NANOSECONDS.timedWait(lock, deadline - System.nanoTime());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /** Waits for a thread to end. Returns whether it has ended. */

@@ -233,7 +233,7 @@ class PrefetchChangeTest {
     fixture.publish(queue, 0, 2_000);
     RabbitConsumerSettings settings =
         new RabbitConsumerSettings(
-            null, 0, exclusive, null, RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY, true);
+            null, 0, exclusive, null, RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY, true, null);
     List<ReceiveLink> links =
         Stream.generate(() -> subscriptions.open(queue, 1, 1L << 30, settings))
             .limit(consumers)
@@ -358,7 +358,7 @@ class PrefetchChangeTest {
               queue,
               4,
               1L << 30,
-              new RabbitConsumerSettings(null, 0, false, null, Duration.ofMinutes(1), true));
+              new RabbitConsumerSettings(null, 0, false, null, Duration.ofMinutes(1), true, null));
       link.setPrefetch(100, 0);
       await().atMost(TIMEOUT).until(() -> link.waiting() == 3);
       for (int i = 0; i < 3; i++) {
@@ -422,6 +422,6 @@ class PrefetchChangeTest {
 
   private static RabbitConsumerSettings settings(RabbitQueue queue, boolean exclusive) {
     return new RabbitConsumerSettings(
-        queue, 0, exclusive, null, RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY, true);
+        queue, 0, exclusive, null, RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY, true, null);
   }
 }

@@ -2,6 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
@@ -63,6 +64,52 @@ class RetryTest {
     assertThat(attempts.values()).containsOnly(3);
     assertThat(fixture.ready(queue)).isZero();
     assertThat(fixture.ready(queue + ".retry")).isZero();
+  }
+
+  @Test
+  void retryQueue_canHaveAnotherName() throws Exception {
+    String queue = fixture.queue("classic");
+    fixture.publish(queue, 0, 5);
+    AtomicInteger failed = new AtomicInteger();
+    messaging
+        .consumer(queue)
+        .retryQueue(queue + ".later")
+        .retryDelays(Duration.ofHours(1))
+        .start(
+            d -> {
+              d.retry();
+              failed.incrementAndGet();
+            });
+    await().atMost(TIMEOUT).until(() -> failed.get() == 5);
+    messaging.close();
+
+    await().atMost(TIMEOUT).until(() -> fixture.ready(queue + ".later") == 5);
+    assertThatThrownBy(() -> fixture.ready(queue + ".retry"))
+        .rootCause()
+        .hasMessageContaining("404");
+  }
+
+  @Test
+  void retryQueueThatCannotWork_isRefused() throws Exception {
+    String queue = fixture.queue("classic");
+    for (RabbitConsumerBuilder<byte[]> each :
+        List.of(
+            messaging.consumer(queue).retryQueue(queue),
+            messaging.consumer(queue).retryQueue("later").deadLetter("later"),
+            messaging.consumer(queue).retryQueue("later").ordered(),
+            messaging.consumer(queue).retryQueue("later").declareRetryQueues(false))) {
+      assertThatThrownBy(() -> each.start(d -> {})).hasMessageContaining("retryQueue");
+    }
+  }
+
+  @Test
+  void autoDeleteQueue_getsNoRetryQueue() throws Exception {
+    String queue = ConsumerFixture.newName("auto");
+    fixture.broker.withChannel(c -> c.queueDeclare(queue, true, false, true, Map.of()));
+    messaging.consumer(queue).start(d -> {});
+    assertThatThrownBy(() -> fixture.ready(queue + ".retry"))
+        .rootCause()
+        .hasMessageContaining("404");
   }
 
   @Test

@@ -1,0 +1,77 @@
+package io.floatvalve.rabbitmq;
+
+import com.rabbitmq.client.Channel;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a classic dead-letter queue from expiring while its consumer runs. The broker counts a
+ * passive declaration as a use of the queue, but not a published message.
+ */
+final class QueueLease implements AckWriter.AckSource {
+  private static final Logger LOG = LoggerFactory.getLogger(QueueLease.class);
+  private static final long INTERVAL_NANOS = 3_000_000_000L;
+
+  /** The broker logs each failure, such as that for a deleted queue. */
+  private static final long AFTER_FAILURE_NANOS = 30_000_000_000L;
+
+  private final AmqpConnection connection;
+  private final String queue;
+  private final AckWriter timer;
+  private volatile long nextNanos = AckWriter.NEVER;
+  private volatile boolean closed;
+  private volatile @Nullable Channel channel;
+
+  QueueLease(AmqpConnection connection, String queue) throws IOException {
+    this.connection = connection;
+    this.queue = queue;
+    this.timer = connection.ackWriter();
+    timer.add(this);
+    renewIn(INTERVAL_NANOS);
+  }
+
+  @Override
+  public long nextWriteNanos() {
+    return nextNanos;
+  }
+
+  @Override
+  public void writeAcks(WriteBuffer out) {
+    nextNanos = AckWriter.NEVER;
+    Threads.start("floatvalve-rabbit-lease", this::renew);
+  }
+
+  private void renew() {
+    try {
+      Channel current = channel;
+      if (current == null || !current.isOpen()) {
+        current = connection.newChannel();
+        channel = current;
+      }
+      current.queueDeclarePassive(queue);
+      renewIn(INTERVAL_NANOS);
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("renewing {} failed", queue, e);
+      renewIn(AFTER_FAILURE_NANOS);
+    }
+    if (closed) {
+      close();
+    }
+  }
+
+  private void renewIn(long nanos) {
+    nextNanos = timer.now() + nanos;
+    timer.wakeAt(nextNanos);
+  }
+
+  void close() {
+    closed = true;
+    timer.remove(this);
+    Channel last = channel;
+    if (last != null && last.isOpen()) {
+      Threads.start("floatvalve-rabbit-close", () -> AmqpConnection.abort(last));
+    }
+  }
+}

@@ -1,0 +1,13 @@
+package io.floatvalve.rabbitmq;
+
+/** What the broker has said about the queue that has the name of a consumer's retry queue. */
+record RetryQueue(String name, QueueType type, Owner owner) {
+  enum Owner {
+    /** It has Floatvalve's arguments, or the application has chosen its name. */
+    FLOATVALVE,
+    /** Its arguments show that it is a delay queue. */
+    OTHERS,
+    /** Only its messages can show whom it serves. */
+    UNKNOWN
+  }
+}

@@ -1,0 +1,347 @@
+package io.floatvalve.rabbitmq;
+
+import static io.floatvalve.testkit.Readings.count;
+import static io.floatvalve.testkit.Readings.findings;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.GetResponse;
+import io.floatvalve.Codec;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Retries and dead letters on a broker with policies, narrow permissions and others' queues. */
+@NeedsRabbit
+@Tag("slow")
+class RetryPoliciesTest {
+  private static final Duration SHORT = Duration.ofMillis(50);
+  private static final Duration LONG = Duration.ofHours(1);
+  private static RabbitNode node;
+
+  private final ConsumerFixture fixture = new ConsumerFixture(node);
+  private final List<String> retried = new CopyOnWriteArrayList<>();
+
+  @BeforeAll
+  static void startBroker() {
+    node = RabbitNode.startManaged();
+    node.ctl(
+        "eval",
+        """
+        B = fun erlang:list_to_binary/1,
+        [ok = rabbit_policy:set(B("/"), B(K), B(P), [{B(K), V}], 0, B("queues"), B("t"))
+          || {P, K, V} <- [{"-limit-", "delivery-limit", 1}, {"-ttl-.*retry", "message-ttl", 5000},
+            {"-expires-.*(dead|unused)", "expires", 10000}, {"-full-.*retry", "max-length", 0}]],
+        [begin
+          rabbit_auth_backend_internal:add_user(B(U), B(U), B("t")),
+          rabbit_auth_backend_internal:set_permissions(B(U), B("/"), B(".*"), B(W), B(R), B("t"))
+         end || {U, W, R} <- [{"nowrite", "^consume", ".*"}, {"noread", ".*", "[0-9]$"}]].
+        """);
+  }
+
+  @AfterAll
+  static void stopBroker() {
+    node.close();
+  }
+
+  @AfterEach
+  void closeConnections() {
+    fixture.close();
+  }
+
+  private static ConditionFactory await() {
+    return Awaitility.await().pollInterval(Duration.ofMillis(150)).atMost(ConsumerFixture.TIMEOUT);
+  }
+
+  private String queue(String policy, String type, int messages) throws Exception {
+    String queue = ConsumerFixture.newName(policy);
+    fixture.declare(queue, type, Map.of());
+    fixture.publish(queue, 0, messages);
+    return queue;
+  }
+
+  private RabbitConsumerBuilder<String> consumer(String queue) {
+    return fixture.messaging.consumer(queue, Codec.text());
+  }
+
+  private MessageConsumer failOnce(RabbitConsumerBuilder<String> consumer, Duration delay) {
+    return consumer
+        .retryDelays(delay)
+        .start(
+            d -> {
+              if (d.attempt() == 1) {
+                d.retry();
+              } else {
+                retried.add(d.value());
+              }
+            });
+  }
+
+  private void awaitCopies(int copies) {
+    await().until(() -> count(fixture.messaging, "consumer.messages", "retried") == copies);
+  }
+
+  private void awaitRetried(int messages) {
+    await().until(retried::size, size -> size >= messages);
+    assertThat(retried).hasSize(messages).doesNotHaveDuplicates();
+  }
+
+  private void awaitReady(String queue, int messages) {
+    await().until(() -> fixture.ready(queue), ready -> ready == messages);
+  }
+
+  private boolean exists(String queue) {
+    return node.ctl("list_queues", "-q", "name").lines().anyMatch(queue::equals);
+  }
+
+  private static RabbitMessaging connectAs(String user) {
+    return RabbitMessaging.create(
+        "amqp://" + user + ":" + user + "@" + node.host() + ":" + node.port());
+  }
+
+  @Test
+  void restarts_doNotUseUpTheDeliveryLimit() throws Exception {
+    String queue = queue("limit", "quorum", 300);
+    for (int run = 0; run < 4; run++) {
+      MessageConsumer consumer = failOnce(consumer(queue), LONG);
+      if (run == 0) {
+        awaitCopies(300);
+      }
+      awaitReady(queue + ".retry", 0);
+      consumer.close();
+      awaitReady(queue + ".retry", 300);
+    }
+    assertThat(fixture.receiveAll(queue + ".retry"))
+        .noneMatch(each -> each.getEnvelope().isRedeliver())
+        .extracting(each -> ConsumerFixture.text(each.getBody()))
+        .hasSize(300)
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void lossOfTheSourceChannel_requeuesNoRetry() throws Exception {
+    String queue = queue("lost", "classic", 20);
+    failOnce(consumer(queue), LONG);
+    awaitCopies(20);
+    fixture.delete(queue);
+    awaitReady(queue + ".retry", 20);
+    assertThat(fixture.receiveAll(queue + ".retry"))
+        .noneMatch(each -> each.getEnvelope().isRedeliver());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void retries_outliveAMessageTtl(String type) throws Exception {
+    String queue = queue("ttl", type, 20);
+    failOnce(consumer(queue), Duration.ofSeconds(9));
+    awaitCopies(20);
+    // When this message has expired, the first retries are older than the TTL too.
+    fixture.declare(queue + ".clock.retry", "classic", Map.of());
+    fixture.publish(queue + ".clock.retry", 0, 1);
+    awaitReady(queue + ".clock.retry", 0);
+    fixture.publish(queue, 20, 40);
+    awaitRetried(40);
+  }
+
+  @Test
+  void classicDeadLetterQueue_doesNotExpireWhileTheConsumerRuns() throws Exception {
+    String queue = queue("expires", "classic", 5);
+    consumer(queue).deadLetter(queue + ".dead").start(d -> d.deadLetter("invalid"));
+    awaitReady(queue + ".dead", 5);
+    fixture.declare(queue + ".unused", "classic", Map.of());
+    await().pollDelay(Duration.ofSeconds(10)).until(() -> !exists(queue + ".unused"));
+    assertThat(fixture.ready(queue + ".dead")).isEqualTo(5);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void retryQueue_expiresLikeItsSource(String type) throws Exception {
+    String queue = fixture.queue(type, Map.of("x-expires", 600_000));
+    failOnce(consumer(queue), SHORT);
+    assertThatThrownBy(() -> fixture.declare(queue + ".retry", type, Map.of()))
+        .rootCause()
+        .hasMessageContainingAll("x-expires", "600000");
+  }
+
+  @Test
+  void userWhoMayNotWriteCopies_retriesInTheProcess() throws Exception {
+    try (RabbitMessaging narrow = connectAs("nowrite")) {
+      failOnce(narrow.consumer(queue("user", "quorum", 50), Codec.text()).prefetch(10), SHORT);
+      awaitRetried(50);
+      awaitFinding(narrow, "retries-in-process", "amq.default");
+    }
+  }
+
+  @Test
+  void userWhoMayNotReadTheRetryQueue_retriesInTheProcess() throws Exception {
+    String queue = queue("user", "classic", 0);
+    try (RabbitMessaging narrow = connectAs("noread")) {
+      failOnce(narrow.consumer(queue, Codec.text()), SHORT);
+      awaitFinding(narrow, "retries-not-read", queue + ".retry");
+      fixture.publish(queue, 0, 10);
+      awaitRetried(10);
+    }
+  }
+
+  @Test
+  void fullRetryQueue_makesMessagesWaitInTheProcess() throws Exception {
+    failOnce(consumer(queue("full", "classic", 10)), SHORT);
+    awaitRetried(10);
+    awaitFinding(fixture.messaging, "retries-in-process", "nacked");
+  }
+
+  private static void awaitFinding(RabbitMessaging messaging, String code, String text) {
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(messaging.health().findings())
+                    .anyMatch(each -> each.code().equals(code) && each.toString().contains(text)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void delayQueueWithTheSameName_isLeftAlone(String type) throws Exception {
+    String queue = queue("delay", type, 0);
+    fixture.declare(
+        queue + ".retry",
+        type,
+        Map.of(
+            "x-message-ttl",
+            600_000,
+            "x-dead-letter-exchange",
+            "",
+            "x-dead-letter-routing-key",
+            queue));
+    assertThat(othersMessagesAfterRetries(queue))
+        .noneMatch(each -> each.getEnvelope().isRedeliver());
+  }
+
+  @Test
+  void queueWithMessagesOfOthers_isLeftAlone() throws Exception {
+    String queue = queue("delay", "classic", 0);
+    fixture.declare(queue + ".retry", "classic", Map.of());
+    assertThat(othersMessagesAfterRetries(queue))
+        .allMatch(each -> each.getProps().getHeaders() == null);
+  }
+
+  private List<GetResponse> othersMessagesAfterRetries(String queue) throws Exception {
+    fixture.publish(queue + ".retry", 100, 120);
+    failOnce(consumer(queue), SHORT);
+    awaitFinding(fixture.messaging, "retries-not-read", "retryQueue(");
+    fixture.publish(queue, 0, 5);
+    awaitRetried(5);
+    awaitReady(queue + ".retry", 20);
+    return fixture.receiveAll(queue + ".retry");
+  }
+
+  @Test
+  void retryQueueOfAnEarlierVersion_isReadWhole() throws Exception {
+    String queue = fixture.queue("quorum", Map.of("x-expires", 600_000));
+    fixture.declare(
+        queue + ".retry",
+        "quorum",
+        Map.of("x-overflow", "reject-publish", "x-delivery-limit", 1_000_000));
+    Map<String, Object> headers =
+        Map.of(
+            "x-floatvalve-retry-attempts",
+            2,
+            "x-floatvalve-due",
+            1L,
+            "x-floatvalve-delay",
+            1_000L,
+            "x-floatvalve-origin-routing-key",
+            "key");
+    BasicProperties properties = new BasicProperties.Builder().headers(headers).build();
+    fixture.broker.withChannel(
+        channel -> {
+          for (int i = 0; i < 100; i++) {
+            channel.basicPublish("", queue + ".retry", properties, new byte[1]);
+          }
+          awaitReady(queue + ".retry", 100);
+          return true;
+        });
+    consumer(queue).start(d -> retried.add(d.attempt() + " " + d.message().routingKey()));
+    await().until(() -> retried.size() == 100);
+    assertThat(retried).allMatch(each -> each.startsWith("3 ") && each.contains("key"));
+  }
+
+  @Test
+  void oneLargeRetry_doesNotKeepOthersInTheQueue() throws Exception {
+    String queue = queue("large", "classic", 0);
+    fixture.publish(queue, null, new byte[4 << 20]);
+    failOnce(consumer(queue), LONG);
+    awaitCopies(1);
+    fixture.publish(queue, 0, 1_000);
+    awaitCopies(1_001);
+    awaitReady(queue + ".retry", 0);
+    assertThat(findings(fixture.messaging)).doesNotContain("retries-late");
+  }
+
+  @Test
+  void shortRetry_passesTenThousandLongOnes() throws Exception {
+    String queue = queue("limit", "quorum", 10_000);
+    MessageConsumer consumer =
+        consumer(queue)
+            .retryDelays(LONG)
+            .start(
+                d -> {
+                  if (d.attempt() > 1) {
+                    retried.add(d.value());
+                  } else if (d.value().equals("-1")) {
+                    d.retryAfter(SHORT);
+                  } else {
+                    d.retry();
+                  }
+                });
+    awaitCopies(10_000);
+    fixture.publish(queue, -1, 0);
+    awaitRetried(1);
+    assertThat(findings(fixture.messaging)).doesNotContain("retries-late");
+    consumer.close();
+    awaitReady(queue + ".retry", 10_000);
+  }
+
+  @Test
+  void retriesBeyondTheMemoryLimit_areReportedAndKept() throws Exception {
+    String queue = queue("many", "quorum", 0);
+    MessageConsumer consumer = failOnce(consumer(queue).memoryLimit(1 << 20), LONG);
+    for (int i = 0; i < 20; i++) {
+      fixture.publish(queue, null, new byte[100_000]);
+    }
+    awaitCopies(20);
+    awaitFinding(fixture.messaging, "retries-late", queue + ".retry");
+    await().until(() -> fixture.ready(queue + ".retry") >= 10);
+    consumer.close();
+    awaitReady(queue + ".retry", 20);
+  }
+
+  @Test
+  void harmfulPolicies_areReportedBeforeAMessageFails() throws Exception {
+    try (RabbitMessaging managed =
+        RabbitMessaging.builder().uri(node.uri()).managementUri(node.managementUrl()).build()) {
+      String expires = queue("expires", "classic", 0);
+      managed.consumer(queue("full", "classic", 0)).start(d -> {});
+      managed.consumer(expires).deadLetter(expires + ".dead").start(d -> {});
+      managed.consumer(queue("limit", "quorum", 0)).start(d -> {});
+      managed.consumer(queue("ttl", "classic", 0)).start(d -> {});
+      awaitFinding(managed, "harmful-policy", "expires 10000");
+      awaitFinding(managed, "harmful-policy", "delivery-limit 1");
+      awaitFinding(managed, "harmful-policy", "message-ttl 5000");
+      assertThat(managed.health().findings().toString()).doesNotContain("max-length");
+    }
+  }
+}
