@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class FailureHandler {
   private static final int REPORTED_TRIES = 5;
-  private static final long REFUSAL_NANOS = 60_000_000_000L;
+  private static final long REPORT_EVERY_NANOS = 10_000_000_000L;
+  private static final long REFUSAL_NANOS = 10_000_000_000L;
   private static final long RETRY_NANOS = 1_000_000_000L;
 
   /**
@@ -62,6 +63,7 @@ final class FailureHandler {
   private final PriorityQueue<Waiting> waiting = new PriorityQueue<>(); // guarded by engine.lock
   private volatile long nextDueNanos; // of the first element of `waiting`
   private volatile boolean anyWaiting;
+  private volatile long reportedNanos = System.nanoTime() - REPORT_EVERY_NANOS;
   private volatile @Nullable Refusal refusal;
 
   FailureHandler(ConsumerEngine engine, ConsumerSettings settings, ConsumerTimer timer) {
@@ -214,6 +216,10 @@ final class FailureHandler {
       timer.runSoon(
           () -> {
             if (failure == null) {
+              if (!copy.deadLetter() && !anyWaiting) {
+                refusal = null;
+              }
+
               engine
                   .settler()
                   .acknowledgeFailed(
@@ -242,7 +248,8 @@ final class FailureHandler {
 
   private void publishCopyLater(InboundDelivery d, CopyDetails copy, int tries, String failure) {
     engine.statistics().countFailedCopy();
-    if (tries == REPORTED_TRIES) {
+    if (tries == REPORTED_TRIES && System.nanoTime() - reportedNanos >= REPORT_EVERY_NANOS) {
+      reportedNanos = System.nanoTime();
       engine.report(
           Event.Type.STALLED,
           d.received.describe()
