@@ -9,17 +9,24 @@ import java.util.Map;
  * @param exclusive whether the consumer is exclusive
  * @param arguments the arguments of the consumers
  * @param majorVersion the major version of the broker
+ * @param oneConsumerPerChannel whether the broker has refused a second consumer on a channel
  */
 record ConsumedQueue(
     String name,
     boolean exclusive,
     Map<String, Object> arguments,
     QueueProperties properties,
-    int majorVersion) {
+    int majorVersion,
+    boolean ordered,
+    boolean oneConsumerPerChannel) {
   static final String PRIORITY = "x-priority";
 
   boolean classic() {
     return properties.type() == QueueType.CLASSIC;
+  }
+
+  boolean isOrderedQuorum() {
+    return ordered && properties.type() == QueueType.QUORUM;
   }
 
   boolean stream() {
@@ -38,6 +45,9 @@ record ConsumedQueue(
     }
     if (stream() || exclusive) {
       return cancelFirstUnlessItDeletes();
+    }
+    if (oneConsumerPerChannel) {
+      return Replacement.NEVER;
     }
     return properties.singleActive() == Answer.YES
         ? replacementIfSingleActive()

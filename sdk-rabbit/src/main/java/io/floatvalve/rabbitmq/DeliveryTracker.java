@@ -2,6 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -146,8 +147,12 @@ final class DeliveryTracker {
 
   /** Returns the oldest delivery that was neither acknowledged nor requeued, or null. */
   @Nullable Entry oldestUnsettled() {
+    return oldestUnsettled(entry -> true);
+  }
+
+  @Nullable Entry oldestUnsettled(Predicate<Entry> condition) {
     Entry entry = first;
-    while (entry != null && entry.state != State.UNSETTLED) {
+    while (entry != null && (entry.state != State.UNSETTLED || !condition.test(entry))) {
       entry = entry.next;
     }
     return entry;

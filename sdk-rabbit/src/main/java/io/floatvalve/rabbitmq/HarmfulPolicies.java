@@ -7,6 +7,7 @@ import io.floatvalve.internal.admin.RefreshingCache;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 
 /** Finds policies that can delete retries or dead letters, through the management API. */
 final class HarmfulPolicies {
@@ -32,6 +33,14 @@ final class HarmfulPolicies {
                 "queue '" + queue + "'",
                 "a policy can remove failed messages: " + String.join(", ", rules),
                 "exclude the queue from the pattern of the policy or operator policy"));
+  }
+
+  /** Returns a number of the queue's policy, from the last answer. Does not wait. */
+  OptionalLong value(String queue, String key) {
+    return queues
+        .of(queue)
+        .map(last -> last.value().at("effective_policy_definition").at(key).number())
+        .orElse(OptionalLong.empty());
   }
 
   private static List<String> harmfulRules(Json queue) {

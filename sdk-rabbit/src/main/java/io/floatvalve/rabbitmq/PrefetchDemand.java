@@ -154,6 +154,19 @@ final class PrefetchDemand {
     return tooSmall && next > (1 + RESIZE_BY) * current ? next : 0;
   }
 
+  /** Returns whether a lower prefetch would do, although this one fits into the memory. */
+  boolean isBelow(int prefetch) {
+    return !isLimited() && wanted(waiting) < prefetch && prefetch <= fitting();
+  }
+
+  /**
+   * Returns how many of further {@code messages} the limits allow beside the unacknowledged ones.
+   */
+  int allowed(int messages, int unacknowledged) {
+    int room = isLimited() ? 0 : Math.min(MAX_GENEROUS, fitting()) - unacknowledged;
+    return Math.max(0, Math.min(messages, room));
+  }
+
   /** Returns the part of a prefetch that was added for acknowledgements. A fixed limit has none. */
   int roomForAcks(int prefetch) {
     return prefetch == maxUnacknowledged ? 0 : ackBatch(prefetch);

@@ -67,6 +67,7 @@ final class PrefetchSwitcher {
   private final PrefetchDemand demand;
   private final Object lock;
   private final DeliveryTracker deliveries;
+  private final RequeuedMessages requeued = new RequeuedMessages();
 
   private @Nullable ChannelConsumer current;
   // The consumer that is being replaced, or null.
@@ -102,6 +103,17 @@ final class PrefetchSwitcher {
     this.deliveries = deliveries;
     this.replacement = queue.replacement();
     this.shared = queue.isShared();
+  }
+
+  /** Must be called first if the consumer had an earlier channel. Caller must hold its lock. */
+  void continueAfter(PrefetchSwitcher earlier, boolean inTransit) {
+    requeued.continueAfter(earlier.requeued, earlier.deliveries.outstanding(), inTransit);
+  }
+
+  /** Returns how many more messages the channel must receive to keep their order. */
+  private int missingForOrder() {
+    int outstanding = deliveries.outstanding();
+    return queue.isOrderedQuorum() ? demand.allowed(requeued.missing(outstanding), outstanding) : 0;
   }
 
   /** Returns the prefetch of the newest consumer, or 0 if there is none. */
@@ -205,8 +217,12 @@ final class PrefetchSwitcher {
   }
 
   /** Must be called when a consumer has received a message. */
-  void handleDelivery(ChannelConsumer consumer) {
+  void handleDelivery(ChannelConsumer consumer, boolean redelivered) {
     consumer.countDelivery();
+    requeued.received(redelivered);
+    if (redelivered && isPrefetchExhausted(consumer) && missingForOrder() > 0) {
+      subscription.writeAcksSoon(); // continues the change of the prefetch
+    }
     if (!receivedSinceAttempt) {
       receivedSinceAttempt = true;
     }
@@ -261,7 +277,7 @@ final class PrefetchSwitcher {
     if (newest == null) {
       int prefetch = demand.first(queue.needsGenerousStart());
       if (prefetch > 0) {
-        ChannelConsumer first = newConsumer(prefetch);
+        ChannelConsumer first = newConsumer(Math.max(prefetch, missingForOrder()));
         current = first;
         startThread("floatvalve-rabbit-consume", () -> consume(first));
       }
@@ -286,7 +302,7 @@ final class PrefetchSwitcher {
     int others = deliveries.outstanding() - consumer.deliveries().outstanding();
     int prefetch =
         isSideBySide()
-            ? demand.next(consumer.prefetch(), others)
+            ? nextSideBySide(consumer, others)
             : demand.nextGenerous(consumer.prefetch(), others);
     if (prefetch == 0) {
       return;
@@ -315,6 +331,21 @@ final class PrefetchSwitcher {
         });
   }
 
+  private int nextSideBySide(ChannelConsumer consumer, int others) {
+    int missing = isPrefetchExhausted(consumer) ? missingForOrder() : 0;
+    if (missing > 0) {
+      return missing;
+    }
+    // A lower prefetch needs a new consumer, so each channel would receive more than the last one.
+    boolean mayLower =
+        !(queue.isOrderedQuorum()
+            && deliveries.oldestUnsettled() instanceof ReceivedMessage oldest
+            && oldest.redelivered());
+    return mayLower || !demand.isBelow(consumer.prefetch())
+        ? demand.next(consumer.prefetch(), others)
+        : 0;
+  }
+
   private void suspend(ChannelConsumer consumer) {
     if (!cancelEarly) {
       deliveries.suspend(consumer.deliveries());
@@ -323,7 +354,9 @@ final class PrefetchSwitcher {
 
   private ChannelConsumer newConsumer(int prefetch) {
     subscription.expectMessages();
-    return new ChannelConsumer(subscription, tagPrefix + ++consumersCreated, prefetch);
+    // RabbitMQ 3 requeues the messages of a quorum queue's consumers in the order of their tags.
+    return new ChannelConsumer(
+        subscription, tagPrefix + String.format("%08x", ++consumersCreated), prefetch);
   }
 
   private interface BrokerCommands {

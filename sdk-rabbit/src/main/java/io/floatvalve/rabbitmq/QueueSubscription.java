@@ -10,6 +10,7 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.rabbitmq.DeliveryTracker.Commands;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -38,6 +39,7 @@ final class QueueSubscription implements AckWriter.AckSource {
 
   private static final Duration BLOCKED_WRITE_TIMEOUT = Duration.ofMillis(500);
   private static final long IDLE_NANOS = 200_000_000L;
+  private static final long SHORTEST_CONSUMER_TIMEOUT_NANOS = 60_000_000_000L;
 
   private final AmqpConnection connection;
   private final Channel channel;
@@ -51,6 +53,7 @@ final class QueueSubscription implements AckWriter.AckSource {
   private final long ackDelayNanos;
 
   private final String name;
+  private final Instant firstOpened;
   private final Object lock = new Object();
 
   // `lock` guards the following fields, up to `nextOffset`.
@@ -74,6 +77,7 @@ final class QueueSubscription implements AckWriter.AckSource {
 
   private boolean stopped;
   private boolean closed;
+  private ChannelEnd end = ChannelEnd.CLOSED_BY_CLIENT;
   private @Nullable Runnable onClosed;
 
   /** Whether {@link #close} is waiting until no message is on its way from the broker. */
@@ -108,13 +112,6 @@ final class QueueSubscription implements AckWriter.AckSource {
     this.ackDelayNanos = settings.acknowledgementDelay().toNanos();
     this.consumed = consumed;
     this.demand = new PrefetchDemand(request.handlers(), request.maxPrefetch(), request.maxBytes());
-    if (request.previous() instanceof ReceiveChannel last) {
-      QueueSubscription before = last.source();
-      synchronized (before.lock) {
-        nextOffset = before.nextOffset;
-        demand.copyMessageSizeFrom(before.demand);
-      }
-    }
     // The consumer tags begin with this name. The channel can have several consumers, because each
     // change of the prefetch starts a new one.
     this.name =
@@ -122,6 +119,16 @@ final class QueueSubscription implements AckWriter.AckSource {
             "floatvalve-%08x-%d-", ThreadLocalRandom.current().nextInt(), request.generation());
     this.switcher =
         new PrefetchSwitcher(this, channel, subscriber, consumed, name, demand, lock, deliveries);
+    QueueSubscription before =
+        request.previous() instanceof ReceiveChannel last ? last.source() : null;
+    this.firstOpened = before == null ? Instant.now() : before.firstOpened;
+    if (before != null) {
+      synchronized (before.lock) {
+        nextOffset = before.nextOffset;
+        demand.copyMessageSizeFrom(before.demand);
+        switcher.continueAfter(before.switcher, before.end == ChannelEnd.OTHER_FAILURE);
+      }
+    }
     this.canRequeue = request.ordering() == Ordering.NONE && !consumed.stream();
     this.ackWriter = connection.ackWriter();
     ackWriter.add(this);
@@ -138,6 +145,27 @@ final class QueueSubscription implements AckWriter.AckSource {
 
   String name() {
     return name;
+  }
+
+  /** Returns when the first channel of this consumer was opened. */
+  Instant firstOpened() {
+    return firstOpened;
+  }
+
+  /** Meaningless while the channel is open. */
+  ChannelEnd end() {
+    synchronized (lock) {
+      return end;
+    }
+  }
+
+  /** Returns an unacknowledged message that is near the limit, or null. */
+  @Nullable ReceivedMessage near(DeliveryLimit limit) {
+    synchronized (lock) {
+      return (ReceivedMessage)
+          deliveries.oldestUnsettled(
+              each -> limit.isNear(((ReceivedMessage) each).countedDeliveries()));
+    }
   }
 
   boolean isResizable() {
@@ -211,7 +239,7 @@ final class QueueSubscription implements AckWriter.AckSource {
       if (stream) {
         nextOffset = message.streamOffset() + 1;
       }
-      switcher.handleDelivery(consumer);
+      switcher.handleDelivery(consumer, message.redelivered());
       lastActivityNanos = message.arrivedNanos();
       if (closing) {
         lock.notifyAll();
@@ -365,14 +393,14 @@ final class QueueSubscription implements AckWriter.AckSource {
    * Requeues the messages that wait for a handler, except the first {@code keep} of them. Returns
    * how many were requeued.
    */
-  int requeueWaiting(int keep) {
+  int requeueWaiting(int keep, DeliveryLimit limit) {
     /*
      * Two kinds of messages are not requeued. If the consumer of a message is still subscribed, the
-     * broker would redeliver the message to it at once. If a message was delivered several times
+     * broker would redeliver the message to it at once. If a message was delivered
      * before, another requeue could exceed the delivery limit of the queue.
      */
     synchronized (lock) {
-      if (isRequeuedByClosing() || (!stopped && !switcher.isSideBySide())) {
+      if (isRequeuedByClosing() || (!stopped && (!switcher.isSideBySide() || limit.isNear(1)))) {
         return 0;
       }
       int requeuedForNewConsumer = stopped ? 0 : switcher.cancelOldEarly();
@@ -382,7 +410,7 @@ final class QueueSubscription implements AckWriter.AckSource {
         ReceivedMessage next = waiting.poll();
         if (remaining.size() < keep
             || (!stopped
-                && (next.deliveryCount() > 1
+                && (next.redelivered()
                     || (switcher.isSubscribed(next.consumer()) && --requeuedForNewConsumer < 0)))) {
           remaining.add(next);
         } else {
@@ -553,7 +581,7 @@ final class QueueSubscription implements AckWriter.AckSource {
    */
   void close(long deadline) {
     boolean mayCancel = awaitIdle(deadline);
-    if (!markClosed()) {
+    if (!markClosed(ChannelEnd.CLOSED_BY_CLIENT)) {
       return;
     }
     Threads.start(
@@ -606,12 +634,23 @@ final class QueueSubscription implements AckWriter.AckSource {
 
   /**
    * Called on the reader thread of RabbitMQ's client when the queue was deleted or has moved to
-   * another node.
+   * another node. From 4.3 on, RabbitMQ also cancels a consumer at its timeout.
    */
   void cancelledByBroker() {
+    boolean overdue;
+    synchronized (lock) {
+      overdue =
+          consumed.majorVersion() >= 4
+              && deliveries.oldestUnsettled() instanceof ReceivedMessage oldest
+              && System.nanoTime() - oldest.arrivedNanos() >= SHORTEST_CONSUMER_TIMEOUT_NANOS;
+    }
     closeAfterFailure(
         false,
-        "the broker cancelled the consumer: " + describeQueue() + " was deleted or has moved");
+        "the broker cancelled the consumer: "
+            + (overdue ? "its consumer timeout has expired, or " : "")
+            + describeQueue()
+            + " was deleted or has moved",
+        overdue ? ChannelEnd.CONSUMER_TIMEOUT : ChannelEnd.OTHER_FAILURE);
   }
 
   /**
@@ -620,6 +659,7 @@ final class QueueSubscription implements AckWriter.AckSource {
    */
   private void handleChannelClosed(ShutdownSignalException signal) {
     String detail = BrokerErrors.detail(signal);
+    ChannelEnd cause = ChannelEnd.of(detail);
     if (!signal.isHardError()) {
       ReceivedMessage oldest;
       synchronized (lock) {
@@ -630,7 +670,7 @@ final class QueueSubscription implements AckWriter.AckSource {
         detail += "; oldest unacknowledged message (" + seconds + " s): " + oldest.describe();
       }
     }
-    closeAfterFailure(signal.isHardError(), detail);
+    closeAfterFailure(signal.isHardError(), detail, cause);
   }
 
   /**
@@ -641,7 +681,11 @@ final class QueueSubscription implements AckWriter.AckSource {
    * @param detail the reason, for logs and events
    */
   void closeAfterFailure(boolean connection, String detail) {
-    if (!markClosed()) {
+    closeAfterFailure(connection, detail, ChannelEnd.of(detail));
+  }
+
+  private void closeAfterFailure(boolean connection, String detail, ChannelEnd cause) {
+    if (!markClosed(cause)) {
       return;
     }
     notifier.reportLoss(connection, detail);
@@ -654,13 +698,14 @@ final class QueueSubscription implements AckWriter.AckSource {
    * Marks the channel as closed, and removes the waiting messages from the buffer. The broker
    * redelivers them. Returns false if the channel was already closed.
    */
-  private boolean markClosed() {
+  private boolean markClosed(ChannelEnd cause) {
     Runnable closeAction;
     synchronized (lock) {
       if (closed) {
         return false;
       }
       closed = true;
+      end = cause;
       closeAction = onClosed;
       if (stream && deliveries.oldestUnsettled() instanceof ReceivedMessage open) {
         nextOffset = open.streamOffset();

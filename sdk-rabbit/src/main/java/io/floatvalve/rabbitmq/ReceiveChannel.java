@@ -23,6 +23,7 @@ final class ReceiveChannel implements ReceiveLink {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(30);
 
   private final QueueSubscription source;
+  private final SourceLimits limits;
   private final @Nullable RetrySubscription retries;
   private final @Nullable CopySender deadLetters;
   private final @Nullable Address deadLetter;
@@ -44,11 +45,13 @@ final class ReceiveChannel implements ReceiveLink {
       ReceiveRequest request,
       RabbitConsumerSettings settings,
       QueueSubscription source,
+      SourceLimits limits,
       @Nullable RetrySubscription retries,
       @Nullable CopySender deadLetters,
       @Nullable QueueLease lease,
       @Nullable HarmfulPolicies policies) {
     this.source = source;
+    this.limits = limits;
     this.retries = retries;
     this.deadLetters = deadLetters;
     this.deadLetter = request.deadLetter();
@@ -127,6 +130,7 @@ final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public Observation observe() {
+    limits.refresh();
     return source.observe(waiting());
   }
 
@@ -161,7 +165,8 @@ final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public boolean limitsDeliveries() {
-    return source.limitsDeliveries();
+    // Receiving one message at a time endangers the order, so that needs a known reason.
+    return source.limitsDeliveries() && (source.canRequeue() || limits.deliveryLimit().exists());
   }
 
   @Override
@@ -186,7 +191,7 @@ final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public int requeueWaiting(int keep) {
-    return source.requeueWaiting(keep);
+    return source.requeueWaiting(keep, limits.deliveryLimit());
   }
 
   @Override
@@ -203,6 +208,29 @@ final class ReceiveChannel implements ReceiveLink {
   @Override
   public Duration consumerTimeout() {
     return consumerTimeout;
+  }
+
+  @Override
+  public boolean hasTimedOut() {
+    return source.end() == ChannelEnd.CONSUMER_TIMEOUT;
+  }
+
+  @Override
+  public @Nullable String nearDeliveryLimit() {
+    DeliveryLimit limit = limits.deliveryLimit();
+    ReceivedMessage message = source.near(limit);
+    return message == null
+        ? null
+        : message.describe()
+            + " has a delivery count of "
+            + message.countedDeliveries()
+            + ", with "
+            + limit;
+  }
+
+  @Override
+  public boolean staysUnsubscribedInPause() {
+    return !limits.expires();
   }
 
   @Override

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * consume yet.
  */
 final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
+  private final SharedConnection consumeConnection;
   private final SharedConnection retryConnection;
   private final ReceiveRequest request;
   private final RabbitConsumerSettings settings;
@@ -58,6 +59,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
         notifier,
         "consume from " + request.addresses().get(0),
         request.timeout());
+    this.consumeConnection = consumeConnection;
     this.retryConnection = retryConnection;
     this.request = request;
     this.settings = settings;
@@ -88,7 +90,12 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               settings.exclusive(),
               consumerArguments(type),
               properties,
-              openConnection.majorVersion());
+              openConnection.majorVersion(),
+              request.ordering() != Ordering.NONE,
+              hasOneConsumerPerChannel());
+      SourceLimits limits =
+          new SourceLimits(
+              consumed, DeliveryLimit.ask(openConnection, queue, properties), policies);
       FailureQueues queues = new FailureQueues(queue, properties, settings);
       CopySender deadLetters = deadLetters(openConnection, queues);
       QueueSubscription source =
@@ -105,12 +112,27 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               ? retries(openConnection, queues, source)
               : null;
       return new ReceiveChannel(
-          request, settings, source, retries, deadLetters, lease(openConnection, queues), policies);
+          request,
+          settings,
+          source,
+          limits,
+          retries,
+          deadLetters,
+          lease(openConnection, queues),
+          policies);
     } catch (IOException | RuntimeException e) {
       notifier.stop();
       AmqpConnection.abort(channel);
       throw e;
     }
+  }
+
+  private boolean hasOneConsumerPerChannel() {
+    if (request.previous() instanceof ReceiveChannel before
+        && before.source().end() == ChannelEnd.TOO_MANY_CONSUMERS) {
+      consumeConnection.limitToOneConsumerPerChannel();
+    }
+    return consumeConnection.hasOneConsumerPerChannel();
   }
 
   private QueueProperties properties(AmqpConnection openConnection) throws IOException {
@@ -127,15 +149,26 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     if (settings.priority() != 0) {
       arguments.put(ConsumedQueue.PRIORITY, settings.priority());
     }
-    StreamOffset offset = settings.streamOffset();
-    Long next =
-        request.previous() instanceof ReceiveChannel before ? before.source().nextOffset() : null;
-    if (next != null && type == QueueType.STREAM) {
-      arguments.put("x-stream-offset", next);
-    } else if (offset != null) {
+    StreamOffset offset = type == QueueType.STREAM ? streamOffset() : null;
+    if (offset != null) {
       arguments.put("x-stream-offset", offset.value());
     }
     return arguments;
+  }
+
+  private @Nullable StreamOffset streamOffset() {
+    StreamOffset configured = settings.streamOffset();
+    if (!(request.previous() instanceof ReceiveChannel before)) {
+      return configured;
+    }
+    Long next = before.source().nextOffset();
+    if (next != null) {
+      return new StreamOffset(next);
+    }
+    // No message has shown an offset, and the end of the stream may have moved.
+    return configured == null || configured.followsTheEnd()
+        ? StreamOffset.since(before.source().firstOpened())
+        : configured;
   }
 
   /**
@@ -155,7 +188,12 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
         properties.type() != QueueType.STREAM
             && properties.autoDelete() != QueueProperties.Answer.YES;
     return (declared == null || !declared.isAutoDelete())
-        && (needed || Declarations.exists(openConnection, settings.retryQueueOf(queue)));
+        && (needed || isVisible(openConnection, settings.retryQueueOf(queue)));
+  }
+
+  /** From 4.2.6 on, the broker refuses the question if the user has no permission on the queue. */
+  private static boolean isVisible(AmqpConnection openConnection, String name) throws IOException {
+    return openConnection.refusalOf(c -> c.queueDeclarePassive(name)).isEmpty();
   }
 
   private RetrySubscription retries(

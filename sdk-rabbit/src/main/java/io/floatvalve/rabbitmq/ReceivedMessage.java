@@ -6,7 +6,10 @@ import com.rabbitmq.client.Envelope;
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Map;
+import java.util.Objects;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** A message that the broker has delivered. */
@@ -148,6 +151,41 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
   @Override
   public @Nullable Object identity() {
     return null;
+  }
+
+  /**
+   * Returns the deliveries that count against a limit. On the first one, the header may be a
+   * publisher's.
+   */
+  int countedDeliveries() {
+    return redelivered() ? Math.max(1, deliveryCount()) : 1;
+  }
+
+  @Override
+  public Object fingerprint() {
+    CRC32C checksum = new CRC32C();
+    checksum.update(body);
+    return Arrays.<@Nullable Object>asList(
+        checksum.getValue(),
+        Arrays.hashCode(body),
+        hashOfHeaders(),
+        envelope.getRoutingKey(),
+        properties.getMessageId(),
+        properties.getCorrelationId(),
+        properties.getTimestamp());
+  }
+
+  private long hashOfHeaders() {
+    Map<String, Object> headers = Objects.requireNonNullElse(properties.getHeaders(), Map.of());
+    return headers.entrySet().stream()
+        .filter(each -> !MessageMapper.isDeliveryCount(each.getKey()))
+        .mapToLong(
+            each ->
+                (long) each.getKey().hashCode()
+                    * (each.getValue() instanceof byte[] bytes
+                        ? Arrays.hashCode(bytes)
+                        : Objects.hashCode(each.getValue())))
+        .sum();
   }
 
   /** Returns the offset of the message in a stream. Meaningless for other queues. */

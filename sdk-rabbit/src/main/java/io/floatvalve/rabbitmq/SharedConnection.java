@@ -36,6 +36,7 @@ final class SharedConnection {
   private @Nullable String lastLoss; // guarded by lock
   private int lossesWithSameReason; // guarded by lock
   private boolean unstable; // guarded by lock
+  private volatile boolean oneConsumerPerChannel;
 
   /**
    * Creates an object that connects when {@link #get} is called.
@@ -47,6 +48,15 @@ final class SharedConnection {
     this.frameMax = frameMax;
     this.settings = settings;
     this.name = name;
+  }
+
+  /** Records that the broker closes the connection if a channel has two consumers. */
+  void limitToOneConsumerPerChannel() {
+    oneConsumerPerChannel = true;
+  }
+
+  boolean hasOneConsumerPerChannel() {
+    return oneConsumerPerChannel;
   }
 
   /**

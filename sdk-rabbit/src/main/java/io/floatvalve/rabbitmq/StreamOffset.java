@@ -41,4 +41,8 @@ record StreamOffset(Object value) {
   static StreamOffset since(Instant time) {
     return new StreamOffset(Date.from(time));
   }
+
+  boolean followsTheEnd() {
+    return value.equals("next") || value.equals("last");
+  }
 }

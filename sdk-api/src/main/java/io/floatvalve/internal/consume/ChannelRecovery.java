@@ -3,12 +3,15 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.event.Printable;
+import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.util.Backoff;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -33,6 +36,9 @@ final class ChannelRecovery {
   private final CompletableFuture<Void> started = new CompletableFuture<>();
   private volatile @Nullable ConsumerChannel current; // written under the engine's lock
   private volatile @Nullable ReceiveLink newest;
+  private final EarlierAttempts earlierAttempts = new EarlierAttempts();
+  private boolean staysUnsubscribed; // guarded by the engine's lock
+  private volatile @Nullable Finding limitNear; // written under the engine's lock
 
   /** How many channels in a row were lost within 5 seconds after they were opened. */
   private volatile int shortLived; // written by the timer only
@@ -62,6 +68,27 @@ final class ChannelRecovery {
   /** Returns the channel that was opened last, or null. The channel may be lost. */
   @Nullable ReceiveLink newest() {
     return newest;
+  }
+
+  EarlierAttempts earlierAttempts() {
+    assert engine.lock.isHeldByCurrentThread();
+    return earlierAttempts;
+  }
+
+  /** Returns whether a long pause has requeued its messages, and must not receive them again. */
+  boolean staysUnsubscribed() {
+    assert engine.lock.isHeldByCurrentThread();
+    return staysUnsubscribed;
+  }
+
+  void resumed() {
+    assert engine.lock.isHeldByCurrentThread();
+    staysUnsubscribed = false;
+    limitNear = null;
+  }
+
+  Optional<Finding> finding() {
+    return Optional.ofNullable(limitNear);
   }
 
   /**
@@ -223,17 +250,59 @@ final class ChannelRecovery {
   }
 
   private void replaceLostChannel(ConsumerChannel lost) {
+    if (current == lost && stopUsing(lost, lost.link().hasTimedOut())) {
+      pauseBeforeDeliveryLimit(lost.link());
+      reopenAfter(lost);
+    }
+  }
+
+  /** Returns false if the channel needs no replacement. */
+  private boolean stopUsing(ConsumerChannel lost, boolean overdue) {
+    boolean unsubscribes =
+        (overdue || lost.link().nearDeliveryLimit() != null)
+            && lost.link().staysUnsubscribedInPause();
     engine.lock.lock();
     try {
       if (current != lost || engine.isClosed()) {
-        return;
+        return false;
       }
       current = null;
+      staysUnsubscribed |= unsubscribes && engine.isPaused();
+      earlierAttempts.remember(engine.unsettled(), System.nanoTime());
       engine.settler().settleAllAsLost();
     } finally {
       engine.lock.unlock();
     }
     engine.wake();
+    return true;
+  }
+
+  /** Other losses than a timeout cause no pause, because the next channel may make progress. */
+  private void pauseBeforeDeliveryLimit(ReceiveLink lost) {
+    String evidence =
+        lost.hasTimedOut() && lost.staysUnsubscribedInPause() ? lost.nearDeliveryLimit() : null;
+    if (evidence == null) {
+      return;
+    }
+    Finding finding =
+        new Finding(
+            "delivery-limit-near",
+            "the consumer has paused, because further consumer timeouts would exceed the delivery limit",
+            List.of(evidence),
+            "fix what keeps the messages from being handled, then call resume() or restart the consumer");
+    engine.lock.lock();
+    try {
+      engine.pause();
+      staysUnsubscribed = true;
+      limitNear = finding;
+    } finally {
+      engine.lock.unlock();
+    }
+    engine.report(
+        Event.Type.STALLED, finding.what() + " (" + evidence + "); " + finding.remedy(), null);
+  }
+
+  private void reopenAfter(ConsumerChannel lost) {
     // If several channels in a row were lost soon after they were opened, wait longer before
     // opening the next one.
     shortLived = lost.ageNanos() < SHORT_LIFE_NANOS ? shortLived + 1 : 0;
@@ -260,10 +329,19 @@ final class ChannelRecovery {
     } finally {
       engine.lock.unlock();
     }
+    if (channel.link().nearDeliveryLimit() != null) {
+      return; // the broker's timeout may be longer than assumed
+    }
     // This must be the first step: if no thread can be started, `execute` throws an error, and the
     // channel is kept.
-    threads.execute(() -> channel.link().close(settings.timeouts().consumerClose()));
+    CompletableFuture<Void> closed =
+        CompletableFuture.runAsync(
+            () -> channel.link().close(settings.timeouts().consumerClose()), threads);
     channel.markLost();
-    replaceLostChannel(channel);
+    if (stopUsing(channel, true)) {
+      // Until the old channel is closed, a new one would receive the later messages first.
+      var unused =
+          closed.whenComplete((result, failure) -> timer.runSoon(() -> reopenAfter(channel)));
+    }
   }
 }

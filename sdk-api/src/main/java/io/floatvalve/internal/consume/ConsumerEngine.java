@@ -227,9 +227,11 @@ final class ConsumerEngine {
     lock.lock();
     try {
       paused = false;
+      recovery.resumed();
     } finally {
       lock.unlock();
     }
+    prefetch.updateChannel();
     wake();
   }
 
@@ -308,6 +310,11 @@ final class ConsumerEngine {
     return unsettled;
   }
 
+  boolean isPaused() {
+    assert lock.isHeldByCurrentThread();
+    return paused;
+  }
+
   boolean isStopped() {
     assert lock.isHeldByCurrentThread();
     return paused || draining || closed;
@@ -316,7 +323,7 @@ final class ConsumerEngine {
   /** Returns the open channel if messages may be received from it; otherwise null. */
   @Nullable ConsumerChannel receivingChannel() {
     assert lock.isHeldByCurrentThread();
-    return started && !draining && !closed ? channel() : null;
+    return started && !draining && !closed && !recovery.staysUnsubscribed() ? channel() : null;
   }
 
   /** Returns whether waiting messages may be requeued, so that other consumers can receive them. */
@@ -429,6 +436,7 @@ final class ConsumerEngine {
   /** Returns the problems that the parts of the engine and the adapter have noticed themselves. */
   List<Finding> reportedFindings(long now) {
     List<Finding> all = new ArrayList<>();
+    recovery.finding().ifPresent(all::add);
     failures.finding(now).ifPresent(all::add);
     ConsumerChannel channel = channel();
     if (channel != null && !channel.isLost()) {

@@ -35,7 +35,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements Deliver
   final Received received;
   final int size;
   final long receivedNanos;
-  private final int localAttempts; // earlier attempts to handle this message in this process
+  final int localAttempts; // earlier attempts to handle this message in this process
 
   @SuppressWarnings("unused") // accessed through STATE
   private volatile int state;
@@ -60,13 +60,18 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements Deliver
   volatile @Nullable Decision decision;
 
   InboundDelivery(
-      ConsumerEngine engine, ConsumerChannel channel, Received received, int size, long now) {
+      ConsumerEngine engine,
+      ConsumerChannel channel,
+      Received received,
+      int size,
+      int localAttempts,
+      long now) {
     this.engine = engine;
     this.channel = channel;
     this.received = received;
     this.size = size;
     this.receivedNanos = now;
-    this.localAttempts = 0;
+    this.localAttempts = localAttempts;
   }
 
   /** Creates the delivery for the next attempt of the same message. Caller must hold the lock. */

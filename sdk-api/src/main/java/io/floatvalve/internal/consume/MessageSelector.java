@@ -299,7 +299,8 @@ final class MessageSelector {
     int size = received.size();
     prefetch.received(received, size, link.waiting(), now);
     engine.arrived(received);
-    return new InboundDelivery(engine, channel, received, size, now);
+    int attempts = engine.recovery().earlierAttempts().remove(received, now);
+    return new InboundDelivery(engine, channel, received, size, attempts, now);
   }
 
   /** Returns true if a message may be handled now. Otherwise it waits for an earlier message. */

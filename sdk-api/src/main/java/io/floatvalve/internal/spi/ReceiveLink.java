@@ -35,7 +35,8 @@ public interface ReceiveLink {
    *
    * <p>A lower limit takes effect later, because the broker may still send the messages that the
    * old limit allowed. The limit is restored after a reconnection. If the channel is not
-   * {@linkplain Traits#resizable resizable}, only the first call has an effect.
+   * {@linkplain Traits#resizable resizable}, the adapter may choose a higher limit, and follow
+   * later calls late or never.
    *
    * <p>Pulsar: only messages that are not polled yet need a permit. So the consumer needs {@code
    * messages - polled} permits, but at least 1. RabbitMQ: the prefetch count includes all
@@ -170,6 +171,26 @@ public interface ReceiveLink {
     return Duration.ofSeconds(Long.MAX_VALUE);
   }
 
+  /** Returns whether the channel was lost because of the broker's consumer timeout. */
+  default boolean hasTimedOut() {
+    return false;
+  }
+
+  /**
+   * Describes an unacknowledged message that the broker would soon drop if further channels were
+   * closed with it; null if there is none. Also works for a lost channel.
+   */
+  default @Nullable String nearDeliveryLimit() {
+    return null;
+  }
+
+  /**
+   * Returns whether a paused consumer should delay the first {@link #setPrefetch} until it resumes.
+   */
+  default boolean staysUnsubscribedInPause() {
+    return false;
+  }
+
   /**
    * Waits until all acknowledgements are sent. If the broker confirms acknowledgements, also waits
    * for the confirms.
@@ -198,7 +219,7 @@ public interface ReceiveLink {
   /**
    * The capabilities of a channel.
    *
-   * @param resizable whether {@link #setPrefetch} has an effect after the first call
+   * @param resizable whether the channel follows each {@link #setPrefetch} promptly
    * @param resizeEvery the minimum time from a change of the prefetch to a lower value
    * @param resizeBy the smallest change, as a share of the prefetch; from 0 to below 1
    * @param requeues whether single messages can be requeued. False if that would break the required
@@ -384,6 +405,11 @@ public interface ReceiveLink {
      * does not identify messages (RabbitMQ). Called only for redelivered messages.
      */
     @Nullable Object identity();
+
+    /** Like {@link #identity}, but messages with equal content may have equal results. */
+    default @Nullable Object fingerprint() {
+      return identity();
+    }
 
     /** Returns the ids of the message for the log, never the payload. */
     String describe();

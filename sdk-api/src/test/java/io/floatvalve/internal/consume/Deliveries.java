@@ -10,7 +10,7 @@ final class Deliveries {
 
   @SuppressWarnings("NullAway") // these tests use neither the engine nor the channel
   static InboundDelivery of(int id, @Nullable String key, int size) {
-    return new InboundDelivery(null, null, new TestReceived(id, key, size), size, id);
+    return new InboundDelivery(null, null, new TestReceived(id, key, size), size, 0, id);
   }
 
   private record TestReceived(int id, @Nullable String key, int size) implements Received {

@@ -1,0 +1,45 @@
+package io.floatvalve.internal.consume;
+
+import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
+import io.floatvalve.internal.spi.ReceiveLink.Received;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Remembers the attempts of messages that were retried in this process, from the loss of their
+ * channel until their redelivery. Guarded by the engine's lock.
+ */
+final class EarlierAttempts {
+  // Another process may receive a message, so its entry may never be used.
+  private static final int MAX_MESSAGES = 30_000;
+  private static final long MAX_AGE_NANOS = Duration.ofDays(1).toNanos();
+
+  private record Attempts(int count, long lostNanos) {}
+
+  private final Map<Object, Attempts> byFingerprint = new LinkedHashMap<>();
+
+  void remember(UnsettledDeliveries unsettled, long now) {
+    for (InboundDelivery d = unsettled.oldest(); d != null; d = d.next()) {
+      boolean retried = d.localAttempts > 0 && d.stage() != Stage.SETTLED_IN_HANDLER;
+      Object fingerprint = retried ? d.received.fingerprint() : null;
+      if (fingerprint != null) {
+        byFingerprint.put(fingerprint, new Attempts(d.localAttempts, now));
+      }
+      if (byFingerprint.size() > MAX_MESSAGES) {
+        byFingerprint.remove(byFingerprint.keySet().iterator().next());
+      }
+    }
+  }
+
+  /**
+   * Returns the failed attempts of a message, or 0. Of equal messages, only the first gets them.
+   */
+  int remove(Received message, long now) {
+    if (byFingerprint.isEmpty() || !message.redelivered()) {
+      return 0;
+    }
+    Attempts earlier = byFingerprint.remove(message.fingerprint());
+    return earlier == null || now - earlier.lostNanos > MAX_AGE_NANOS ? 0 : earlier.count;
+  }
+}

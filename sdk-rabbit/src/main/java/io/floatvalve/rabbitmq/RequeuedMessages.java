@@ -1,0 +1,41 @@
+package io.floatvalve.rabbitmq;
+
+/**
+ * Estimates how many requeued messages an ordered consumer has still to receive from a quorum
+ * queue.
+ *
+ * <p>The queue redelivers messages in the order in which they were requeued. If a channel receives
+ * only some of them and is closed, those go behind the others. So a channel must receive them all,
+ * even if its handlers make no progress. Not thread-safe.
+ */
+final class RequeuedMessages {
+  private static final int MIN_STEP = 32;
+
+  private int expected;
+  private boolean counted; // whether there are no more than expected
+  private boolean anyReceived;
+
+  /**
+   * Continues after an earlier channel of the same consumer.
+   *
+   * @param unacknowledged how many messages that channel had when it was closed
+   * @param inTransit whether further messages may have been on their way
+   */
+  void continueAfter(RequeuedMessages earlier, int unacknowledged, boolean inTransit) {
+    expected = earlier.expected + unacknowledged;
+    counted = earlier.counted && !inTransit;
+  }
+
+  void received(boolean redelivered) {
+    anyReceived = true;
+    expected = redelivered ? Math.max(0, expected - 1) : 0;
+    counted |= !redelivered;
+  }
+
+  /** Returns how many messages to request in addition to the unacknowledged ones. */
+  int missing(int unacknowledged) {
+    return counted || !anyReceived
+        ? expected
+        : Math.max(expected, Math.max(MIN_STEP, unacknowledged));
+  }
+}

@@ -1,0 +1,48 @@
+package io.floatvalve.rabbitmq;
+
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules by which the broker drops messages of a consumed queue. They come from its arguments
+ * and, with the management API, from its policy. No method waits.
+ */
+final class SourceLimits {
+  private static final long REFRESH_NANOS = 30_000_000_000L;
+
+  private final ConsumedQueue queue;
+  private final DeliveryLimit withoutPolicy;
+  private final @Nullable HarmfulPolicies policies;
+  private volatile long refreshedNanos = System.nanoTime() - REFRESH_NANOS;
+
+  SourceLimits(
+      ConsumedQueue queue, DeliveryLimit withoutPolicy, @Nullable HarmfulPolicies policies) {
+    this.queue = queue;
+    this.withoutPolicy = withoutPolicy;
+    this.policies = policies;
+  }
+
+  /** Must be called regularly, so that the policy is known when a channel is lost. */
+  void refresh() {
+    long now = System.nanoTime();
+    if (now - refreshedNanos >= REFRESH_NANOS) {
+      refreshedNanos = now;
+      var unused = policy("expires");
+    }
+  }
+
+  DeliveryLimit deliveryLimit() {
+    return queue.classic() || queue.stream()
+        ? withoutPolicy
+        : withoutPolicy.withPolicy(policy("delivery-limit"), queue.majorVersion());
+  }
+
+  /** Returns whether the broker deletes the queue when it has had no consumer for some time. */
+  boolean expires() {
+    return queue.properties().arguments().containsKey("x-expires") || policy("expires").isPresent();
+  }
+
+  private OptionalLong policy(String key) {
+    return policies == null ? OptionalLong.empty() : policies.value(queue.name(), key);
+  }
+}

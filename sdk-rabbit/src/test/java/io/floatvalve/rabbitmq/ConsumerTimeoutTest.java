@@ -1,0 +1,199 @@
+package io.floatvalve.rabbitmq;
+
+import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static io.floatvalve.rabbitmq.ConsumerFixture.number;
+import static io.floatvalve.testkit.Readings.count;
+import static io.floatvalve.testkit.Readings.findings;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+
+import io.floatvalve.Delivery;
+import io.floatvalve.Event;
+import io.floatvalve.Health;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Consumers that make no progress for longer than the broker's consumer timeout. */
+@NeedsRabbit(ownProcess = true)
+@Tag("slow")
+class ConsumerTimeoutTest {
+  private static final List<Integer> ALL = IntStream.range(0, 50).boxed().toList();
+  private static final Duration LONG = Duration.ofMinutes(10);
+  private static RabbitNode node;
+
+  private final ConsumerFixture fixture = new ConsumerFixture(node);
+  private final List<Integer> handled = new CopyOnWriteArrayList<>();
+  private volatile boolean broken = true;
+
+  @BeforeAll
+  static void startBroker() {
+    node = RabbitNode.startManaged();
+    node.ctl(
+        "eval",
+        """
+        application:set_env(rabbit, consumer_timeout, 1500),
+        application:set_env(rabbit, channel_tick_interval, 100),
+        B = fun erlang:list_to_binary/1,
+        ok = rabbit_policy:set(
+          B("/"), B("limit"), B("-policy-"), [{B("delivery-limit"), 9}], 0, B("queues"), B("t")).
+        """);
+  }
+
+  @AfterAll
+  static void stopBroker() {
+    node.close();
+  }
+
+  @AfterEach
+  void closeFixture() {
+    fixture.close();
+  }
+
+  private void handleUnlessBroken(Delivery<byte[]> delivery) {
+    if (broken) {
+      delivery.retry();
+    } else {
+      handled.add(number(delivery));
+    }
+  }
+
+  private long reconnects() {
+    return count(fixture.messaging, "consumer.reconnects");
+  }
+
+  private List<Integer> awaitAllHandled() {
+    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(handled).containsAll(ALL));
+    return handled.stream().distinct().toList();
+  }
+
+  @Test
+  void longPause_requeuesOnce_andStaysUnsubscribed() throws Exception {
+    String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 3));
+    MessageConsumer consumer =
+        fixture.messaging.consumer(queue).prefetch(50).start(d -> handled.add(number(d)));
+    await().atMost(TIMEOUT).until(() -> fixture.consumers(queue) == 1);
+    consumer.pause(TIMEOUT);
+    fixture.publish(queue, 0, 50);
+
+    await().atMost(TIMEOUT).until(() -> reconnects() > 0);
+    await()
+        .during(Duration.ofSeconds(2))
+        .atMost(TIMEOUT)
+        .untilAsserted(() -> assertThat(fixture.ready(queue)).isEqualTo(50));
+    assertThat(reconnects()).isOne();
+    assertThat(fixture.messaging.health().status()).isNotEqualTo(Health.Status.DOWN);
+    consumer.resume();
+
+    assertThat(awaitAllHandled()).hasSize(50);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ordered", "key", "unordered"})
+  void consumer_pausesBeforeTheDeliveryLimit(String order) throws Exception {
+    String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 2));
+    fixture.publish(queue, 0, 50);
+    var builder = fixture.messaging.consumer(queue).declareRetryQueues(false).retryDelays(LONG);
+    var configured =
+        switch (order) {
+          case "ordered" -> builder.ordered();
+          case "key" -> builder.orderedBy(message -> "same");
+          default -> builder;
+        };
+    MessageConsumer consumer = configured.start(this::handleUnlessBroken);
+
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> reconnects() > 2 || fixture.reported(Event.Type.STALLED, "delivery limit"));
+    assertThat(findings(fixture.messaging)).contains("delivery-limit-near");
+    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 50);
+    broken = false;
+    consumer.resume();
+
+    List<Integer> sequence = awaitAllHandled();
+    if (!order.equals("unordered")) {
+      assertThat(sequence).isEqualTo(ALL);
+    }
+    assertThat(findings(fixture.messaging)).doesNotContain("delivery-limit-near");
+  }
+
+  @Test
+  void limitOfAPolicy_isKnownWithTheManagementApi() throws Exception {
+    var builder = RabbitMessaging.builder().uri(node.uri()).managementUri(node.managementUrl());
+    try (ConsumerFixture managed = new ConsumerFixture(node, builder)) {
+      String queue = ConsumerFixture.newName("policy");
+      managed.messaging.declare(queue);
+      managed.messaging.consumer(queue).ordered().retryDelays(LONG).start(Delivery::retry);
+
+      managed.publish(queue, 0, 50);
+
+      await().atMost(TIMEOUT).until(() -> managed.reported(Event.Type.STALLED, "a limit of 9"));
+      await().atMost(TIMEOUT).until(() -> managed.ready(queue) == 50);
+    }
+  }
+
+  @Test
+  void attempts_continueOnANewChannel() throws Exception {
+    String queue = fixture.queue("quorum");
+    fixture.publish(queue, 0, 50);
+    List<Integer> attempts = new CopyOnWriteArrayList<>();
+    fixture
+        .messaging
+        .consumer(queue)
+        .ordered()
+        .retryDelays(LONG)
+        .maxAttempts(3)
+        .deadLetter(queue + ".dead")
+        .start(
+            delivery -> {
+              handled.add(number(delivery));
+              if (number(delivery) == 0) {
+                attempts.add(delivery.attempt());
+                delivery.retry();
+              }
+            });
+
+    await().atMost(TIMEOUT).until(() -> attempts.size() >= 3);
+
+    assertThat(attempts).startsWith(1, 2, 3);
+    assertThat(awaitAllHandled()).isEqualTo(ALL);
+    assertThat(fixture.broker.stored(queue + ".dead")).containsOnly("0");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void defaultLimit_pausesTheConsumer_andNoLimitDoesNot(boolean limited) throws Exception {
+    assumeFalse(limited && fixture.node.version().startsWith("3."));
+    String queue = ConsumerFixture.newName("limit");
+    if (limited) {
+      fixture.declare(queue, "quorum", Map.of());
+    } else {
+      fixture.messaging.declare(queue);
+    }
+    fixture.publish(queue, 0, 1);
+    for (int i = 0; i < 19; i++) {
+      await()
+          .pollDelay(Duration.ZERO)
+          .atMost(TIMEOUT)
+          .until(() -> fixture.broker.withChannel(c -> c.basicGet(queue, false) != null));
+    }
+
+    fixture.messaging.consumer(queue).ordered().retryDelays(LONG).start(this::handleUnlessBroken);
+
+    await().atMost(TIMEOUT).until(() -> reconnects() > 0);
+    assertThat(findings(fixture.messaging).contains("delivery-limit-near")).isEqualTo(limited);
+  }
+}
