@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Settings of a consumer. */
@@ -66,6 +67,39 @@ public interface ConsumerBuilder<T> {
    * deleted. Requires {@code deadLetter} or {@code discardFailed}. Default: 5.
    */
   ConsumerBuilder<T> maxAttempts(int attempts);
+
+  /**
+   * Names the exceptions which mean that a database or service is down or overloaded. Subclasses
+   * and causes match too. After such an exception, the message waits without using an attempt, and
+   * fewer handlers run until calls succeed again. If a message keeps failing while others succeed,
+   * its attempts count. Each call adds to the earlier ones. Not for {@link #pull}.
+   */
+  default ConsumerBuilder<T> backOffOn(Class<?>... exceptions) {
+    throw new UnsupportedOperationException("backOffOn");
+  }
+
+  /**
+   * Like {@link #backOffOn(Class...)}, with a test that is asked for the exception and each cause.
+   */
+  default ConsumerBuilder<T> backOffOn(Predicate<Throwable> test) {
+    throw new UnsupportedOperationException("backOffOn");
+  }
+
+  /**
+   * Names the exceptions after which a message is moved to the dead letters or deleted at once.
+   * Subclasses and causes match too. Requires {@code deadLetter} or {@code discardFailed}. If
+   * {@code backOffOn} also matches, it wins.
+   */
+  default ConsumerBuilder<T> noRetryOn(Class<?>... exceptions) {
+    throw new UnsupportedOperationException("noRetryOn");
+  }
+
+  /**
+   * Like {@link #noRetryOn(Class...)}, with a test that is asked for the exception and each cause.
+   */
+  default ConsumerBuilder<T> noRetryOn(Predicate<Throwable> test) {
+    throw new UnsupportedOperationException("noRetryOn");
+  }
 
   /**
    * Limits the rate at which messages are handled. If there are several limits, all of them apply.

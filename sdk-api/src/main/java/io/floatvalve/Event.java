@@ -20,6 +20,8 @@ public record Event(
     DISCARDED,
     STALLED,
     THROTTLED,
-    RATE_LIMIT_NEAR
+    RATE_LIMIT_NEAR,
+    BACKING_OFF,
+    BACK_OFF_ENDED
   }
 }

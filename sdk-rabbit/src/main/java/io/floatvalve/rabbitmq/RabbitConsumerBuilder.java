@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Settings of a consumer on RabbitMQ. */
@@ -88,6 +89,26 @@ public interface RabbitConsumerBuilder<T> extends ConsumerBuilder<T> {
 
   @Override
   RabbitConsumerBuilder<T> maxAttempts(int attempts);
+
+  @Override
+  default RabbitConsumerBuilder<T> backOffOn(Class<?>... exceptions) {
+    throw new UnsupportedOperationException("backOffOn");
+  }
+
+  @Override
+  default RabbitConsumerBuilder<T> backOffOn(Predicate<Throwable> test) {
+    throw new UnsupportedOperationException("backOffOn");
+  }
+
+  @Override
+  default RabbitConsumerBuilder<T> noRetryOn(Class<?>... exceptions) {
+    throw new UnsupportedOperationException("noRetryOn");
+  }
+
+  @Override
+  default RabbitConsumerBuilder<T> noRetryOn(Predicate<Throwable> test) {
+    throw new UnsupportedOperationException("noRetryOn");
+  }
 
   @Override
   RabbitConsumerBuilder<T> deadLetter(String destination);

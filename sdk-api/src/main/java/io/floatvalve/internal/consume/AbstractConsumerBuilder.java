@@ -15,11 +15,13 @@ import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,8 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   private final List<Address> addresses;
   private final Codec<T> codec;
   private final @Nullable Interceptor interceptor;
+  private final List<Predicate<Throwable>> backOff = new ArrayList<>();
+  private final List<Predicate<Throwable>> noRetry = new ArrayList<>();
   private String name;
   private @Nullable String subscription;
   private @Nullable Function<Message, @Nullable String> keyOf;
@@ -187,6 +191,37 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   }
 
   @Override
+  public B backOffOn(Predicate<Throwable> test) {
+    backOff.add(Objects.requireNonNull(test, "test"));
+    return self();
+  }
+
+  @Override
+  public B backOffOn(Class<?>... exceptions) {
+    return backOffOn(isAnyOf(exceptions));
+  }
+
+  @Override
+  public B noRetryOn(Predicate<Throwable> test) {
+    noRetry.add(Objects.requireNonNull(test, "test"));
+    return self();
+  }
+
+  @Override
+  public B noRetryOn(Class<?>... exceptions) {
+    return noRetryOn(isAnyOf(exceptions));
+  }
+
+  private static Predicate<Throwable> isAnyOf(Class<?>[] exceptions) {
+    List<Class<?>> all = listOf("exceptions", exceptions);
+    if (all.isEmpty() || !all.stream().allMatch(Throwable.class::isAssignableFrom)) {
+      throw new IllegalArgumentException(
+          "exceptions must be one or more classes of exceptions, was " + all);
+    }
+    return failure -> all.stream().anyMatch(each -> each.isInstance(failure));
+  }
+
+  @Override
   public B rateLimit(RateLimit... limits) {
     rateLimits = listOf("limits", limits);
     return self();
@@ -216,6 +251,9 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   }
 
   private void checkCombination() {
+    refuseIf(
+        !noRetry.isEmpty() && !hasLastAttempt(),
+        "noRetryOn needs deadLetter(...) or discardFailed()");
     refuseIf(ordered && keyOf != null, "set ordered() or orderedBy(...), not both");
     refuseIf(deadLetter != null && discardFailed, "set a dead letter or discardFailed(), not both");
     refuseIf(
@@ -250,6 +288,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
         executor,
         hasLastAttempt() ? attempts : Integer.MAX_VALUE,
         retryDelays,
+        new ExceptionRules(List.copyOf(backOff), List.copyOf(noRetry)),
         deadLetter,
         rateLimits,
         consumers.timeouts(),
@@ -299,6 +338,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
 
   @Override
   public PullConsumer<T> pull() {
+    refuseIf(!backOff.isEmpty(), "backOffOn needs a handler, and pull() has none");
     PullQueue queue =
         consumers.startPull(settings(prefetch == 0 ? DEFAULT_PULLED : prefetch, 1, Duration.ZERO));
     return new RunningPullConsumer<>(queue.engine(), queue, chain()::decode);

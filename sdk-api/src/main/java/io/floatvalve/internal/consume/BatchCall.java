@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * handler throws, it is called again for each message.
  */
 final class BatchCall<T> {
+  private static final int MAX_REFUSED_IN_A_ROW = 3;
+
   private record Member<T>(
       InboundDelivery received, Delivery<T> decoded, CompletableFuture<@Nullable Void> result) {}
 
@@ -166,7 +168,7 @@ final class BatchCall<T> {
         gathered = new ArrayList<>();
       }
       Throwable failure = call(batch);
-      if (failure == null || batch.size() == 1) {
+      if (failure == null || batch.size() == 1 || isRefusedAsAWhole(batch, failure)) {
         batch.forEach(each -> complete(each, failure));
       } else {
         handleOneByOne(batch);
@@ -177,17 +179,31 @@ final class BatchCall<T> {
   /** Each message is decoded again, because the failed call may have changed its value. */
   private void handleOneByOne(List<Member<T>> batch) {
     Set<KeyOrder.Key> stopped = new HashSet<>();
+    int refusedInARow = 0;
     for (Member<T> each : batch) {
       InboundDelivery d = each.received;
       Throwable failure = null;
-      if (d.isUndecided()) {
+      if (refusedInARow >= MAX_REFUSED_IN_A_ROW && d.decide(Decision.NOT_TRIED)) {
+        failure = new NotHandled();
+      } else if (d.isUndecided()) {
         failure = decodeInOrder(d, stopped) != null ? call(List.of(each)) : new NotHandled();
+        refusedInARow = backsOff(each, failure) ? refusedInARow + 1 : 0;
       }
       if (failure != null || d.comesAgain()) {
         stop(d, stopped);
       }
       complete(each, failure);
     }
+  }
+
+  /** A dependency that is down gets no single calls, unless it has worked for others meanwhile. */
+  private boolean isRefusedAsAWhole(List<Member<T>> batch, Throwable failure) {
+    return backsOff(batch.get(0), failure)
+        && batch.stream().noneMatch(each -> each.received.suspect);
+  }
+
+  private boolean backsOff(Member<T> member, @Nullable Throwable failure) {
+    return member.received.engine.settings().exceptions().backsOff(failure);
   }
 
   private @Nullable Throwable call(List<Member<T>> batch) {

@@ -80,6 +80,7 @@ final class ConsumerEngine {
   private final boolean pulls;
   private final ConsumerTimer timer;
   private final RateLimits rateLimits;
+  private final BackPressure backPressure;
   private final PrefetchController prefetch;
   private final MessageSelector selector;
   private final HandlerWaits handlers;
@@ -111,6 +112,7 @@ final class ConsumerEngine {
     this.pulls = pulls;
     this.timer = timer;
     this.rateLimits = new RateLimits(settings.rateLimits());
+    this.backPressure = new BackPressure(settings, now);
     this.prefetch = new PrefetchController(this, settings, unsettled);
     this.selector = new MessageSelector(this, timer, unsettled, keys);
     this.handlers = new HandlerWaits(this, unsettled);
@@ -329,13 +331,21 @@ final class ConsumerEngine {
   /** Returns whether waiting messages may be requeued, so that other consumers can receive them. */
   boolean mayRequeue() {
     assert lock.isHeldByCurrentThread();
-    return settings.ordering() == Ordering.NONE && !paused && !draining;
+    return settings.ordering() == Ordering.NONE
+        && !paused
+        && !draining
+        && !backPressure.isReduced();
   }
 
   /** Returns how many polled messages wait for a handler. */
   int waiting() {
     assert lock.isHeldByCurrentThread();
     return unsettled.count(Stage.WAITING) + selector.waitingCount();
+  }
+
+  BackPressure backPressure() {
+    assert lock.isHeldByCurrentThread();
+    return backPressure;
   }
 
   ConsumerLatency latencyRecorder() {
@@ -406,6 +416,7 @@ final class ConsumerEngine {
     active = false;
     idleTicks = 0;
     slowHandlers.reportSlowHandlers(now);
+    reportBackingOff(now);
     Observation observation = observe(channel);
     sampleIdleHandlers(now, current, observation);
     watch.detectStall(now, channel, observation);
@@ -418,11 +429,28 @@ final class ConsumerEngine {
     }
   }
 
+  private void reportBackingOff(long now) {
+    Event change;
+    lock.lock();
+    try {
+      change = backPressure.change(name(), now);
+    } finally {
+      lock.unlock();
+    }
+    if (change != null) {
+      report(change.type(), change.text(), change.cause());
+    }
+  }
+
   private void sampleIdleHandlers(
       long now, @Nullable Receiver current, @Nullable Observation observation) {
     lock.lock();
     try {
-      if (current == null || observation == null || pulls || isStopped()) {
+      if (current == null
+          || observation == null
+          || pulls
+          || isStopped()
+          || backPressure.isReduced()) {
         idleHandlers.sample(now, 0, 0);
       } else {
         idleHandlers.sample(
@@ -451,6 +479,7 @@ final class ConsumerEngine {
     }
     lock.lock();
     try {
+      backPressure.finding(now).ifPresent(all::add);
       idleHandlers.finding(now).ifPresent(all::add);
     } finally {
       lock.unlock();

@@ -44,6 +44,7 @@ record ConsumerSettings(
     @Nullable Executor executor,
     int maxAttempts,
     List<Duration> retryDelays,
+    ExceptionRules exceptions,
     @Nullable Address deadLetter,
     List<RateLimit> rateLimits,
     Timeouts timeouts,

@@ -164,6 +164,7 @@ final class ConsumerStatistics {
           observation == null ? 0 : observation.waitingBytes(),
           engine.waiting(),
           unsettled.count(Stage.HANDLING),
+          engine.backPressure().limit(),
           unsettled.failed(),
           unsettled.bytes() + unsettled.failedBytes(),
           oldest == null

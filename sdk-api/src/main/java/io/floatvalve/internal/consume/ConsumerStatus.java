@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     client library
  * @param inHandlers how many messages are in handlers. For a pull consumer, how many messages that
  *     {@code poll} has returned are unacknowledged
+ * @param handlerLimit how many calls of the handler may run at once now
  * @param inFailureHandling how many failed messages wait to be retried or dead-lettered
  * @param unsettledBytes the payload bytes of all messages that were polled and are unacknowledged
  * @param oldestUnsettled the age of the oldest unacknowledged message
@@ -56,6 +57,7 @@ public record ConsumerStatus(
     long bufferedBytes,
     int waitingInEngine,
     int inHandlers,
+    int handlerLimit,
     int inFailureHandling,
     long unsettledBytes,
     Duration oldestUnsettled,

@@ -25,15 +25,28 @@ record Decision(Kind kind, @Nullable Duration delay, String reason, @Nullable Th
      */
     UNREADABLE,
     /** Let the message wait behind an earlier one of its key. The attempt does not count. */
-    POSTPONE
+    POSTPONE,
+    /**
+     * Let the message wait, because the handler's dependency is down. The attempt does not count.
+     */
+    BACK_OFF,
+    /** Dead-letter or discard the message, as after its last attempt. */
+    GIVE_UP
   }
+
+  static final Decision NOT_TRIED =
+      new Decision(Kind.BACK_OFF, null, "other messages of its batch were refused", null);
 
   static final Decision POSTPONED =
       new Decision(Kind.POSTPONE, null, "an earlier message with its key failed", null);
 
   /** Returns whether the handler may receive the message again. */
   boolean comesAgain() {
-    return kind != Kind.DEAD_LETTER && kind != Kind.DISCARD;
+    return kind != Kind.DEAD_LETTER && kind != Kind.DISCARD && kind != Kind.GIVE_UP;
+  }
+
+  Decision as(Kind other) {
+    return new Decision(other, delay, reason, cause);
   }
 
   static Decision failed(Throwable cause) {

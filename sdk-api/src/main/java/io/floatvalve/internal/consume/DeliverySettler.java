@@ -116,7 +116,10 @@ final class DeliverySettler {
   }
 
   private void recordHandled(InboundDelivery d, long now) {
-    engine.prefetch().recordHandlerTime(now - d.startedNanos(), now);
+    Decision decision = d.decision;
+    if (decision == null || decision.kind() != Decision.Kind.BACK_OFF) {
+      engine.prefetch().recordHandlerTime(now - d.startedNanos(), now);
+    }
     engine.latencyRecorder().recordHandled(d.received, d.startedNanos(), now);
   }
 
@@ -189,16 +192,18 @@ final class DeliverySettler {
    * Creates the delivery for the next attempt. Returns null if the channel was lost, or if the
    * consumer closes and requeues the message.
    */
-  @Nullable InboundDelivery prepareRetry(InboundDelivery d, boolean attemptCounts) {
+  @Nullable InboundDelivery prepareRetry(InboundDelivery d, Decision.Kind why) {
     engine.lock.lock();
     try {
       if (d.stage() == null) {
         return null;
       }
       if (!engine.isClosing()) {
-        InboundDelivery next = new InboundDelivery(d, attemptCounts);
+        InboundDelivery next = new InboundDelivery(d, why == Decision.Kind.RETRY);
         unsettled.replace(d, next, Stage.DELAYED);
-        if (attemptCounts) {
+        if (why == Decision.Kind.BACK_OFF) {
+          engine.backPressure().add(next, System.nanoTime());
+        } else if (why == Decision.Kind.RETRY) {
           keys.markKeyAsFailing(next, unsettled);
         } else if (keys.putBack(next) != null) {
           unsettled.addReady(next);

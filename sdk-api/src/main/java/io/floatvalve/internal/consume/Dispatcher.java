@@ -162,8 +162,8 @@ final class Dispatcher implements ConsumerEngine.Receiver {
         if (done != null) {
           handlerDone(done, now);
         }
-        next = runningHandlers < concurrency && !turnOver ? nextCall(now) : null;
-        more = next != null && runningHandlers < concurrency;
+        next = runningHandlers < engine.backPressure().limit() && !turnOver ? nextCall(now) : null;
+        more = next != null && runningHandlers < engine.backPressure().limit();
         wakeAnother = more && !polls && engine.selector().hasMore();
       } finally {
         engine.lock.unlock();
@@ -232,6 +232,7 @@ final class Dispatcher implements ConsumerEngine.Receiver {
     long unused = busyNanos(now);
     runningHandlers--;
     inHandlers -= messages.size();
+    engine.backPressure().callEnded(messages, now);
     for (int i = 0; i < messages.size(); i++) {
       engine.settler().handlerDone(messages.get(i), now);
     }

@@ -92,7 +92,12 @@ final class FailureHandler {
           retryOrGiveUp(d, decision);
         }
       }
-      case POSTPONE -> engine.settler().prepareRetry(d, false);
+      case POSTPONE -> engine.settler().prepareRetry(d, decision.kind());
+      case BACK_OFF -> {
+        reportFailure(d, decision, "it does not count, and the consumer backs off");
+        engine.settler().prepareRetry(d, decision.kind());
+      }
+      case GIVE_UP -> giveUp(d, decision, "not retried: " + decision.reason());
       case DISCARD -> discard(d, decision, decision.reason());
     }
   }
@@ -143,6 +148,10 @@ final class FailureHandler {
     }
     String reason =
         "attempt " + attempt + " of " + settings.maxAttempts() + " failed: " + decision.reason();
+    giveUp(d, decision, reason);
+  }
+
+  private void giveUp(InboundDelivery d, Decision decision, String reason) {
     if (engine.hasDeadLetter()) {
       deadLetter(d, decision, reason);
     } else {
@@ -287,7 +296,7 @@ final class FailureHandler {
   }
 
   private void retryLocally(InboundDelivery d, long delayNanos) {
-    InboundDelivery next = engine.settler().prepareRetry(d, true);
+    InboundDelivery next = engine.settler().prepareRetry(d, Decision.Kind.RETRY);
     if (next != null) {
       addWaiting(new Waiting(System.nanoTime() + delayNanos, next, null, 1));
     }

@@ -52,6 +52,10 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements Deliver
 
   boolean inBatch; // written by OpenBatch, under the engine's lock
 
+  // Written by BackPressure, under the engine's lock.
+  boolean suspect; // whether another message has succeeded since this one was refused
+  int strikes; // how often it has failed as a suspect
+
   /** Other deliveries of the same message, which wait until this delivery was handled. */
   private @Nullable List<InboundDelivery> redeliveries;
 
@@ -82,6 +86,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements Deliver
     this.size = last.size;
     this.receivedNanos = last.receivedNanos;
     this.localAttempts = last.localAttempts + (attemptCounts ? 1 : 0);
+    this.strikes = last.strikes;
     this.key = last.key;
     this.ownsKey = last.ownsKey;
     last.ownsKey = false;
@@ -194,7 +199,8 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements Deliver
    * message was already settled, or if its channel was lost.
    */
   boolean decide(Decision decision) {
-    return tryDecide() && engine.settler().decide(this, decision);
+    Decision ruled = engine.settings().exceptions().apply(decision);
+    return tryDecide() && engine.settler().decide(this, ruled);
   }
 
   @Override

@@ -83,6 +83,7 @@ final class MessageSelector {
     var unused = batch.removeAll();
     offered = null;
     unsettled.clearReady();
+    engine.backPressure().clear();
     keys.clearWaiting();
   }
 
@@ -103,6 +104,11 @@ final class MessageSelector {
    */
   @Nullable List<InboundDelivery> next(long now) {
     assert engine.lock.isHeldByCurrentThread();
+    long pause = engine.backPressure().pauseLeft(now);
+    if (pause > 0) {
+      wakeAt(now + pause, now);
+      return null;
+    }
     if (settings.batchSize() > 1) {
       return nextBatch(now);
     }
@@ -173,6 +179,27 @@ final class MessageSelector {
     return hasReady() || !isAtLimit();
   }
 
+  private @Nullable InboundDelivery nextCandidate(long now) {
+    BackPressure backPressure = engine.backPressure();
+    makeReady(backPressure.poll(now, false));
+    InboundDelivery next = unsettled.pollReady();
+    if (next == null) {
+      next = receive(now);
+    }
+    if (next == null && backPressure.hasRefused()) {
+      makeReady(backPressure.poll(now, true));
+      wakeAt(now + BackPressure.ALONE_NANOS, now);
+      return unsettled.pollReady();
+    }
+    return next;
+  }
+
+  private void makeReady(@Nullable InboundDelivery d) {
+    if (d != null) {
+      unsettled.addReady(d);
+    }
+  }
+
   private @Nullable InboundDelivery nextStartable(long now) {
     while (!engine.isStopped() && !batch.isFull()) {
       InboundDelivery next = offered;
@@ -180,10 +207,7 @@ final class MessageSelector {
         offered = isAdmitted(next, now) ? null : next;
         return offered == null ? next : null;
       }
-      next = unsettled.pollReady();
-      if (next == null) {
-        next = receive(now);
-      }
+      next = nextCandidate(now);
       if (next == null) {
         return null;
       }
@@ -244,6 +268,7 @@ final class MessageSelector {
     ConsumerChannel channel = engine.channel();
     // At a limit, the channel was not polled to its end, so it does not announce the next message.
     return hasReady()
+        || engine.backPressure().hasRefused()
         || atLimit
         || (channel != null && !channel.isLost() && channel.link().waiting() > 0);
   }

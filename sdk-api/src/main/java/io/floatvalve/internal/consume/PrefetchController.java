@@ -159,13 +159,17 @@ final class PrefetchController {
   void handlerFoundNoMessage(int blocked, long now) {
     assert engine.lock.isHeldByCurrentThread();
     foundNoMessage = true;
-    int all = settings.maxInHandlers();
+    int all = allowedInHandlers();
     rule.starved(now, Math.max(1, all - unsettled.count(Stage.HANDLING)), all, blocked);
     if (carefulStart.isActive() && engine.isPullConsumer() && unsettled.unacknowledged() > 0) {
       carefulStart.setActive(false);
       changed = true;
     }
     updateIfMoreAreWanted();
+  }
+
+  private int allowedInHandlers() {
+    return Math.min(settings.maxInHandlers(), engine.backPressure().limit() * settings.batchSize());
   }
 
   private void updateIfMoreAreWanted() {
@@ -188,7 +192,7 @@ final class PrefetchController {
     rule.handled(
         now,
         nanos,
-        engine.isPullConsumer() ? unsettled.count(Stage.HANDLING) : settings.maxInHandlers());
+        engine.isPullConsumer() ? unsettled.count(Stage.HANDLING) : allowedInHandlers());
     if (handlerNanos != rule.handlerNanos()) {
       handlerNanos = rule.handlerNanos();
     }
@@ -225,7 +229,8 @@ final class PrefetchController {
     try {
       long unchanged = now - progressNanos;
       boolean stuck =
-          unchanged > STUCK_NANOS && receiver.runningHandlers() >= settings.concurrency();
+          (unchanged > STUCK_NANOS && receiver.runningHandlers() >= engine.backPressure().limit())
+              || engine.backPressure().isOutage();
       rule.tick(
           now,
           new PrefetchRule.Sample(

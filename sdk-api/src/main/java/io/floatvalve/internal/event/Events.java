@@ -29,7 +29,7 @@ public final class Events {
 
   private static Level level(Event.Type type) {
     return switch (type) {
-      case CONNECTED, CONNECTION_UNBLOCKED -> Level.INFO;
+      case CONNECTED, CONNECTION_UNBLOCKED, BACK_OFF_ENDED -> Level.INFO;
       case REFUSED_BY_BROKER, STALLED -> Level.ERROR;
       default -> Level.WARN;
     };

@@ -60,6 +60,9 @@ final class ConsumerRules {
     if (s.state() == State.ENDING || s.state() == State.NOT_STARTED) {
       return List.of();
     }
+    if (s.state() == State.RUNNING && s.isBackingOff()) {
+      return s.reported(); // other rules would report its effects as causes
+    }
     List<Finding> found = new ArrayList<>(0);
     for (Function<ConsumerSnapshot, Optional<Finding>> rule : RULES) {
       rule.apply(s).ifPresent(found::add);
@@ -83,7 +86,7 @@ final class ConsumerRules {
                 || !s.hasLasted(s.since().settled(), MIN_SILENCE);
         boolean work = hasWork(s) || s.undelivered() > 0;
         yield work
-            ? moved ? Explanation.State.FLOWING : Explanation.State.STALLED
+            ? moved || s.isBackingOff() ? Explanation.State.FLOWING : Explanation.State.STALLED
             : s.recent().polled() > 0 ? Explanation.State.FLOWING : Explanation.State.IDLE;
       }
     };

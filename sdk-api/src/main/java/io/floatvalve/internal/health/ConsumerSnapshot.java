@@ -244,4 +244,8 @@ public record ConsumerSnapshot(
   BrokerStatistics.@Nullable Member own() {
     return view == null ? null : view.own();
   }
+
+  boolean isBackingOff() {
+    return reported.stream().anyMatch(each -> each.code().equals("backing-off"));
+  }
 }

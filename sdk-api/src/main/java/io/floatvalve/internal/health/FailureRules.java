@@ -43,7 +43,9 @@ final class FailureRules {
                     : "the last error: " + failing.error()),
             "look in the log for the stack trace. "
                 + switch (failing.source()) {
-                  case HANDLER -> "Messages are retried until the cause is removed";
+                  case HANDLER ->
+                      "Messages are retried until the cause is removed. If it is an outage,"
+                          + " backOffOn(...) waits it out without using attempts";
                   case KEY_FUNCTION -> "No handler is called until that function returns a key";
                   case CODEC -> "Correct the codec, or remove the messages that it cannot decode";
                 }));

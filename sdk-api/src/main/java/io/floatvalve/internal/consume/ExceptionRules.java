@@ -1,0 +1,42 @@
+package io.floatvalve.internal.consume;
+
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Decides what an exception of the handler means. Runs code of the application. */
+record ExceptionRules(List<Predicate<Throwable>> backOff, List<Predicate<Throwable>> noRetry) {
+  /** A longer chain of causes is taken for a cycle. */
+  private static final int MAX_CAUSES = 100;
+
+  /** If both rules match, backing off wins, because it gives up no message. */
+  Decision apply(Decision decision) {
+    Throwable cause = decision.cause();
+    if (backsOff(cause)) {
+      return decision.as(Decision.Kind.BACK_OFF);
+    }
+    return matches(noRetry, cause) ? decision.as(Decision.Kind.GIVE_UP) : decision;
+  }
+
+  boolean backsOff(@Nullable Throwable failure) {
+    return matches(backOff, failure);
+  }
+
+  private static boolean matches(List<Predicate<Throwable>> rules, @Nullable Throwable failure) {
+    boolean found = false;
+    int depth = 0;
+    try {
+      for (Throwable each = failure; each != null && !rules.isEmpty(); each = each.getCause()) {
+        if (++depth > MAX_CAUSES) {
+          return false;
+        }
+        for (Predicate<Throwable> rule : rules) {
+          found = found || rule.test(each);
+        }
+      }
+      return found;
+    } catch (Throwable e) { // the code of the application can throw anything
+      return false;
+    }
+  }
+}
