@@ -19,10 +19,13 @@ import org.jspecify.annotations.Nullable;
  * until their turn. Guarded by the engine's lock.
  *
  * <p>A refused message waits until a later call has succeeded. If it then fails again, twice, the
- * message is to blame, and its attempts count.
+ * message is to blame, and its attempts count. An overloaded dependency also refuses good messages
+ * repeatedly, so more failures are needed while other refused messages succeed.
  */
 final class BackPressure {
   private static final int STRIKES = 2;
+  private static final int STRIKES_IF_UNRELIABLE = 10;
+  private static final int RELIABLE_AFTER_CALLS = 100;
 
   /** If no other message is there to try, a refused one is tried again after this time. */
   static final long ALONE_NANOS = 100_000_000L;
@@ -39,6 +42,8 @@ final class BackPressure {
   private final BadMessages bad = new BadMessages();
   private long workedNanos; // the start of the latest call that succeeded
   private long failedNanos;
+  private long skippedNanos;
+  private int callsUntilReliable;
   private long normalNanos; // when the limit was last seen at its maximum
   private @Nullable Throwable lastFailure;
   private boolean reported;
@@ -48,6 +53,8 @@ final class BackPressure {
     enabled = !settings.exceptions().backOff().isEmpty();
     limit = new HandlerLimit(concurrency, now);
     workedNanos = now;
+    failedNanos = now;
+    skippedNanos = now;
     normalNanos = now;
   }
 
@@ -76,9 +83,13 @@ final class BackPressure {
     }
     boolean worked = false;
     boolean failed = false;
+    boolean recovered = false;
     for (InboundDelivery d : messages) {
       Decision decision = d.decision;
-      worked |= decision == null && !d.channel.isLost();
+      if (decision == null && !d.channel.isLost()) {
+        worked = true;
+        recovered |= d.wasRefused;
+      }
       if (decision != null
           && decision.kind() == Decision.Kind.BACK_OFF
           && decision.cause() != null) {
@@ -88,6 +99,11 @@ final class BackPressure {
     long started = messages.get(0).startedNanos();
     if (worked) {
       limit.succeeded();
+      // A batch that has failed in part shows a bad message, and not an unreliable dependency.
+      callsUntilReliable =
+          recovered && messages.stream().allMatch(each -> each.decision == null)
+              ? RELIABLE_AFTER_CALLS
+              : Math.max(0, callsUntilReliable - 1);
       workedNanos = started - workedNanos > 0 ? started : workedNanos;
     } else if (failed) {
       failedNanos = now;
@@ -97,21 +113,36 @@ final class BackPressure {
 
   private boolean blamesDependency(InboundDelivery d, Decision decision) {
     lastFailure = decision.cause();
-    if (limit.isOutage()) {
-      return true;
-    }
-    if (d.suspect && ++d.strikes >= STRIKES) {
+    if (d.attempt() == 1 || !bad.contains(d.message())) {
+      if (limit.isOutage() || !d.suspect) {
+        return true;
+      }
+      boolean unreliable = callsUntilReliable > 0;
+      if (++d.strikes < (unreliable ? STRIKES_IF_UNRELIABLE : STRIKES)) {
+        return unreliable && d.strikes <= STRIKES;
+      }
       bad.add(d.message());
       limit.excuse();
-    } else if (d.attempt() == 1 || !bad.contains(d.message())) {
-      return !d.suspect;
     }
     d.decision = decision.as(Decision.Kind.RETRY);
     return false;
   }
 
-  void add(InboundDelivery d, long now) {
-    refused.add(new Refused(d, now));
+  /** The untried rest of a batch goes first, so that bad messages at its start cannot block it. */
+  void add(InboundDelivery d, boolean tried, long now) {
+    d.wasRefused = true;
+    if (tried) {
+      refused.addLast(new Refused(d, now));
+    } else {
+      refused.addFirst(new Refused(d, now));
+    }
+  }
+
+  /** Ends the current waits. Returns whether a message may start because of that. */
+  boolean skipDelays(long now) {
+    skippedNanos = now;
+    limit.endPause(now);
+    return hasRefused() || isReduced();
   }
 
   boolean hasRefused() {
@@ -127,7 +158,8 @@ final class BackPressure {
       return null;
     }
     boolean othersWorked = workedNanos - first.nanos > 0 && !limit.isOutage();
-    if (!othersWorked && !(alone && now - first.nanos >= ALONE_NANOS)) {
+    boolean waited = now - first.nanos >= ALONE_NANOS || skippedNanos - first.nanos > 0;
+    if (!othersWorked && !(alone && waited)) {
       return null;
     }
     first.delivery.suspect = othersWorked;

@@ -196,10 +196,13 @@ final class BatchCall<T> {
     }
   }
 
-  /** A dependency that is down gets no single calls, unless it has worked for others meanwhile. */
+  /**
+   * Single calls add load, so they are made only if a bad message may be the cause: the dependency
+   * has worked for others meanwhile, or no batch succeeds at all.
+   */
   private boolean isRefusedAsAWhole(List<Member<T>> batch, Throwable failure) {
     return backsOff(batch.get(0), failure)
-        && batch.stream().noneMatch(each -> each.received.suspect);
+        && batch.stream().noneMatch(each -> each.received.suspect || each.received.startedInOutage);
   }
 
   private boolean backsOff(Member<T> member, @Nullable Throwable failure) {

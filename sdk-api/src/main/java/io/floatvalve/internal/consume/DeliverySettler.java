@@ -202,7 +202,9 @@ final class DeliverySettler {
         InboundDelivery next = new InboundDelivery(d, why == Decision.Kind.RETRY);
         unsettled.replace(d, next, Stage.DELAYED);
         if (why == Decision.Kind.BACK_OFF) {
-          engine.backPressure().add(next, System.nanoTime());
+          engine
+              .backPressure()
+              .add(next, !Decision.NOT_TRIED.equals(d.decision), System.nanoTime());
         } else if (why == Decision.Kind.RETRY) {
           keys.markKeyAsFailing(next, unsettled);
         } else if (keys.putBack(next) != null) {

@@ -344,6 +344,16 @@ final class FailureHandler {
   /** Retries all waiting messages immediately, instead of after their delays. */
   void skipDelays() {
     startDueAttempts(System.nanoTime() + Long.MAX_VALUE / 2);
+    boolean skipped;
+    engine.lock.lock();
+    try {
+      skipped = engine.backPressure().skipDelays(System.nanoTime());
+    } finally {
+      engine.lock.unlock();
+    }
+    if (skipped) {
+      engine.wake();
+    }
   }
 
   /**

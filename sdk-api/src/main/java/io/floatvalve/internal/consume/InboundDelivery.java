@@ -48,11 +48,13 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements Deliver
 
   // Written by MessageSelector, under the engine's lock.
   boolean orderChecked;
+  boolean startedInOutage;
   @Nullable Throwable keyFailure; // the exception of the key function
 
   boolean inBatch; // written by OpenBatch, under the engine's lock
 
   // Written by BackPressure, under the engine's lock.
+  boolean wasRefused;
   boolean suspect; // whether another message has succeeded since this one was refused
   int strikes; // how often it has failed as a suspect
 
@@ -86,6 +88,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements Deliver
     this.size = last.size;
     this.receivedNanos = last.receivedNanos;
     this.localAttempts = last.localAttempts + (attemptCounts ? 1 : 0);
+    this.wasRefused = last.wasRefused;
     this.strikes = last.strikes;
     this.key = last.key;
     this.ownsKey = last.ownsKey;
@@ -155,7 +158,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements Deliver
 
   @Override
   public boolean redelivered() {
-    return localAttempts > 0 || received.attempts() > 0 || received.redelivered();
+    return wasRefused || localAttempts > 0 || received.attempts() > 0 || received.redelivered();
   }
 
   @Override

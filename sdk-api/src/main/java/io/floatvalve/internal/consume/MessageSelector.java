@@ -121,6 +121,7 @@ final class MessageSelector {
   }
 
   private void start(InboundDelivery d, long now) {
+    d.startedInOutage = engine.backPressure().isOutage();
     unsettled.start(d, engine.isPullConsumer() ? null : Thread.currentThread(), now);
     engine.latencyRecorder().recordStart(d.received, now);
   }

@@ -47,6 +47,12 @@ public final class HandlerLimit {
     return Math.max(0, pausedUntilNanos - now);
   }
 
+  public void endPause(long now) {
+    if (pauseLeft(now) > 0) {
+      pausedUntilNanos = now;
+    }
+  }
+
   /** Returns whether single calls have failed since the last success. */
   public boolean isOutage() {
     return pauseNanos > 0;

@@ -41,27 +41,30 @@ final class ConsumerRules {
           FailureRules::failedMessagesStuck,
           AcknowledgementRules::batchesPartlyAcknowledged,
           AcknowledgementRules::notAcknowledged,
-          HandlerRules::memoryLimit,
+          unlessBackingOff(HandlerRules::memoryLimit),
           HandlerRules::handlerSlow,
-          HandlerRules::handlersBusy,
+          unlessBackingOff(HandlerRules::handlersBusy),
           DeliveryRules::deliveryThrottled,
-          DeliveryRules::prefetchUsedUp,
+          unlessBackingOff(DeliveryRules::prefetchUsedUp),
           SharingRules::keysDraining,
-          SharingRules::otherConsumerHasMessages,
-          DeliveryRules::brokerNotDelivering,
-          FailureRules::waitingForRetry,
+          unlessBackingOff(SharingRules::otherConsumerHasMessages),
+          unlessBackingOff(DeliveryRules::brokerNotDelivering),
+          unlessBackingOff(FailureRules::waitingForRetry),
           SharingRules::orderNotKept,
           s -> CommonFindings.rateLimitNear(s.peaks()),
           ConsumerRules::restricted);
 
   private ConsumerRules() {}
 
+  /** For a rule that would report an effect of backing off as a cause. */
+  private static Function<ConsumerSnapshot, Optional<Finding>> unlessBackingOff(
+      Function<ConsumerSnapshot, Optional<Finding>> rule) {
+    return s -> s.isBackingOff() ? Optional.empty() : rule.apply(s);
+  }
+
   static List<Finding> find(ConsumerSnapshot s) {
     if (s.state() == State.ENDING || s.state() == State.NOT_STARTED) {
       return List.of();
-    }
-    if (s.state() == State.RUNNING && s.isBackingOff()) {
-      return s.reported(); // other rules would report its effects as causes
     }
     List<Finding> found = new ArrayList<>(0);
     for (Function<ConsumerSnapshot, Optional<Finding>> rule : RULES) {

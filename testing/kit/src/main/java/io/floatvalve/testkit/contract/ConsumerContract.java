@@ -8,6 +8,8 @@ public abstract class ConsumerContract extends Contract
         OrderContract,
         PrefetchContract,
         FlowContract,
+        BackOffContract,
+        NamedExceptionContract,
         PauseContract,
         PullContract,
         BatchContract,

@@ -52,6 +52,10 @@ final class ConsumerMetrics {
     return (int) value("handlers.busy");
   }
 
+  int handlerLimit() {
+    return (int) value("handlers.limit");
+  }
+
   long waitingBytes() {
     return (long) value("waiting.bytes");
   }

@@ -98,6 +98,24 @@ interface ConsumerRecoveryContract {
   }
 
   @Test
+  default void outageAndLostConnection_loseNoMessage(Fixture fixture) throws Exception {
+    fixture.publish(TestMessages.alternatingKeys(10, 10));
+    Database database = new Database();
+    database.down = true;
+    MessageConsumer consumer =
+        HandlerKind.BY_KEY.start(Database.consumer(fixture), database::insert);
+    fixture.waitUntil(() -> fixture.consumerMetrics().handlerLimit() == 1);
+
+    fixture.proxy.cut(FaultProxy.Cut.RESET);
+    fixture.waitUntil(() -> fixture.consumerMetrics().reconnects() > 0);
+    database.down = false;
+
+    fixture.waitUntil(() -> database.rows.stream().distinct().count() == 100);
+    fixture.closeAndAssertAllAcknowledged(consumer);
+    assertThat(fixture.deadLetters()).isEmpty();
+  }
+
+  @Test
   @Tag("slow")
   default void killedBroker_losesNoMessage_andKeepsTheOrderOfEachKey(Fixture fixture)
       throws Exception {
