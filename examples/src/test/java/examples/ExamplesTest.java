@@ -76,6 +76,13 @@ final class ExamplesTest {
 
   @Test
   @NeedsRabbit
+  void waitOutAnOutage_printsTheLimit(RabbitNode node) throws Exception {
+    assertThat(run("WaitOutAnOutage", node))
+        .containsSubsequence("Service down, limit 1,", "All parcels are shipped");
+  }
+
+  @Test
+  @NeedsRabbit
   void latencyReport_printsPercentiles(RabbitNode node) throws Exception {
     assertThat(run("LatencyReport", node)).contains("99 % of the confirms arrived within");
   }

@@ -2,14 +2,15 @@ package orders;
 
 import static java.time.Duration.ofSeconds;
 
-import io.floatvalve.Delivery;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
 import io.floatvalve.jackson.JsonCodec;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.dao.DataIntegrityViolationException;
+import org.springframework.dao.TransientDataAccessException;
 
 @Configuration(proxyBeanMethods = false)
 class Queues {
@@ -26,14 +27,8 @@ class Queues {
     return messaging
         .consumer("orders", JSON)
         .deadLetter("orders.dead") // after 5 attempts
-        .start(delivery -> save(delivery, store));
-  }
-
-  private static void save(Delivery<Order> delivery, OrderStore store) {
-    try {
-      store.save(delivery.value());
-    } catch (DataIntegrityViolationException e) {
-      delivery.deadLetter("invalid order"); // another attempt would not help
-    }
+        .noRetryOn(DataIntegrityViolationException.class) // an invalid order
+        .backOffOn(DataAccessResourceFailureException.class, TransientDataAccessException.class)
+        .start(delivery -> store.save(delivery.value()));
   }
 }

@@ -47,6 +47,7 @@ final class ReleasedMetricsTest {
       GAUGE consumer.waiting
       GAUGE consumer.waiting.bytes
       GAUGE consumer.handlers.busy
+      GAUGE consumer.handlers.limit
       GAUGE consumer.unacknowledged
       GAUGE consumer.unacknowledged.bytes
       GAUGE consumer.oldest.unacknowledged.seconds

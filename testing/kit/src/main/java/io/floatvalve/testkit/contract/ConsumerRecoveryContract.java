@@ -106,7 +106,7 @@ interface ConsumerRecoveryContract {
         HandlerKind.BY_KEY.start(Database.consumer(fixture), database::insert);
     fixture.waitUntil(() -> fixture.consumerMetrics().handlerLimit() == 1);
 
-    fixture.proxy.cut(FaultProxy.Cut.RESET);
+    fixture.proxy.cut(Cut.RESET);
     fixture.waitUntil(() -> fixture.consumerMetrics().reconnects() > 0);
     database.down = false;
 
