@@ -659,6 +659,17 @@ final class ConsumerRulesTest {
   }
 
   @Test
+  void backingOff_hidesOnlyItsOwnEffects() {
+    ConsumerSnapshotBuilder busy = new ConsumerSnapshotBuilder().overloaded(THREE_SECONDS);
+    busy.note("the prefetch is fixed");
+    busy.reported = List.of(new Finding("backing-off", "down", List.of("refused"), "wait"));
+
+    assertThat(busy.explain().findings())
+        .extracting(Finding::code)
+        .containsExactly("restricted", "backing-off");
+  }
+
+  @Test
   void combinedExplanation_containsTheFindingsOfAllParts() {
     ConsumerSnapshotBuilder busy = new ConsumerSnapshotBuilder().overloaded(THREE_SECONDS);
     ConsumerSnapshotBuilder late = new ConsumerSnapshotBuilder();

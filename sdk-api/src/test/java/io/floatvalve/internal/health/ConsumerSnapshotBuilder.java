@@ -47,6 +47,7 @@ final class ConsumerSnapshotBuilder {
   Timing handling = timing(800, 10);
   Timing latestHandling = Timing.NONE;
   Timing earlierHandling = timing(10_000, 10);
+  List<Finding> reported = List.of();
   ConsumerSnapshot.Overdue overdue = ConsumerSnapshot.Overdue.NONE;
   ConsumerSnapshot.Failing failing = ConsumerSnapshot.Failing.NONE;
   ConsumerSnapshot.NotStarted notStarted = ConsumerSnapshot.NotStarted.NONE;
@@ -133,7 +134,7 @@ final class ConsumerSnapshotBuilder {
         earlierHandling,
         overdue,
         failing,
-        List.of(),
+        reported,
         notStarted,
         processPause,
         throttle,
