@@ -78,9 +78,12 @@ final class Episode {
    */
   Result run(List<String> only) throws Exception {
     broker.createQueues(settings);
-    List<Fault> faults = Fault.select(broker.faults(records, random), only);
+    Handlers handlers = new Handlers(settings, plan, records);
+    List<Fault> possible = new ArrayList<>(broker.faults(records, random));
+    possible.add(new Fault("database down", false, handlers::causeOutage));
+    List<Fault> faults = Fault.select(possible, only);
     Messaging messaging = broker.connect(this::countEvent);
-    try (Handlers handlers = new Handlers(settings, plan, records);
+    try (handlers;
         HostileClient hostile = broker.connectHostileClient();
         ProgressWatch watch = new ProgressWatch(messaging, records)) {
       handlers.start(messaging);

@@ -12,6 +12,7 @@ import io.floatvalve.load.EpisodeSettings.Order;
 import io.floatvalve.load.MessagePlan.Action;
 import io.floatvalve.load.MessageRecords.End;
 import io.floatvalve.load.MessageRecords.Mark;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +35,7 @@ final class Handlers implements AutoCloseable {
   private static final int SLEEP_MILLIS = 100;
   private static final int HANG_MILLIS = 3_000;
   private static final int DELAY_MILLIS = 20;
+  private static final int OUTAGE_MILLIS = 2_000;
 
   /** Non-blocking handlers delay the messages whose numbers are multiples of this number. */
   private static final int DELAYED_MULTIPLE = 50;
@@ -43,6 +45,7 @@ final class Handlers implements AutoCloseable {
   private final MessageRecords records;
   private final AtomicInteger forgotten = new AtomicInteger();
   private final ExecutorService delayed = Executors.newCachedThreadPool();
+  private volatile boolean down;
 
   Handlers(EpisodeSettings settings, MessagePlan plan, MessageRecords records) {
     this.settings = settings;
@@ -56,6 +59,25 @@ final class Handlers implements AutoCloseable {
   @Override
   public void close() {
     delayed.shutdownNow();
+  }
+
+  /**
+   * Refuses all calls for a while, and does not record them as attempts. Does not affect pull
+   * consumers.
+   */
+  void causeOutage() throws InterruptedException {
+    down = settings.api() != Api.PULL;
+    try {
+      Thread.sleep(OUTAGE_MILLIS);
+    } finally {
+      down = false;
+    }
+  }
+
+  private void refuseIfDown() throws ConnectException {
+    if (down) {
+      throw new ConnectException("planned outage");
+    }
   }
 
   /** Starts all consumers. */
@@ -77,6 +99,9 @@ final class Handlers implements AutoCloseable {
         .subscription(TestBroker.SUBSCRIPTION)
         .concurrency(settings.concurrency())
         .retryDelays(settings.retryDelays().toArray(Duration[]::new));
+    if (settings.api() != Api.PULL) {
+      consumer.backOffOn(ConnectException.class);
+    }
     if (settings.prefetch() > 0) {
       consumer.prefetch(settings.prefetch());
     }
@@ -149,6 +174,7 @@ final class Handlers implements AutoCloseable {
    * for one of the messages. The SDK then passes the messages to the handler one by one.
    */
   private void handleBatch(List<Delivery<byte[]>> batch) throws Exception {
+    refuseIfDown();
     if (batch.size() > 1) {
       for (Delivery<byte[]> each : batch) {
         int message = number(each);
@@ -158,7 +184,7 @@ final class Handlers implements AutoCloseable {
       }
     }
     for (Delivery<byte[]> each : batch) {
-      handle(each);
+      followPlan(each);
     }
   }
 
@@ -167,6 +193,11 @@ final class Handlers implements AutoCloseable {
   }
 
   private End handle(Delivery<byte[]> delivery) throws Exception {
+    refuseIfDown();
+    return followPlan(delivery);
+  }
+
+  private End followPlan(Delivery<byte[]> delivery) throws Exception {
     int message = number(delivery);
     if (Thread.interrupted()) {
       records.setMark(message, Mark.INTERRUPTED);

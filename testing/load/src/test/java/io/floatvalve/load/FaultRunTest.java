@@ -31,6 +31,15 @@ final class FaultRunTest {
   @Test
   @Tag("slow")
   @NeedsRabbit(ownProcess = true)
+  void nothingIsLost_whenTheDatabaseIsDown() throws Exception {
+    try (TestBroker broker = new RabbitTestBroker()) {
+      expectNoViolation(broker, "database down");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  @NeedsRabbit(ownProcess = true)
   void nothingIsLost_withRandomSettingsAndFaults() throws Exception {
     try (TestBroker broker = new RabbitTestBroker()) {
       expectNoViolationWithRandomSettings(broker);
