@@ -5,7 +5,7 @@ package io.floatvalve.internal.flow;
  * Not thread-safe.
  *
  * <ol>
- *   <li>Rare failures change nothing: twelve successes make up for one, and three are tolerated.
+ *   <li>Rare failures change nothing: twelve successes make up for one, and six are tolerated.
  *   <li>A further failure cuts the limit by 15 %, once for all calls that were running. Thirty-two
  *       successes raise it by one.
  *   <li>Cuts without a success between them mean an outage, and are deep. At a limit of one, they
@@ -13,7 +13,7 @@ package io.floatvalve.internal.flow;
  * </ol>
  */
 public final class HandlerLimit {
-  private static final double TOLERATED_FAILURES = 3;
+  private static final double TOLERATED_FAILURES = 6;
   private static final double FORGIVEN_PER_SUCCESS = 1 / 12.0;
   private static final double RISE_PER_SUCCESS = 1 / 32.0;
   private static final double CUT = 0.85;
