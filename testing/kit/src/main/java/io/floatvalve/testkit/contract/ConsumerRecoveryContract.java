@@ -106,8 +106,9 @@ interface ConsumerRecoveryContract {
         HandlerKind.BY_KEY.start(Database.consumer(fixture), database::insert);
     fixture.waitUntil(() -> fixture.consumerMetrics().handlerLimit() == 1);
 
+    int connections = fixture.proxy.accepted();
     fixture.proxy.cut(Cut.RESET);
-    fixture.waitUntil(() -> fixture.consumerMetrics().reconnects() > 0);
+    fixture.waitUntil(() -> fixture.proxy.accepted() > connections);
     database.down = false;
 
     fixture.waitUntil(() -> database.rows.stream().distinct().count() == 100);
