@@ -70,7 +70,7 @@ final class HandlerRules {
 
   static Optional<Finding> handlerSlow(ConsumerSnapshot s) {
     boolean stuckOne = s.overdue().count() > 0 && !s.overdue().thread().isEmpty();
-    if (!stuckOne && (!isSaturated(s) || !isSlow(s))) {
+    if (!stuckOne && (s.isBackingOff() || !isSaturated(s) || !isSlow(s))) {
       return Optional.empty();
     }
     Overdue overdue = s.overdue();

@@ -659,6 +659,20 @@ final class ConsumerRulesTest {
   }
 
   @Test
+  void outage_isNotReportedAsSlowHandlers() {
+    ConsumerSnapshotBuilder waiting = new ConsumerSnapshotBuilder().overloaded(THREE_SECONDS);
+    waiting.handling = Timing.NONE;
+    waiting.settled = THREE_SECONDS;
+    assertThat(waiting.explain().findings()).extracting(Finding::code).contains("handler-slow");
+
+    waiting.reported = List.of(new Finding("backing-off", "down", List.of("refused"), "wait"));
+
+    assertThat(waiting.explain().findings())
+        .extracting(Finding::code)
+        .containsExactly("backing-off");
+  }
+
+  @Test
   void backingOff_hidesOnlyItsOwnEffects() {
     ConsumerSnapshotBuilder busy = new ConsumerSnapshotBuilder().overloaded(THREE_SECONDS);
     busy.note("the prefetch is fixed");
