@@ -21,6 +21,7 @@ final class FailingService {
   private int refused;
   private int running;
   private double fullSpeedSeconds = Double.NaN;
+  private double halfSeconds;
   private double lastSeconds;
 
   FailingService(OutageCase plan) {
@@ -58,6 +59,9 @@ final class FailingService {
     running--;
     stored.set(message);
     lastSeconds = secondsUp();
+    if (2L * stored() <= plan.goodMessages()) {
+      halfSeconds = lastSeconds;
+    }
   }
 
   private double secondsUp() {
@@ -73,12 +77,13 @@ final class FailingService {
     double idealSeconds = stored() * (OutageCase.CALL_MILLIS / 1e3) / plan.callsAtOnce();
     return String.format(
         Locale.ROOT,
-        "%d of %d | %d (%.1f %%) | %.1f s | %.2f",
+        "%d of %d | %d (%.1f %%) | %.1f s | %.2f (%.2f)",
         stored(),
         plan.goodMessages(),
         refused,
         100.0 * refused / calls,
         fullSpeedSeconds,
-        idealSeconds / lastSeconds);
+        idealSeconds / lastSeconds,
+        idealSeconds * plan.goodMessages() / stored() / 2 / halfSeconds);
   }
 }

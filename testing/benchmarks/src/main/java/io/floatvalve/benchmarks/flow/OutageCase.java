@@ -18,7 +18,7 @@ record OutageCase(String name, Fault fault, int messages, int concurrency, int c
   static final List<OutageCase> ALL =
       List.of(
           new OutageCase("down for 30 s", Fault.DOWN, 10_000, 16, 1),
-          new OutageCase("down for 60 s, short timeouts", Fault.DOWN_LONG, 1_000, 16, 1),
+          new OutageCase("down for 80 s, short timeouts", Fault.DOWN_LONG, 1_000, 16, 1),
           new OutageCase("takes 4, concurrency 16", Fault.OVERLOAD, 5_000, 16, 1),
           new OutageCase("takes 4, concurrency 200", Fault.OVERLOAD, 5_000, 200, 1),
           new OutageCase("takes 4, 3 clients", Fault.OVERLOAD, 5_000, 16, 3),
@@ -29,7 +29,7 @@ record OutageCase(String name, Fault fault, int messages, int concurrency, int c
   int downSeconds() {
     return switch (fault) {
       case DOWN -> 30;
-      case DOWN_LONG -> 60;
+      case DOWN_LONG -> 80;
       default -> 0;
     };
   }

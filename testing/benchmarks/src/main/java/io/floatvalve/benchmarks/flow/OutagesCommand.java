@@ -59,7 +59,7 @@ final class OutagesCommand implements Callable<Integer> {
 
   private static boolean measure(List<List<Callable<Boolean>>> cases) throws Exception {
     System.out.println(
-        "| case | on | stored | refused calls | full speed after | capacity used"
+        "| case | on | stored | refused calls | full speed after | capacity used (first half)"
             + " | dead letters | retries | reconnects |");
     System.out.println("| --- ".repeat(9) + "|");
     ExecutorService pool = Executors.newCachedThreadPool();
