@@ -70,7 +70,7 @@ public final class PrefetchRule {
   private double idleNanos;
   private double idleShare; // of the handlers that wait for a message now
   private long idleSinceNanos;
-  private boolean steady; // false after a change or a lull, which may explain a small idle share
+  private boolean wasIdle; // in the period before too, so that it is not a hiccup of the broker
 
   // Since the last decision whether to shrink.
   private long shrinkNanos;
@@ -201,7 +201,7 @@ public final class PrefetchRule {
     long arrived = received - receivedBefore;
     arrivalsPerNano = Math.max(arrived / nanos, arrivalsPerNano * RATE_DECAY);
     int before = ahead;
-    if (idle > (steady ? MAX_IDLE_SHARE : CLEAR_IDLE_SHARE) && receivedBefore > 0) {
+    if (idle > (wasIdle ? MAX_IDLE_SHARE : CLEAR_IDLE_SHARE) && receivedBefore > 0) {
       // More than the missing share, because a broker sends more efficiently in larger groups.
       double factor = Math.min(MAX_GROWTH, Math.pow(1 - idle, -4));
       double useful = Math.min(maxAhead, arrivalsPerNano * MAX_AHEAD_NANOS);
@@ -210,7 +210,7 @@ public final class PrefetchRule {
     if (arrived == 0 && nanos < MAX_AHEAD_NANOS) {
       return; // the broker may be far away, so the period continues
     }
-    steady = arrived > 0 && ahead == before;
+    wasIdle = idle > MAX_IDLE_SHARE && arrived > 0 && ahead == before;
     growNanos = now;
     receivedBefore = received;
     idleNanos = 0;
