@@ -1,7 +1,7 @@
 package io.floatvalve.load;
 
 /** The brokers that the load tests can start. */
-enum BrokerType {
+public enum BrokerType {
   RABBIT,
   PULSAR
 }

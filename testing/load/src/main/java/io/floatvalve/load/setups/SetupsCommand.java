@@ -1,0 +1,55 @@
+package io.floatvalve.load.setups;
+
+import io.floatvalve.load.BrokerType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** The command that starts a {@link SetupRun}. */
+@Command(
+    name = "setups",
+    description =
+        "Runs short episodes, each with random policies, permissions, consumers and faults, and"
+            + " checks that Floatvalve loses no message.",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true)
+public final class SetupsCommand implements Callable<Integer> {
+  @Option(names = "--broker", description = "The broker to test: ${COMPLETION-CANDIDATES}.")
+  private BrokerType broker = BrokerType.RABBIT;
+
+  @Option(names = "--episodes", description = "The number of episodes.")
+  private int episodes = 100;
+
+  @Option(names = "--seed", description = "The random seed for the set-ups.")
+  private long seed = 1;
+
+  @Option(names = "--only", split = ",", description = "Runs only the episodes with these numbers.")
+  private List<Integer> only = new ArrayList<>();
+
+  @Option(names = "--parallel", description = "The number of episodes that run at once.")
+  private int parallel = 16;
+
+  SetupsCommand() {}
+
+  @Override
+  public Integer call() throws Exception {
+    if (episodes < 1 || parallel < 1) {
+      System.err.println("--episodes and --parallel must be at least 1");
+      return 2;
+    }
+    List<Integer> numbers =
+        only.isEmpty()
+            ? IntStream.rangeClosed(1, episodes).boxed().toList()
+            : only.stream().distinct().toList();
+    try (SetupBroker started = startBroker()) {
+      return new SetupRun(started, seed, System.out).run(numbers, parallel) ? 0 : 1;
+    }
+  }
+
+  private SetupBroker startBroker() throws Exception {
+    throw new UnsupportedOperationException("There are no set-ups for " + broker);
+  }
+}
