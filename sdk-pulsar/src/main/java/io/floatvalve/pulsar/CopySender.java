@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.pulsar.client.api.CompressionType;
 import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.Producer;
@@ -59,7 +60,12 @@ final class CopySender {
 
   /** Copies with equal targets use the same producer. */
   private record Target(
-      String topic, String source, List<Byte> schema, Set<String> keys, boolean maySubscribe) {}
+      String topic,
+      String source,
+      List<Byte> schema,
+      Set<String> keys,
+      boolean maySubscribe,
+      boolean chunks) {}
 
   /**
    * Creates a sender.
@@ -96,12 +102,29 @@ final class CopySender {
     CompletableFuture<Boolean> ready =
         copy.deadLetter() ? prepareDeadLetterTopic() : CompletableFuture.completedFuture(true);
     return ready
-        .thenApply(maySubscribe -> target(topicOf(original, copy), original, maySubscribe))
-        .thenCompose(
-            target ->
-                producer(target, original)
-                    .thenCompose(producer -> send(producer, target, original, copy)))
+        .thenCompose(maySubscribe -> sendWholeOrInChunks(original, copy, maySubscribe))
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Only the producer knows whether a compressed copy exceeds the broker's limit. */
+  private CompletableFuture<Void> sendWholeOrInChunks(
+      ReceivedMessage original, ReceiveLink.CopyDetails copy, boolean maySubscribe) {
+    Function<Boolean, CompletableFuture<Void>> sending =
+        chunks -> {
+          Target target = target(topicOf(original, copy), original, maySubscribe, chunks);
+          return producer(target, original)
+              .thenCompose(producer -> send(producer, target, original, copy));
+        };
+    if (copy.delay().isZero()) {
+      return sending.apply(true);
+    }
+    return sending
+        .apply(false)
+        .exceptionallyCompose(
+            failure ->
+                Failures.cause(failure) instanceof PulsarClientException.InvalidMessageException
+                    ? sending.apply(true)
+                    : CompletableFuture.failedFuture(failure));
   }
 
   /**
@@ -121,14 +144,16 @@ final class CopySender {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  private static Target target(String topic, ReceivedMessage original, boolean maySubscribe) {
+  private static Target target(
+      String topic, ReceivedMessage original, boolean maySubscribe, boolean chunks) {
     Message<byte[]> message = original.nativeMessage();
     byte[] version = message.getSchemaVersion();
     Byte[] schema = new Byte[version == null ? 0 : version.length];
     Arrays.setAll(schema, i -> version[i]);
     Set<String> keys = new TreeSet<>();
     message.getEncryptionCtx().ifPresent(context -> keys.addAll(context.getKeys().keySet()));
-    return new Target(topic, original.partition().topic(), List.of(schema), keys, maySubscribe);
+    return new Target(
+        topic, original.partition().topic(), List.of(schema), keys, maySubscribe, chunks);
   }
 
   private CompletableFuture<Void> send(
@@ -136,7 +161,14 @@ final class CopySender {
       Target target,
       ReceivedMessage original,
       ReceiveLink.CopyDetails copy) {
-    return copyInto(producer.newMessage(), original, copy)
+    TypedMessageBuilder<byte[]> message = copyInto(producer.newMessage(), original, copy);
+    // The broker delays each chunk by itself. If the delay ends while the chunks are being stored,
+    // the
+    // last one overtakes the first, and the client drops it. So such a retry waits in the consumer.
+    if (copy.delay().compareTo(target.chunks() ? timeout : Duration.ZERO) > 0) {
+      message.deliverAfter(copy.delay().plus(MAX_EARLY_DELIVERY).toMillis(), TimeUnit.MILLISECONDS);
+    }
+    return message
         .sendAsync()
         .handle(
             (id, failure) -> {
@@ -203,7 +235,7 @@ final class CopySender {
                     : Map.of())
             .topic(target.topic())
             .enableBatching(false)
-            .enableChunking(true)
+            .enableChunking(target.chunks())
             .compressionType(CompressionType.LZ4)
             .maxPendingMessages(0)
             .sendTimeout(
@@ -229,9 +261,6 @@ final class CopySender {
     new NativeFields(original).copyKeysTo(b);
     if (original.getEventTime() > 0) {
       b.eventTime(original.getEventTime());
-    }
-    if (!copy.delay().isZero()) {
-      b.deliverAfter(copy.delay().plus(MAX_EARLY_DELIVERY).toMillis(), TimeUnit.MILLISECONDS);
     }
     return b;
   }

@@ -2,13 +2,21 @@ package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.floatvalve.Codec;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.impl.TypedMessageBuilderImpl;
 import org.junit.jupiter.api.Tag;
@@ -95,6 +103,48 @@ final class ChunkedMessagesTest {
       }
 
       assertThat(fixture.receive(link, 1).get(0).message().payload()).hasSize(2);
+    }
+  }
+
+  /** Some of these delays end between the moments at which the broker reads the chunks. */
+  @Test
+  @Tag("slow")
+  void largeRetries_arriveWhole_whateverTheirDelay(PulsarNode node) {
+    String topic = topic("large-retries");
+    byte[] payload = new byte[22 << 20];
+    new Random(1).nextBytes(payload);
+    Duration[] delays =
+        IntStream.rangeClosed(1, 12)
+            .mapToObj(i -> Duration.ofMillis(35L * i))
+            .toArray(Duration[]::new);
+    Set<Integer> wholeAttempts = ConcurrentHashMap.newKeySet();
+    try (PulsarMessaging messaging =
+        PulsarMessaging.builder().serviceUrl(node.serviceUrl()).build()) {
+      messaging.declareSubscription(topic, "s");
+      messaging
+          .publisher(topic, Codec.bytes())
+          .configureProducer(producer -> producer.enableChunking(true))
+          .open()
+          .publish(payload);
+
+      var unused =
+          messaging
+              .consumer(topic, Codec.bytes())
+              .subscription("s")
+              .retryDelays(delays)
+              .start(
+                  delivery -> {
+                    if (Arrays.equals(delivery.value(), payload)) {
+                      wholeAttempts.add(delivery.attempt());
+                    }
+                    if (delivery.attempt() <= delays.length) {
+                      throw new IllegalStateException("not yet");
+                    }
+                  });
+
+      await()
+          .atMost(Duration.ofMinutes(3))
+          .untilAsserted(() -> assertThat(wholeAttempts).hasSize(delays.length + 1));
     }
   }
 }
