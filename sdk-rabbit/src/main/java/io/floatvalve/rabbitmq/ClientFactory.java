@@ -15,9 +15,10 @@ import io.floatvalve.internal.spi.BrokerException;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import javax.net.SocketFactory;
 import javax.net.ssl.SSLSocketFactory;
@@ -27,7 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The factory of RabbitMQ's client for one attempt to connect. The application can change it. A
- * setting that would have no effect throws a {@link BrokerException}.
+ * setting without effect logs a warning. One that could weaken TLS throws a {@link
+ * BrokerException}.
  */
 final class ClientFactory extends ConnectionFactory {
   private static final Logger LOG = LoggerFactory.getLogger(ClientFactory.class);
@@ -37,7 +39,7 @@ final class ClientFactory extends ConnectionFactory {
   private static final String IO = "Floatvalve needs blocking I/O, which is the default";
   private static final String RECOVERY = "Floatvalve reconnects by itself";
   private static final TokenRefresher TOKENS = new TokenRefresher();
-  private static final AtomicBoolean RECOVERY_WARNING_LOGGED = new AtomicBoolean();
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
   private @Nullable SslContextFactory sslContexts; // the superclass has no getter
 
@@ -56,10 +58,12 @@ final class ClientFactory extends ConnectionFactory {
     }
     settings.clientSettings().accept(this);
     if (!endpoint.host().equals(getHost()) || endpoint.port() != getPort()) {
-      throw refused("another host or port", "set the addresses with uri(...)");
+      ignore("another host or port", "set the addresses with uri(...)");
+      setHost(endpoint.host());
+      setPort(endpoint.port());
     }
-    if (isAutomaticRecoveryEnabled() && RECOVERY_WARNING_LOGGED.compareAndSet(false, true)) {
-      LOG.warn("Automatic recovery of amqp-client was switched off: {}", RECOVERY);
+    if (isAutomaticRecoveryEnabled()) {
+      ignore("automatic recovery", RECOVERY);
     }
     setAutomaticRecoveryEnabled(false);
     setTopologyRecoveryEnabled(false);
@@ -137,6 +141,12 @@ final class ClientFactory extends ConnectionFactory {
     }
   }
 
+  private static void ignore(String setting, String advice) {
+    if (WARNED.add(setting)) {
+      LOG.warn("connectionFactory ignores {}: {}", setting, advice);
+    }
+  }
+
   private static BrokerException refused(String setting, String advice) {
     return new BrokerException(
         BrokerException.Kind.INVALID,
@@ -147,13 +157,13 @@ final class ClientFactory extends ConnectionFactory {
   @Override
   @SuppressWarnings("deprecation")
   public void useNio() {
-    throw refused("useNio", IO);
+    ignore("useNio", IO);
   }
 
   @Override
   @SuppressWarnings("deprecation")
   public void setNioParams(NioParams params) {
-    throw refused("setNioParams", IO);
+    ignore("setNioParams", IO);
   }
 
   @Override
@@ -168,53 +178,53 @@ final class ClientFactory extends ConnectionFactory {
 
   @Override
   public void setSharedExecutor(ExecutorService executor) {
-    throw refused("setSharedExecutor", "set executor(...) on the consumer");
+    ignore("setSharedExecutor", "set executor(...) on the consumer");
   }
 
   @Override
   public void setExceptionHandler(ExceptionHandler handler) {
-    throw refused("setExceptionHandler", "failures are reported to onEvent(...)");
+    ignore("setExceptionHandler", "failures are reported to onEvent(...)");
   }
 
   @Override
   public void setNetworkRecoveryInterval(int millis) {
-    throw refused("setNetworkRecoveryInterval", RECOVERY);
+    ignore("setNetworkRecoveryInterval", RECOVERY);
   }
 
   @Override
   public void setNetworkRecoveryInterval(long millis) {
-    throw refused("setNetworkRecoveryInterval", RECOVERY);
+    ignore("setNetworkRecoveryInterval", RECOVERY);
   }
 
   @Override
   public void setRecoveryDelayHandler(RecoveryDelayHandler handler) {
-    throw refused("setRecoveryDelayHandler", RECOVERY);
+    ignore("setRecoveryDelayHandler", RECOVERY);
   }
 
   @Override
   public void setConnectionRecoveryTriggeringCondition(
       Predicate<ShutdownSignalException> condition) {
-    throw refused("setConnectionRecoveryTriggeringCondition", RECOVERY);
+    ignore("setConnectionRecoveryTriggeringCondition", RECOVERY);
   }
 
   @Override
   public void setTopologyRecoveryExecutor(ExecutorService executor) {
-    throw refused("setTopologyRecoveryExecutor", RECOVERY);
+    ignore("setTopologyRecoveryExecutor", RECOVERY);
   }
 
   @Override
   public void setTopologyRecoveryFilter(TopologyRecoveryFilter filter) {
-    throw refused("setTopologyRecoveryFilter", RECOVERY);
+    ignore("setTopologyRecoveryFilter", RECOVERY);
   }
 
   @Override
   public void setTopologyRecoveryRetryHandler(RetryHandler handler) {
-    throw refused("setTopologyRecoveryRetryHandler", RECOVERY);
+    ignore("setTopologyRecoveryRetryHandler", RECOVERY);
   }
 
   @Override
   public void setRecoveredQueueNameSupplier(RecoveredQueueNameSupplier supplier) {
-    throw refused("setRecoveredQueueNameSupplier", RECOVERY);
+    ignore("setRecoveredQueueNameSupplier", RECOVERY);
   }
 
   /** Provides the socket that was created for this connection. */

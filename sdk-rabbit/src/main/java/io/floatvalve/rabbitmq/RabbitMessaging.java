@@ -168,9 +168,10 @@ public interface RabbitMessaging extends Messaging {
      * function is called for each new connection, after the settings of this builder. TLS that it
      * sets is also used for {@code amqp://} addresses.
      *
-     * <p>Refused are NIO, Netty, TLS without verification, another host or port, a shared executor,
-     * an exception handler, and the tuning of automatic recovery. Then no connection is opened, and
-     * publishers and consumers fail to start with a {@link io.floatvalve.MessagingException}.
+     * <p>NIO, another host or port, a shared executor, an exception handler and the tuning of
+     * automatic recovery have no effect, and log one warning each. Netty and TLS without
+     * verification are refused. Then no connection is opened, and publishers and consumers fail to
+     * start with a {@link io.floatvalve.MessagingException}.
      */
     Builder connectionFactory(Consumer<ConnectionFactory> settings);
 

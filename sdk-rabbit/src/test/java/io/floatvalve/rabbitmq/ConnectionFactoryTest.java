@@ -10,8 +10,11 @@ import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.TestAuthority;
 import io.floatvalve.testkit.TlsProxy;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -26,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What an application sets through {@code connectionFactory} is honoured or refused. */
+/** What an application sets through {@code connectionFactory} is honoured, reported or refused. */
 @NeedsRabbit
 @Timeout(60)
 class ConnectionFactoryTest {
@@ -46,14 +49,18 @@ class ConnectionFactoryTest {
         setting("setSocketFactory", f -> f.setSocketFactory(TRUSTING.getSocketFactory())));
   }
 
-  static List<Arguments> refusedSettings() {
+  static List<Arguments> ignoredSettings() {
     return List.of(
-        setting("netty", ConnectionFactory::netty),
         setting("useNio", f -> f.load(Map.of("rabbitmq.use.nio", "true"))),
         setting("another host or port", f -> f.setHost("localhost")),
         setting("setSharedExecutor", f -> f.setSharedExecutor(ForkJoinPool.commonPool())),
         setting("setExceptionHandler", f -> f.setExceptionHandler(f.getExceptionHandler())),
-        setting("setNetworkRecoveryInterval", f -> f.setNetworkRecoveryInterval(1)),
+        setting("setNetworkRecoveryInterval", f -> f.setNetworkRecoveryInterval(1)));
+  }
+
+  static List<Arguments> refusedSettings() {
+    return List.of(
+        setting("netty", ConnectionFactory::netty),
         setting(
             "setSocketFactory after useSslProtocol",
             f -> {
@@ -112,8 +119,23 @@ class ConnectionFactoryTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("refusedSettings")
-  void settingWithoutEffect_isRefused(String name, Consumer<ConnectionFactory> setting) {
+  void settingThatCouldWeakenTls_isRefused(String name, Consumer<ConnectionFactory> setting) {
     assertRefused(node.uri(), setting, "connectionFactory does not support " + name);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("ignoredSettings")
+  void settingWithoutEffect_logsOneWarning(String name, Consumer<ConnectionFactory> setting)
+      throws Exception {
+    PrintStream original = System.err;
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
+    try {
+      assertPublishes(node.uri(), setting);
+    } finally {
+      System.setErr(original);
+    }
+    assertThat(log.toString(StandardCharsets.UTF_8)).containsOnlyOnce("ignores " + name);
   }
 
   @Test
