@@ -38,6 +38,11 @@ record ConsumedQueue(
     return !exclusive && properties.singleActive() == Answer.NO;
   }
 
+  /** False for a quorum queue, and if another consumer could take over while handlers run. */
+  boolean isCancellableAtAnyTime() {
+    return (classic() && isShared()) || stream();
+  }
+
   /** If the broker did not say whether the queue has a single active consumer, assumes not. */
   Replacement replacement() {
     if (properties.type() == QueueType.UNKNOWN) {

@@ -44,6 +44,9 @@ final class CopyProperties {
    */
   static final String DELAY = MessageMapper.PREFIX + "delay";
 
+  /** A header of a retry that has returned to the consumed queue: the name of that queue. */
+  static final String RETURNED_TO = MessageMapper.PREFIX + "returned-to";
+
   /**
    * The headers that explain why a message is a dead letter. Applications can read only these
    * headers of Floatvalve.
@@ -77,6 +80,13 @@ final class CopyProperties {
       }
     }
     return withHeaders(original, headers);
+  }
+
+  /** Returns the properties with which a retry returns to the consumed queue. */
+  static BasicProperties forSource(BasicProperties retry, String source) {
+    Map<String, Object> headers = new HashMap<>(retry.getHeaders());
+    headers.put(RETURNED_TO, source);
+    return retry.builder().headers(headers).build();
   }
 
   static BasicProperties forDeadLetter(ReceivedMessage original, String queue, CopyDetails copy) {

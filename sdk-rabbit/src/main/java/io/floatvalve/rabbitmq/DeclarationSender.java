@@ -130,6 +130,17 @@ final class DeclarationSender {
     }
   }
 
+  void restoreQueue(String queue) {
+    sendLock.lock();
+    try {
+      restorer.markMissing(topology.partsOf(queue));
+      restorer.restoreMissing(restoredConnection(), listener);
+    } finally {
+      sendLock.unlock();
+    }
+    retryInBackground();
+  }
+
   private boolean needsRetry() {
     return !connections.isClosed() && (!isAllSent() || restorer.hasMissingParts());
   }

@@ -171,6 +171,13 @@ final class Declarations {
     sender.restoreIfSelfDeleting(address, connection);
   }
 
+  /** Declares a queue and its bindings again, if another client has deleted it. */
+  void restoreIfDeleted(String queue, AmqpConnection connection) throws IOException {
+    if (!topology.partsOf(queue).isEmpty() && !exists(connection, queue)) {
+      sender.restoreQueue(queue);
+    }
+  }
+
   /**
    * Returns whether a queue with this name exists, with any arguments. Returns false if its node
    * has stopped.

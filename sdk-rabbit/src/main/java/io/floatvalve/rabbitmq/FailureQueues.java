@@ -61,8 +61,15 @@ final class FailureQueues {
     return properties.type() == QueueType.CLASSIC ? QueueType.CLASSIC : QueueType.QUORUM;
   }
 
+  /** Returns the consumed queue if retries may return to it, otherwise null. */
+  @Nullable String sourceForRetries() {
+    boolean queue = properties.type() == QueueType.CLASSIC || properties.type() == QueueType.QUORUM;
+    return queue && properties.autoDelete() != QueueProperties.Answer.YES ? source : null;
+  }
+
+  /** Never creates the consumed queue, which belongs to the application. */
   void createIfMissing(AmqpConnection connection, String queue) throws IOException {
-    if (!Declarations.exists(connection, queue)) {
+    if (!queue.equals(source) && !Declarations.exists(connection, queue)) {
       connection.onNewChannel(c -> c.queueDeclare(queue, true, false, false, arguments(queue)));
     }
   }
@@ -100,10 +107,12 @@ final class FailureQueues {
     if (connection
         .refusalOf(c -> c.queueDeclare(name, true, false, false, arguments(name)))
         .isEmpty()) {
-      return new RetryQueue(name, type(), RetryQueue.Owner.FLOATVALVE);
+      return new RetryQueue(
+          name, type(), RetryQueue.Owner.FLOATVALVE, arguments(name).containsKey(EXPIRES));
     }
     QueueProperties found = QueueProperties.ask(connection, name);
-    return new RetryQueue(name, found.type(), owner(found.arguments()));
+    return new RetryQueue(
+        name, found.type(), owner(found.arguments()), found.arguments().containsKey(EXPIRES));
   }
 
   private RetryQueue.Owner owner(Map<String, Object> arguments) {

@@ -2,15 +2,12 @@ package io.floatvalve.rabbitmq;
 
 import com.rabbitmq.client.Channel;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Changes the prefetch of a channel by replacing its consumer. During the change, the channel has
@@ -32,12 +29,6 @@ final class PrefetchSwitcher {
    * that takes too long, both consumers continue, and another attempt follows after further
    * messages. Classic queues do not have this problem, so their consumers are cancelled at once.
    *
-   * Closing: for the same reason, the consumers of a quorum queue are not cancelled when the
-   * application stops consuming. They are cancelled just before the channel is closed, when no
-   * message is on its way. Without this cancel, acknowledgements could be lost: a quorum queue
-   * delays them while 32 commands of the channel are pending, and loses them when the channel is
-   * closed. The broker answers a cancel only after it has processed these commands.
-   *
    * Slow handlers: when waiting messages are requeued for other consumers, their order does not
    * matter, so the old consumer is cancelled at once.
    *
@@ -48,7 +39,6 @@ final class PrefetchSwitcher {
    *
    * Streams: the new consumer continues at the offset behind the last received message.
    */
-  private static final Logger LOG = LoggerFactory.getLogger(PrefetchSwitcher.class);
   // The maximum duration of an attempt to cancel the old consumer.
   private static final long MAX_WAIT_NANOS = 200_000_000L;
   // The pause after the first failed attempt to cancel the old consumer. Each further pause is
@@ -148,7 +138,7 @@ final class PrefetchSwitcher {
     return unused;
   }
 
-  private List<ChannelConsumer> subscribed() {
+  List<ChannelConsumer> subscribed() {
     List<ChannelConsumer> subscribed = new ArrayList<>(2);
     // The newest is cancelled first, so that it does not become the single active consumer.
     if (current != null) {
@@ -195,15 +185,6 @@ final class PrefetchSwitcher {
 
   boolean isSideBySide() {
     return replacement == Replacement.SIDE_BY_SIDE;
-  }
-
-  /**
-   * Returns whether consumers can be cancelled at any time. This is false for a quorum queue: it
-   * would requeue the messages that are on their way to the consumer. It is also false if another
-   * consumer could take over while handlers run.
-   */
-  boolean isCancellable() {
-    return (queue.classic() && queue.isShared()) || queue.stream();
   }
 
   /** Returns whether the broker needs an acknowledgement before it can send more messages. */
@@ -514,47 +495,10 @@ final class PrefetchSwitcher {
     return false;
   }
 
-  /**
-   * Stops changing the prefetch. If {@link #isCancellable}, also cancels the consumers and waits
-   * for the broker, but not longer than the timeout. Called without the lock.
-   */
-  void stop(Duration timeout) {
-    long deadline = System.nanoTime() + timeout.toNanos();
-    synchronized (lock) {
-      stopped = true;
-      lock.notifyAll();
-      long millis = timeout.toMillis();
-      while (millis > 0 && waitingForBroker && !subscription.isClosed()) {
-        try {
-          lock.wait(millis);
-        } catch (InterruptedException e) {
-          Thread.currentThread().interrupt();
-          break;
-        }
-        millis = (deadline - System.nanoTime()) / 1_000_000;
-      }
-    }
-    if (!isCancellable()) {
-      return;
-    }
-    Threads.join(
-        Threads.start("floatvalve-rabbit-cancel", this::cancelAllConsumers),
-        Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
-  }
-
-  /** Cancels all consumers. Waits for the broker. Called without the lock. */
-  void cancelAllConsumers() {
-    List<ChannelConsumer> subscribed;
-    synchronized (lock) {
-      subscribed = subscribed();
-    }
-    try {
-      for (ChannelConsumer each : subscribed) {
-        channel.basicCancel(each.tag());
-      }
-    } catch (IOException | RuntimeException e) {
-      LOG.debug(
-          "a consumer of {} could not be cancelled: {}", subscription, BrokerErrors.detail(e));
-    }
+  /** Stops changing the prefetch. Waits for a running change until a {@link System#nanoTime}. */
+  void stop(long deadline) {
+    stopped = true;
+    lock.notifyAll();
+    Threads.await(lock, () -> !waitingForBroker || subscription.isClosed(), deadline);
   }
 }

@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a classic dead-letter queue from expiring while its consumer runs. The broker counts a
- * passive declaration as a use of the queue, but not a published message.
+ * Keeps a dead-letter queue from expiring while its consumer runs. The broker does not count a
+ * published message as a use of the queue.
  */
 final class QueueLease implements AckWriter.AckSource {
   private static final Logger LOG = LoggerFactory.getLogger(QueueLease.class);
@@ -17,14 +17,26 @@ final class QueueLease implements AckWriter.AckSource {
   /** The broker logs each failure, such as that for a deleted queue. */
   private static final long AFTER_FAILURE_NANOS = 30_000_000_000L;
 
+  /** Commands that the broker counts as a use of the queue. */
+  interface Renewal {
+    void run(Channel channel) throws IOException;
+
+    /** Does not wait. */
+    default boolean isDue() {
+      return true;
+    }
+  }
+
   private final AmqpConnection connection;
+  private final Renewal renewal;
   private final String queue;
   private final AckWriter timer;
   private volatile long nextNanos = AckWriter.NEVER;
   private volatile boolean closed;
   private volatile @Nullable Channel channel;
 
-  QueueLease(AmqpConnection connection, String queue) throws IOException {
+  QueueLease(AmqpConnection connection, String queue, Renewal renewal) throws IOException {
+    this.renewal = renewal;
     this.connection = connection;
     this.queue = queue;
     this.timer = connection.ackWriter();
@@ -39,6 +51,10 @@ final class QueueLease implements AckWriter.AckSource {
 
   @Override
   public void writeAcks(WriteBuffer out) {
+    if (!renewal.isDue()) {
+      renewIn(INTERVAL_NANOS);
+      return;
+    }
     nextNanos = AckWriter.NEVER;
     Threads.start("floatvalve-rabbit-lease", this::renew);
   }
@@ -50,7 +66,7 @@ final class QueueLease implements AckWriter.AckSource {
         current = connection.newChannel();
         channel = current;
       }
-      current.queueDeclarePassive(queue);
+      renewal.run(current);
       renewIn(INTERVAL_NANOS);
     } catch (IOException | RuntimeException e) {
       LOG.debug("renewing {} failed", queue, e);

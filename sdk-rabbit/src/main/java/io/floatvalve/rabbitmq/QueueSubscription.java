@@ -54,6 +54,7 @@ final class QueueSubscription implements AckWriter.AckSource {
 
   private final String name;
   private final Instant firstOpened;
+  private final ConsumerCanceller canceller;
   private final Object lock = new Object();
 
   // `lock` guards the following fields, up to `nextOffset`.
@@ -119,6 +120,7 @@ final class QueueSubscription implements AckWriter.AckSource {
             "floatvalve-%08x-%d-", ThreadLocalRandom.current().nextInt(), request.generation());
     this.switcher =
         new PrefetchSwitcher(this, channel, subscriber, consumed, name, demand, lock, deliveries);
+    this.canceller = new ConsumerCanceller(channel, consumed, switcher, deliveries, lock);
     QueueSubscription before =
         request.previous() instanceof ReceiveChannel last ? last.source() : null;
     this.firstOpened = before == null ? Instant.now() : before.firstOpened;
@@ -428,7 +430,7 @@ final class QueueSubscription implements AckWriter.AckSource {
 
   /** Returns whether messages are requeued only when the channel is closed. */
   private boolean isRequeuedByClosing() {
-    return closed || stream || !canRequeue || (stopped && !switcher.isCancellable());
+    return closed || stream || !canRequeue || (stopped && !consumed.isCancellableAtAnyTime());
   }
 
   /**
@@ -559,13 +561,15 @@ final class QueueSubscription implements AckWriter.AckSource {
    * @param timeout how long to wait for the broker
    */
   boolean stop(Duration timeout) {
+    int acksToCome;
     synchronized (lock) {
       if (stopped || closed) {
         return false;
       }
       stopped = true;
+      acksToCome = polled + deliveries.unsent();
     }
-    switcher.stop(timeout);
+    canceller.stop(acksToCome, timeout);
     return true;
   }
 
@@ -596,7 +600,7 @@ final class QueueSubscription implements AckWriter.AckSource {
             "floatvalve-rabbit-close",
             () -> {
               if (mayCancel) {
-                switcher.cancelAllConsumers();
+                canceller.cancelAll();
               }
               AmqpConnection.abort(channel);
             });

@@ -30,6 +30,8 @@ final class ReceiveChannel implements ReceiveLink {
   private final @Nullable String deadLetterQueue;
   private final @Nullable QueueLease lease;
   private final @Nullable HarmfulPolicies policies;
+  private final WritePermissions permissions;
+  private final ReturnedRetries returned;
   private final Traits traits;
   private final Duration consumerTimeout;
   private boolean retriesStarted; // only used by `prefetch`
@@ -49,6 +51,7 @@ final class ReceiveChannel implements ReceiveLink {
       @Nullable RetrySubscription retries,
       @Nullable CopySender deadLetters,
       @Nullable QueueLease lease,
+      WritePermissions permissions,
       @Nullable HarmfulPolicies policies) {
     this.source = source;
     this.limits = limits;
@@ -57,6 +60,8 @@ final class ReceiveChannel implements ReceiveLink {
     this.deadLetter = request.deadLetter();
     this.deadLetterQueue = FailureQueues.deadLetterQueue(request);
     this.lease = lease;
+    this.permissions = permissions;
+    this.returned = new ReturnedRetries(source, retries);
     this.policies = policies;
     this.consumerTimeout = consumerTimeout(settings.queue());
     this.traits =
@@ -67,6 +72,9 @@ final class ReceiveChannel implements ReceiveLink {
             source.canRequeue(),
             retries != null,
             "");
+    if (retries != null && request.previous() != null) {
+      retries.start(); // also in a long pause, because a TTL or an expiry deletes unread retries
+    }
     source.onClosed(this::closeRetryAndDeadLetterChannels);
   }
 
@@ -119,13 +127,13 @@ final class ReceiveChannel implements ReceiveLink {
         return ready;
       }
     }
-    Received next = source.poll();
+    Received next = returned.poll();
     return next == null && retries != null ? retries.poll() : next;
   }
 
   @Override
   public int waiting() {
-    return source.waiting() + (retries == null ? 0 : retries.readyCount());
+    return returned.waiting() + (retries == null ? 0 : retries.readyCount());
   }
 
   @Override
@@ -136,7 +144,7 @@ final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public List<Health.Finding> findings() {
-    List<Health.Finding> all = new ArrayList<>();
+    List<Health.Finding> all = new ArrayList<>(permissions.findings());
     if (retries != null) {
       all.addAll(retries.findings());
       all.addAll(policyFindings(retries.queue()));
@@ -197,7 +205,9 @@ final class ReceiveChannel implements ReceiveLink {
   @Override
   public int flush(Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
-    return source.flush(deadline) + (retries == null ? 0 : retries.flush(deadline));
+    return returned.flush(deadline - timeout.toNanos() / 2)
+        + source.flush(deadline)
+        + (retries == null ? 0 : retries.flush(deadline));
   }
 
   @Override
@@ -230,7 +240,7 @@ final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public boolean staysUnsubscribedInPause() {
-    return !limits.expires();
+    return !limits.needsConsumer();
   }
 
   @Override
@@ -248,7 +258,9 @@ final class ReceiveChannel implements ReceiveLink {
     } else {
       RetrySubscription subscription = Objects.requireNonNull(retries);
       subscription.publishCopy(
-          message, copy, withDestination("queue '" + subscription.queue() + "'", done));
+          CopyProperties.forRetryQueue(message, copy),
+          message.body(),
+          withDestination("queue '" + subscription.queue() + "'", done));
     }
   }
 

@@ -74,6 +74,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     Channel channel = newChannel(openConnection);
     try {
       declarations().restoreIfSelfDeleting(Address.queue(queue), openConnection);
+      declarations().restoreIfDeleted(queue, openConnection);
       channel.queueDeclarePassive(queue);
       QueueProperties properties = properties(openConnection);
       QueueType type = properties.type();
@@ -98,6 +99,9 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               consumed, DeliveryLimit.ask(openConnection, queue, properties), policies);
       FailureQueues queues = new FailureQueues(queue, properties, settings);
       CopySender deadLetters = deadLetters(openConnection, queues);
+      boolean usesRetryQueue = usesRetryQueue(openConnection, properties);
+      WritePermissions permissions =
+          new WritePermissions(openConnection, queue, usesRetryQueue, request.deadLetter());
       QueueSubscription source =
           new QueueSubscription(
               openConnection,
@@ -107,10 +111,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               settings,
               new Subscriber(openConnection, channel, type),
               consumed);
-      RetrySubscription retries =
-          usesRetryQueue(openConnection, properties)
-              ? retries(openConnection, queues, source)
-              : null;
+      RetrySubscription retries = usesRetryQueue ? retries(openConnection, queues, source) : null;
       return new ReceiveChannel(
           request,
           settings,
@@ -119,6 +120,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
           retries,
           deadLetters,
           lease(openConnection, queues),
+          permissions,
           policies);
     } catch (IOException | RuntimeException e) {
       notifier.stop();
@@ -217,9 +219,15 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
   private @Nullable QueueLease lease(AmqpConnection openConnection, FailureQueues queues)
       throws IOException {
     String name = FailureQueues.deadLetterQueue(request);
-    return name != null && queues.type() == QueueType.CLASSIC
-        ? new QueueLease(openConnection, name)
-        : null;
+    if (name == null) {
+      return null;
+    }
+    if (queues.type() == QueueType.CLASSIC) {
+      return new QueueLease(openConnection, name, c -> c.queueDeclarePassive(name));
+    }
+    return policies == null
+        ? null
+        : new QueueLease(openConnection, name, new QuorumRenewal(openConnection, name, policies));
   }
 
   /** Returns the sender for dead letters, or null if the consumer has no destination for them. */

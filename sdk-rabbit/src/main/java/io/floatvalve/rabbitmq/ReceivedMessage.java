@@ -19,6 +19,7 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
 
   static final String STREAM_OFFSET = "x-stream-offset";
 
+  private static final int MAX_ATTEMPTS = 1_000_000;
   private static final long LATEST_MILLIS = 1L << 42; // in the year 2109
 
   private final String queue;
@@ -76,7 +77,8 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
   String routingKey() {
     String origin = MessageMapper.text(header(CopyProperties.ORIGIN_QUEUE));
     boolean deadLetter = origin != null && !origin.equals(queue);
-    String key = deadLetter ? MessageMapper.text(header(CopyProperties.ORIGIN_KEY)) : null;
+    String key =
+        deadLetter || isRetry() ? MessageMapper.text(header(CopyProperties.ORIGIN_KEY)) : null;
     return key == null ? envelope.getRoutingKey() : key;
   }
 
@@ -131,10 +133,28 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
     return millis < 0 || millis > LATEST_MILLIS ? 0 : millis;
   }
 
-  /** Returns 0. Only messages from the retry queue ({@link RetryMessage}) have earlier attempts. */
+  /** Returns whether the headers of a retry apply. They do not if a client has forwarded them. */
+  boolean isRetry() {
+    Object returnedTo = header(CopyProperties.RETURNED_TO);
+    return returnedTo != null && queue.equals(MessageMapper.text(returnedTo));
+  }
+
+  /** Returns how long a retry has still to wait. */
+  final long waitMillis(long now) {
+    return Math.min(
+        Math.max(numberIn(CopyProperties.RETRY_AT) - now, 0),
+        Math.max(numberIn(CopyProperties.DELAY), 0));
+  }
+
+  private long numberIn(String header) {
+    return header(header) instanceof Number number ? number.longValue() : 0;
+  }
+
   @Override
   public int attempts() {
-    return 0;
+    return isRetry()
+        ? (int) Math.max(1, Math.min(numberIn(CopyProperties.RETRY_ATTEMPTS), MAX_ATTEMPTS))
+        : 0;
   }
 
   @Override

@@ -22,7 +22,7 @@ final class RetryChannel implements AckWriter.AckSource {
   private static final long QUIET_NANOS = 200_000_000L;
   private static final long MAX_QUIET_WAIT_NANOS = 1_000_000_000L;
 
-  /** Retries are unacknowledged on purpose. A broker may ignore this argument. */
+  /** Retries are unacknowledged on purpose. RabbitMQ reads this argument from 4.3 on. */
   private static final Map<String, Object> ARGUMENTS =
       Map.of("x-consumer-timeout", Duration.ofDays(7).toMillis());
 

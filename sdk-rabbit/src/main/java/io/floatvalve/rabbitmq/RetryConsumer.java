@@ -36,6 +36,7 @@ final class RetryConsumer implements RetryChannel.Listener {
   private final RetryPrefetch prefetches;
   private final Runnable onChange;
   private final Consumer<String> onConnectionLost;
+  private final TimedOutRetries timedOut = new TimedOutRetries();
 
   private @Nullable RetryChannel channel;
   private int prefetch; // 0 if there is no consumer
@@ -83,6 +84,9 @@ final class RetryConsumer implements RetryChannel.Listener {
 
   /** Starts the next command that the state requires, if any. */
   void advance() {
+    if (!closed && (stopped || (!changing && timedOut.isOverdue()))) {
+      timedOut.moveTo(buffer);
+    }
     RetryChannel current = channel;
     if (changing || closed || hasEnded()) {
       return;
@@ -129,6 +133,7 @@ final class RetryConsumer implements RetryChannel.Listener {
           } finally {
             synchronized (buffer) {
               changing = false;
+              timedOut.waitLonger();
               onChange.run();
             }
           }
@@ -180,6 +185,7 @@ final class RetryConsumer implements RetryChannel.Listener {
       if (queue.owner() == RetryQueue.Owner.UNKNOWN && !message.isCopy()) {
         leaveToOthers("it contains messages that Floatvalve did not put there");
       } else {
+        timedOut.received(message);
         buffer.add(message);
         prefetches.received(message.bytes, buffer.bytes());
       }
@@ -227,6 +233,11 @@ final class RetryConsumer implements RetryChannel.Listener {
     Matcher timeout = TIMEOUT.matcher(String.valueOf(reason));
     if (timeout.find()) {
       maxAgeNanos = Math.min(maxAgeNanos, Long.parseLong(timeout.group(1)) * 1_000_000 / 3);
+      for (RetryMessage each : buffer.select(m -> m.channel.equals(channel))) {
+        if (buffer.reserve(each)) {
+          timedOut.add(each);
+        }
+      }
     }
     report(BrokerErrors.detail(cause));
     dropChannel();
@@ -289,6 +300,7 @@ final class RetryConsumer implements RetryChannel.Listener {
 
   void stop() {
     stopped = true;
+    timedOut.moveTo(buffer);
     buffer.demote();
     onChange.run();
   }

@@ -9,8 +9,6 @@ import java.util.Map;
  * of the next attempt.
  */
 final class RetryMessage extends ReceivedMessage {
-  private static final int MAX_ATTEMPTS = 1_000_000;
-
   /** The estimated memory that a message takes in addition to its body and headers. */
   private static final int OBJECT_BYTES = 1_000;
 
@@ -45,16 +43,6 @@ final class RetryMessage extends ReceivedMessage {
     this.retryNanos = nowNanos + waitMillis(System.currentTimeMillis()) * 1_000_000;
   }
 
-  private long waitMillis(long now) {
-    return Math.min(
-        Math.max(numberIn(CopyProperties.RETRY_AT) - now, 0),
-        Math.max(numberIn(CopyProperties.DELAY), 0));
-  }
-
-  private long numberIn(String header) {
-    return header(header) instanceof Number number ? number.longValue() : 0;
-  }
-
   /** Returns whether Floatvalve has published this message as a retry. */
   boolean isCopy() {
     return header(CopyProperties.RETRY_AT) != null;
@@ -67,15 +55,7 @@ final class RetryMessage extends ReceivedMessage {
   }
 
   @Override
-  public int attempts() {
-    return (int) Math.max(1, Math.min(numberIn(CopyProperties.RETRY_ATTEMPTS), MAX_ATTEMPTS));
-  }
-
-  @Override
-  String routingKey() {
-    Map<String, Object> headers = properties().getHeaders();
-    String original =
-        headers == null ? null : MessageMapper.text(headers.get(CopyProperties.ORIGIN_KEY));
-    return original == null ? super.routingKey() : original;
+  boolean isRetry() {
+    return true;
   }
 }

@@ -20,7 +20,7 @@ final class RetryMover {
 
   private final String queue;
   private final RetryBuffer buffer;
-  private final CopySender copies;
+  private final RetryRouter copies;
   private final Runnable onChange;
   private final Set<RetryMessage> planned = new LinkedHashSet<>();
 
@@ -31,7 +31,7 @@ final class RetryMover {
   private int failures;
   private long lastProgressNanos;
 
-  RetryMover(String queue, RetryBuffer buffer, CopySender copies, Runnable onChange) {
+  RetryMover(String queue, RetryBuffer buffer, RetryRouter copies, Runnable onChange) {
     this.queue = queue;
     this.buffer = buffer;
     this.copies = copies;
@@ -56,8 +56,7 @@ final class RetryMover {
       planned.remove(next);
       if (buffer.reserve(next)) {
         unconfirmed++;
-        copies.send(
-            "", queue, CopyProperties.forMoveToEnd(next), next.body(), why -> finish(next, why));
+        copies.send(CopyProperties.forMoveToEnd(next), next.body(), why -> finish(next, why));
       }
     }
   }

@@ -1,7 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import com.rabbitmq.client.AMQP.BasicProperties;
 import io.floatvalve.Health;
-import io.floatvalve.internal.spi.ReceiveLink.CopyDetails;
 import io.floatvalve.internal.spi.ReceiveLink.CopyListener;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,6 +24,7 @@ final class RetrySubscription implements AckWriter.AckSource {
   private final AmqpConnection connection;
   private final RetryQueue queue;
   private final CopySender copies;
+  private final RetryRouter router;
   private final ReceiveNotifier notifier;
   private final AckWriter timer;
   private volatile long nextRunNanos = AckWriter.NEVER;
@@ -60,7 +61,8 @@ final class RetrySubscription implements AckWriter.AckSource {
     this.notifier = notifier;
     this.timer = connection.ackWriter();
     this.prefetches = new RetryPrefetch(maxBytes);
-    this.mover = new RetryMover(queue.name(), buffer, copies, this::runSoon);
+    this.router = new RetryRouter(queue, queues.sourceForRetries(), copies);
+    this.mover = new RetryMover(queue.name(), buffer, router, this::runSoon);
     this.consumer =
         new RetryConsumer(
             connection, queue, queues, buffer, prefetches, this::runSoon, onConnectionLost);
@@ -84,7 +86,7 @@ final class RetrySubscription implements AckWriter.AckSource {
   }
 
   /** Stores a failed message in the retry queue, unless nobody would read it there. */
-  void publishCopy(ReceivedMessage message, CopyDetails copy, CopyListener done) {
+  void publishCopy(BasicProperties retry, byte[] body, CopyListener done) {
     String refusal;
     synchronized (buffer) {
       refusal = consumer.lastingProblem();
@@ -92,7 +94,7 @@ final class RetrySubscription implements AckWriter.AckSource {
     if (refusal != null) {
       done.refused(refusal);
     } else {
-      copies.send("", queue(), CopyProperties.forRetryQueue(message, copy), message.body(), done);
+      router.send(retry, body, done);
     }
   }
 
@@ -233,6 +235,7 @@ final class RetrySubscription implements AckWriter.AckSource {
 
   /** Cancels the consumer, and moves the messages that are not polled. Does not wait. */
   void stop() {
+    router.consumerCloses();
     synchronized (buffer) {
       consumer.stop();
     }

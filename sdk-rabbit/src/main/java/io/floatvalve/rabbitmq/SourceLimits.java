@@ -37,9 +37,14 @@ final class SourceLimits {
         : withoutPolicy.withPolicy(policy("delivery-limit"), queue.majorVersion());
   }
 
-  /** Returns whether the broker deletes the queue when it has had no consumer for some time. */
-  boolean expires() {
-    return queue.properties().arguments().containsKey("x-expires") || policy("expires").isPresent();
+  /**
+   * Returns whether the queue should have a consumer even in a pause, so that it does not expire.
+   * For a classic queue that costs no delivery, so it needs no known reason.
+   */
+  boolean needsConsumer() {
+    return queue.classic()
+        || queue.properties().arguments().containsKey("x-expires")
+        || policy("expires").isPresent();
   }
 
   private OptionalLong policy(String key) {

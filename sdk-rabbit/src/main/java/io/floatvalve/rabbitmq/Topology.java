@@ -112,6 +112,22 @@ final class Topology {
     return parts;
   }
 
+  /** Returns a queue and its bindings; nothing if the application has not declared the queue. */
+  synchronized List<Part> partsOf(String queue) {
+    Part declared = queues.get(queue);
+    if (declared == null) {
+      return List.of();
+    }
+    List<Part> parts = new ArrayList<>(List.of(declared));
+    bindings.forEach(
+        (binding, part) -> {
+          if (binding.queue().equals(queue)) {
+            parts.add(part);
+          }
+        });
+    return parts;
+  }
+
   /** Returns what the broker may have deleted by itself with this queue or exchange, in order. */
   synchronized List<Part> selfDeletingParts(Address address) {
     if (address.kind() != Address.Kind.QUEUE) {

@@ -51,6 +51,10 @@ final class TopologyRestorer {
     return !missing.isEmpty();
   }
 
+  void markMissing(List<Topology.Part> parts) {
+    missing.addAll(parts);
+  }
+
   /** Declares all parts on a new connection. A refused part does not stop the others. */
   void restoreAll(AmqpConnection connection, Declarations.Listener listener) {
     missing.addAll(topology.parts());

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consumers that make no progress for longer than the broker's consumer timeout. */
@@ -195,5 +196,51 @@ class ConsumerTimeoutTest {
 
     await().atMost(TIMEOUT).until(() -> reconnects() > 0);
     assertThat(findings(fixture.messaging).contains("delivery-limit-near")).isEqualTo(limited);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void retriesOlderThanATtl_surviveTheTimeout(String type) throws Exception {
+    String queue = fixture.queue(type);
+    fixture.declare(queue + ".retry", type, Map.of("x-message-ttl", 1_400));
+    fixture
+        .messaging
+        .consumer(queue)
+        .retryDelays(Duration.ofSeconds(4))
+        .start(
+            d -> {
+              if (d.attempt() == 1) {
+                d.retry();
+              } else {
+                handled.add(number(d));
+              }
+            });
+    await().atMost(TIMEOUT).until(() -> fixture.consumers(queue + ".retry") == 1);
+    fixture.publish(queue, 0, 20);
+
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() -> assertThat(handled).containsAll(ALL.subList(0, 20)));
+  }
+
+  /** A queue that has a consumer does not expire. */
+  @ParameterizedTest
+  @CsvSource({"classic, ''", "quorum, .retry"})
+  void longPause_keepsAConsumer_whereThatCostsNoDelivery(String type, String suffix)
+      throws Exception {
+    String queue = fixture.queue(type);
+    MessageConsumer consumer = fixture.messaging.consumer(queue).start(d -> handled.add(number(d)));
+    await().atMost(TIMEOUT).until(() -> fixture.consumers(queue) == 1);
+    consumer.pause(TIMEOUT);
+    fixture.publish(queue, 0, 50);
+
+    await().atMost(TIMEOUT).until(() -> reconnects() > 0);
+    await()
+        .pollDelay(Duration.ofMillis(500))
+        .atMost(TIMEOUT)
+        .until(() -> fixture.consumers(queue + suffix) > 0);
+
+    consumer.resume();
+    assertThat(awaitAllHandled()).hasSize(50);
   }
 }

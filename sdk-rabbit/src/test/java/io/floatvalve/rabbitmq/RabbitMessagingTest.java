@@ -305,7 +305,7 @@ class RabbitMessagingTest {
   void deletedQueue_isReportedWithAdviceToCreateIt() throws Exception {
     String queue = ConsumerFixture.newName("deleted");
     try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
-      messaging.declare(RabbitQueue.classic(queue));
+      broker.withChannel(channel -> channel.queueDeclare(queue, true, false, false, null));
       messaging.consumer(queue).start(delivery -> {});
 
       broker.withChannel(channel -> channel.queueDelete(queue));

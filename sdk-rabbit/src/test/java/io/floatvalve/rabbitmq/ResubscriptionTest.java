@@ -12,6 +12,7 @@ import com.rabbitmq.client.DefaultConsumer;
 import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -102,27 +103,30 @@ class ResubscriptionTest {
   }
 
   @Test
-  void channelReplacedBeforeItsTimeout_keepsOrderAndAttempts() throws Exception {
-    String queue = ConsumerFixture.newName("replaced");
-    fixture.messaging.declare(RabbitQueue.quorum(queue).argument("x-consumer-timeout", 1_500));
-    fixture.publish(queue, 0, 50);
-
-    fixture
-        .messaging
-        .consumer(queue)
-        .ordered()
-        .retryDelays(Duration.ofMinutes(10))
-        .start(
-            delivery -> {
-              if (number(delivery) == 0 && delivery.attempt() < 3) {
-                delivery.retry();
-              } else {
-                handled.add(number(delivery));
-              }
-            });
-
-    await().atMost(TIMEOUT).until(() -> handled.containsAll(numbers(50)));
-    assertThat(handled.stream().distinct().toList()).isEqualTo(numbers(50));
+  void close_fetchesNoFurtherMessage() throws Exception {
+    String queue = fixture.queue("quorum");
+    fixture.publish(queue, 0, 5);
+    try (FaultProxy proxy = FaultProxy.to(fixture.node.host(), fixture.node.port())) {
+      AmqpTap tap = AmqpTap.on(proxy);
+      try (RabbitMessaging tapped = through(fixture.node, proxy).build()) {
+        MessageConsumer consumer =
+            tapped
+                .consumer(queue)
+                .declareRetryQueues(false)
+                .concurrency(1)
+                .prefetch(1)
+                .start(
+                    d -> {
+                      handled.add(number(d));
+                      await().until(() -> !tap.methods("basic.cancel").isEmpty());
+                    });
+        await().atMost(TIMEOUT).until(() -> !handled.isEmpty());
+        consumer.close();
+      }
+    }
+    assertThat(fixture.receiveAll(queue))
+        .hasSize(4)
+        .noneMatch(each -> each.getEnvelope().isRedeliver());
   }
 
   @Test

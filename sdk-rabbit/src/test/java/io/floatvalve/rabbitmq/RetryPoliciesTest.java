@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
@@ -45,7 +46,11 @@ class RetryPoliciesTest {
         B = fun erlang:list_to_binary/1,
         [ok = rabbit_policy:set(B("/"), B(K), B(P), [{B(K), V}], 0, B("queues"), B("t"))
           || {P, K, V} <- [{"-limit-", "delivery-limit", 1}, {"-ttl-.*retry", "message-ttl", 5000},
-            {"-expires-.*(dead|unused)", "expires", 10000}, {"-full-.*retry", "max-length", 0}]],
+            {"-expires-.*(dead|unused)", "expires", 20000}, {"-full-.*retry", "max-length", 0}]],
+        ok = rabbit_policy:set(B("/"), B("small"), B("-small-.*retry"),
+          [{B("max-length"), 5}], 0, B("queues"), B("t")),
+        ok = rabbit_policy:set(B("/"), B("three"), B("-three-"),
+          [{B("delivery-limit"), 3}], 0, B("queues"), B("t")),
         [begin
           rabbit_auth_backend_internal:add_user(B(U), B(U), B("t")),
           rabbit_auth_backend_internal:set_permissions(B(U), B("/"), B(".*"), B(W), B(R), B("t"))
@@ -158,13 +163,20 @@ class RetryPoliciesTest {
   }
 
   @Test
-  void classicDeadLetterQueue_doesNotExpireWhileTheConsumerRuns() throws Exception {
-    String queue = queue("expires", "classic", 5);
-    consumer(queue).deadLetter(queue + ".dead").start(d -> d.deadLetter("invalid"));
-    awaitReady(queue + ".dead", 5);
-    fixture.declare(queue + ".unused", "classic", Map.of());
-    await().pollDelay(Duration.ofSeconds(10)).until(() -> !exists(queue + ".unused"));
-    assertThat(fixture.ready(queue + ".dead")).isEqualTo(5);
+  void deadLetterQueues_doNotExpireWhileTheConsumerRuns() throws Exception {
+    try (RabbitMessaging managed =
+        RabbitMessaging.builder().uri(node.uri()).managementUri(node.managementUrl()).build()) {
+      String classic = queue("expires", "classic", 5);
+      String quorum = queue("expires", "quorum", 5);
+      consumer(classic).deadLetter(classic + ".dead").start(d -> d.deadLetter("invalid"));
+      managed.consumer(quorum).deadLetter(quorum + ".dead").start(d -> d.deadLetter("invalid"));
+      awaitReady(classic + ".dead", 5);
+      awaitReady(quorum + ".dead", 5);
+      fixture.declare(quorum + ".unused", "quorum", Map.of());
+      await().pollDelay(Duration.ofSeconds(20)).until(() -> !exists(quorum + ".unused"));
+      awaitReady(classic + ".dead", 5);
+      awaitReady(quorum + ".dead", 5);
+    }
   }
 
   @ParameterizedTest
@@ -338,10 +350,90 @@ class RetryPoliciesTest {
       managed.consumer(expires).deadLetter(expires + ".dead").start(d -> {});
       managed.consumer(queue("limit", "quorum", 0)).start(d -> {});
       managed.consumer(queue("ttl", "classic", 0)).start(d -> {});
-      awaitFinding(managed, "harmful-policy", "expires 10000");
+      awaitFinding(managed, "harmful-policy", "expires 20000");
       awaitFinding(managed, "harmful-policy", "delivery-limit 1");
       awaitFinding(managed, "harmful-policy", "message-ttl 5000");
       assertThat(managed.health().findings().toString()).doesNotContain("max-length");
+    }
+  }
+
+  @Test
+  void shortRuns_doNotUseUpTheDeliveryLimitOfTheSource() throws Exception {
+    String queue = queue("three", "quorum", 12);
+    List<String> seen = new CopyOnWriteArrayList<>();
+    for (int run = 0; run < 8 && fixture.ready(queue) > 0; run++) {
+      CountDownLatch started = new CountDownLatch(1);
+      MessageConsumer consumer =
+          consumer(queue)
+              .concurrency(1)
+              .start(
+                  d -> {
+                    seen.add(d.value());
+                    started.countDown();
+                    Thread.sleep(500);
+                  });
+      await().until(() -> started.getCount() == 0);
+      consumer.close();
+      awaitReady(queue, 12 - seen.size());
+    }
+    assertThat(seen).doesNotHaveDuplicates();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void closeWithAFullRetryQueue_requeuesNoRetry(String type) throws Exception {
+    String queue = queue("small", type, 0);
+    MessageConsumer consumer = failOnce(consumer(queue), LONG);
+    await().until(() -> fixture.consumers(queue + ".retry") == 1);
+    fixture.publish(queue, 0, 30);
+    awaitCopies(30);
+    consumer.close();
+    await().until(() -> fixture.ready(queue) + fixture.ready(queue + ".retry"), all -> all == 30);
+    assertThat(fixture.ready(queue)).isPositive();
+
+    failOnce(consumer(queue).declareRetryQueues(false), LONG);
+    List<GetResponse> stayed = fixture.receiveAll(queue + ".retry");
+    assertThat(stayed).noneMatch(each -> each.getEnvelope().isRedeliver());
+    awaitRetried(30 - stayed.size());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void retriesOfAnExpiringQueue_returnToItAtClose_andKeepTheirDelay(String type) throws Exception {
+    String queue = fixture.queue(type, Map.of("x-expires", 600_000));
+    fixture.publish(queue, 0, 20);
+    MessageConsumer first = failOnce(consumer(queue), LONG);
+    awaitCopies(20);
+    awaitReady(queue + ".retry", 0);
+    first.close();
+    assertThat(fixture.ready(queue + ".retry")).isZero();
+    awaitReady(queue, 20);
+
+    MessageConsumer second = consumer(queue).start(d -> retried.add(d.value()));
+    awaitReady(queue, 0);
+    second.close();
+    assertThat(retried).isEmpty();
+    await().until(() -> fixture.ready(queue) + fixture.ready(queue + ".retry"), all -> all == 20);
+  }
+
+  @Test
+  void missingWritePermissions_areReportedAtTheStart() throws Exception {
+    String allowed = ConsumerFixture.newName("exchange");
+    fixture.messaging.declareExchange(allowed, "fanout");
+    try (RabbitMessaging narrow = connectAs("nowrite")) {
+      narrow
+          .consumer(queue("user", "classic", 0))
+          .declareRetryQueues(false)
+          .deadLetterExchange(allowed, "")
+          .start(d -> {});
+      assertThat(findings(narrow)).doesNotContain("permission-missing");
+
+      narrow
+          .consumer(queue("user", "classic", 0))
+          .deadLetterExchange("amq.fanout", "")
+          .start(d -> {});
+      awaitFinding(narrow, "permission-missing", "amq.default");
+      awaitFinding(narrow, "permission-missing", "amq.fanout");
     }
   }
 }

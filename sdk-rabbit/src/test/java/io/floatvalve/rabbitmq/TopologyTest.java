@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commands for queues, exchanges and bindings, and their effect after a reconnect. */
 @NeedsRabbit(ownProcess = true)
@@ -164,5 +166,19 @@ class TopologyTest extends TopologyFixture {
     assertThatThrownBy(() -> RabbitQueue.stream(queue).nonDurable())
         .hasMessageContaining("classic");
     NullArguments.assertRefused(RabbitExchange.of(exchange, "topic"), RabbitExchange.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void queueThatAnotherClientDeletes_isRestoredForItsConsumer(boolean quorum) throws Exception {
+    messaging.declareExchange(exchange, "fanout");
+    messaging.declare(
+        (quorum ? RabbitQueue.quorum(queue) : RabbitQueue.classic(queue)).bind(exchange, ""));
+    List<String> handled = consume(queue);
+    awaitRouted("before", handled);
+
+    broker.withChannel(c -> c.queueDelete(queue));
+
+    awaitRouted("after", handled);
   }
 }

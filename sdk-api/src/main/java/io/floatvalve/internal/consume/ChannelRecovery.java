@@ -1,7 +1,6 @@
 package io.floatvalve.internal.consume;
 
 import io.floatvalve.Event;
-import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.spi.Broker;
@@ -9,7 +8,6 @@ import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.util.Backoff;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -250,16 +248,16 @@ final class ChannelRecovery {
   }
 
   private void replaceLostChannel(ConsumerChannel lost) {
-    if (current == lost && stopUsing(lost, lost.link().hasTimedOut())) {
+    if (current == lost && stopUsing(lost)) {
       pauseBeforeDeliveryLimit(lost.link());
       reopenAfter(lost);
     }
   }
 
   /** Returns false if the channel needs no replacement. */
-  private boolean stopUsing(ConsumerChannel lost, boolean overdue) {
+  private boolean stopUsing(ConsumerChannel lost) {
     boolean unsubscribes =
-        (overdue || lost.link().nearDeliveryLimit() != null)
+        (lost.link().hasTimedOut() || lost.link().nearDeliveryLimit() != null)
             && lost.link().staysUnsubscribedInPause();
     engine.lock.lock();
     try {
@@ -307,41 +305,5 @@ final class ChannelRecovery {
     // opening the next one.
     shortLived = lost.ageNanos() < SHORT_LIFE_NANOS ? shortLived + 1 : 0;
     timer.runAfter(() -> reopenChannel(1), shortLived == 0 ? 0 : Backoff.nanos(shortLived));
-  }
-
-  /**
-   * Replaces the channel if a failed message has waited in this process for almost RabbitMQ's
-   * {@code consumer_timeout}. Otherwise the broker would close the channel with an error.
-   */
-  void replaceBeforeConsumerTimeout(ConsumerChannel channel, long now) {
-    Duration limit = channel.link().consumerTimeout().dividedBy(10).multipliedBy(9);
-    engine.lock.lock();
-    try {
-      InboundDelivery d = engine.unsettled().oldest();
-      while (d != null && d.stage() != Stage.FAILED && d.stage() != Stage.DELAYED) {
-        d = d.next();
-      }
-      if (d == null
-          || engine.isClosing()
-          || Duration.ofNanos(now - d.received.arrivedNanos()).compareTo(limit) < 0) {
-        return;
-      }
-    } finally {
-      engine.lock.unlock();
-    }
-    if (channel.link().nearDeliveryLimit() != null) {
-      return; // the broker's timeout may be longer than assumed
-    }
-    // This must be the first step: if no thread can be started, `execute` throws an error, and the
-    // channel is kept.
-    CompletableFuture<Void> closed =
-        CompletableFuture.runAsync(
-            () -> channel.link().close(settings.timeouts().consumerClose()), threads);
-    channel.markLost();
-    if (stopUsing(channel, true)) {
-      // Until the old channel is closed, a new one would receive the later messages first.
-      var unused =
-          closed.whenComplete((result, failure) -> timer.runSoon(() -> reopenAfter(channel)));
-    }
   }
 }

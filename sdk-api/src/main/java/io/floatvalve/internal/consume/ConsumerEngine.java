@@ -425,7 +425,6 @@ final class ConsumerEngine {
       if (observation.waiting() > 0) {
         wake();
       }
-      recovery.replaceBeforeConsumerTimeout(channel, now);
     }
   }
 

@@ -410,22 +410,22 @@ final class ConsumerRobustnessTest extends ConsumerFixture {
   }
 
   @Test
-  void channel_isReplaced_beforeTheConsumerTimeoutExpires() {
-    broker.consumerTimeout = Duration.ofSeconds(2);
+  void channel_isKept_beyondTheAssumedConsumerTimeout() {
+    broker.consumerTimeout = Duration.ofMillis(10);
     consumer()
         .ordered()
-        .retryDelays(Duration.ofHours(1))
+        .retryDelays(Duration.ofMillis(1_500))
         .start(
             delivery -> {
-              if (broker.channels.size() == 1) {
+              if (delivery.attempt() == 1) {
                 delivery.retry();
               }
             });
 
-    broker.publish(3);
+    broker.publish(1);
 
-    awaitAckOf(0, 1, 2);
-    assertThat(broker.acked()).containsExactly(0, 1, 2);
+    awaitAckOf(0);
+    assertThat(broker.channels).hasSize(1);
   }
 
   @Test

@@ -835,6 +835,8 @@ public final class ScriptedAmqpServer implements AutoCloseable {
         if (checkExists(channel, "exchange", declare.getExchange(), declare.getPassive())) {
           answerUnlessNowait(id, declare.getNowait(), new AMQImpl.Exchange.DeclareOk());
         }
+      } else if (method instanceof AMQImpl.Exchange.Unbind unbind) {
+        answerUnlessNowait(id, unbind.getNowait(), new AMQImpl.Exchange.UnbindOk());
       } else if (method instanceof AMQImpl.Queue.Bind bind) {
         answerUnlessNowait(id, bind.getNowait(), new AMQImpl.Queue.BindOk());
       } else if (method instanceof AMQImpl.Queue.Unbind) {
