@@ -30,8 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A private node has its own ports and folders. It listens on 127.0.0.1 only, and does not
  * affect other brokers. Its folders are in the directory of the system property {@code
  * floatvalve.scratch}, {@code target} by default. It ends with this JVM at the latest, even when
- * this JVM is killed. Batch-index acknowledgement, topic policies, broker entry metadata and
- * automatic topic creation are enabled.
+ * this JVM is killed. {@code BrokerMain} lists the settings that differ from Pulsar's defaults.
  *
  * <p>Environment variables configure an external broker for {@link #findOrStart} and {@link
  * #shared}. {@code FLOATVALVE_PULSAR} is its service URL, and {@code FLOATVALVE_PULSAR_ADMIN} is
@@ -59,6 +58,12 @@ public final class PulsarNode implements AutoCloseable {
    * proxy.
    */
   public static final String PROXY_LISTENER = "tap";
+
+  /**
+   * The setting that restores Pulsar's default, with which a busy broker can send a message twice.
+   */
+  public static final String DEFAULT_DISPATCH =
+      "dispatcherDispatchMessagesInSubscriptionThread=true";
 
   /** Begins a line of the configuration that adds listeners to those of the node. */
   static final String MORE_LISTENERS = "advertisedListeners+=";

@@ -33,6 +33,7 @@ public final class PulsarRest {
   private final HttpClient client =
       HttpClient.newBuilder()
           .version(HttpClient.Version.HTTP_1_1)
+          .followRedirects(HttpClient.Redirect.NORMAL) // to the broker that owns a topic
           .connectTimeout(Duration.ofSeconds(10))
           .build();
 

@@ -2,8 +2,10 @@ package io.floatvalve.testkit.pulsarbroker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,6 +26,8 @@ import org.apache.pulsar.common.policies.data.Policies;
 import org.apache.pulsar.common.policies.data.TenantInfo;
 import org.apache.pulsar.common.util.FieldParser;
 import org.apache.pulsar.metadata.bookkeeper.BKCluster;
+import org.apache.zookeeper.server.ServerCnxnFactory;
+import org.apache.zookeeper.server.ZooKeeperServer;
 
 /**
  * Runs a Pulsar broker with one bookie until its standard input ends.
@@ -31,6 +35,10 @@ import org.apache.pulsar.metadata.bookkeeper.BKCluster;
  * <p>Its arguments are the data folder, the port for clients, the port of the admin API, the port
  * of the bookie, and any number of broker settings such as {@code key=value}. It listens on
  * 127.0.0.1 only.
+ *
+ * <p>With the system property {@code cluster.port}, it also runs ZooKeeper on this port. If {@code
+ * cluster.join} is true too, it runs only a broker, which uses the ZooKeeper and the bookie of
+ * another process.
  *
  * <p>It prints {@code READY} and its version when clients can connect, and exits with 0 if it was
  * stopped normally. Stored messages survive if this process is killed. They may not survive a
@@ -45,6 +53,9 @@ public final class BrokerMain {
   private static final int HEADER_BYTES = 10 << 10;
 
   private static final Duration STOP_LIMIT = Duration.ofSeconds(15);
+
+  private static final int ZOOKEEPER_PORT = Integer.getInteger("cluster.port", 0);
+  private static final boolean STANDALONE = ZOOKEEPER_PORT == 0;
 
   private BrokerMain() {}
 
@@ -65,17 +76,14 @@ public final class BrokerMain {
 
   private static void runBroker(String[] args) throws Exception {
     Path folder = Files.createDirectories(Path.of(args[0]).toAbsolutePath());
-    String metadata = "rocksdb://" + folder.resolve("metadata");
-
-    BKCluster bookie =
-        BKCluster.builder()
-            .baseServerConfiguration(bookieConfiguration())
-            .metadataServiceUri(metadata)
-            .numBookies(1)
-            .bkPort(Integer.parseInt(args[3]))
-            .dataDir(folder.resolve("bookie").toString())
-            .clearOldData(false)
-            .build();
+    String metadata =
+        STANDALONE
+            ? "rocksdb://" + folder.resolve("metadata")
+            : "zk:" + LOOPBACK + ":" + ZOOKEEPER_PORT;
+    AutoCloseable bookie =
+        Boolean.getBoolean("cluster.join")
+            ? () -> {}
+            : startStorage(folder, metadata, Integer.parseInt(args[3]));
     ServiceConfiguration configuration = brokerConfiguration(metadata, args);
     PulsarService broker =
         new PulsarService(configuration, Optional.empty(), Runtime.getRuntime()::halt);
@@ -90,25 +98,51 @@ public final class BrokerMain {
     bookie.close();
   }
 
+  private static BKCluster startStorage(Path folder, String metadata, int bookiePort)
+      throws Exception {
+    if (!STANDALONE) {
+      startZooKeeper(folder.resolve("metadata").toFile());
+    }
+    return BKCluster.builder()
+        .baseServerConfiguration(bookieConfiguration())
+        .metadataServiceUri(metadata)
+        .numBookies(1)
+        .bkPort(bookiePort)
+        .dataDir(folder.resolve("bookie").toString())
+        .clearOldData(false)
+        .build();
+  }
+
+  private static void startZooKeeper(File data) throws IOException, InterruptedException {
+    System.setProperty("zookeeper.forceSync", "no"); // like the journal of the bookie
+    int anyNumberOfClients = 0;
+    ServerCnxnFactory.createFactory(
+            new InetSocketAddress(LOOPBACK, ZOOKEEPER_PORT), anyNumberOfClients)
+        .startup(new ZooKeeperServer(data, data, ZooKeeperServer.DEFAULT_TICK_TIME));
+  }
+
   private static ServerConfiguration bookieConfiguration() {
     ServerConfiguration c = new ServerConfiguration();
+    // The bookie is reachable only from this machine.
     c.setAllowLoopback(true);
     c.setListeningInterface("lo");
     c.setAdvertisedAddress(LOOPBACK);
     c.setAllowEphemeralPorts(true);
+    c.setHttpServerEnabled(false);
+    // Confirms do not wait for the disk. Tests kill processes, but not the machine.
     c.setJournalSyncData(false);
     c.setJournalFlushWhenQueueEmpty(true);
-    c.setProperty("journalPreAllocSizeMB", 4);
-    c.setProperty("journalMaxSizeMB", 32);
     // The default is too small for a message of the maximum size with its headers.
     c.setNettyMaxFrameSizeBytes(MAX_MESSAGE_BYTES + HEADER_BYTES);
+    // Several bookies share a small machine, whose disk may be almost full.
+    c.setProperty("journalPreAllocSizeMB", 4);
+    c.setProperty("journalMaxSizeMB", 32);
     c.setNumAddWorkerThreads(1);
     c.setNumReadWorkerThreads(1);
     c.setDiskUsageThreshold(0.999F);
     c.setDiskUsageWarnThreshold(0.99F);
     c.setMinUsableSizeForEntryLogCreation(1);
     c.setSkipListSizeLimit(32 << 20);
-    c.setHttpServerEnabled(false);
     c.setStatisticsEnabled(false);
     return c;
   }
@@ -118,47 +152,14 @@ public final class BrokerMain {
     c.setClusterName(CLUSTER);
     c.setMetadataStoreUrl(metadata);
     c.setConfigurationMetadataStoreUrl(metadata);
-    c.setRunningStandalone(true);
+    c.setRunningStandalone(STANDALONE);
     c.setBindAddress(LOOPBACK);
     c.setAdvertisedAddress(LOOPBACK);
     c.setBrokerServicePort(Optional.of(Integer.valueOf(args[1])));
     c.setWebServicePort(Optional.of(Integer.valueOf(args[2])));
 
-    c.setManagedLedgerDefaultEnsembleSize(1);
-    c.setManagedLedgerDefaultWriteQuorum(1);
-    c.setManagedLedgerDefaultAckQuorum(1);
-    c.setManagedLedgerCacheSizeMB(64);
-    // The broker stores acknowledgements up to 1000 times per second. If it is killed, it loses
-    // those that it has not stored yet.
-    c.setManagedLedgerDefaultMarkDeleteRateLimit(1000);
-    c.setManagedLedgerMinLedgerRolloverTimeMinutes(0);
-    c.setBookkeeperNumberOfChannelsPerBookie(1);
-    // By default, a busy broker can send a message twice (docs/internals/pulsar.md). Tests could
-    // not
-    // distinguish that from a duplicate that Floatvalve has caused.
-    c.setDispatcherDispatchMessagesInSubscriptionThread(false);
-
-    c.setLoadBalancerEnabled(false);
-    c.setLoadManagerClassName(NoopLoadManager.class.getName());
-    c.setDefaultNumberOfNamespaceBundles(1);
-    c.setBrokerDeleteInactiveTopicsEnabled(false);
-    c.setBrokerShutdownTimeoutMs(0);
-    c.setBacklogQuotaCheckIntervalInSeconds(1);
-    c.setNumIOThreads(2);
-    c.setNumHttpServerThreads(4);
-    c.setNumExecutorThreadPoolSize(2);
-    c.setExposeTopicLevelMetricsInPrometheus(false);
-    c.setEnablePackagesManagement(false);
-    c.setWebSocketServiceEnabled(false);
-
-    c.setSystemTopicEnabled(true);
-    c.setTopicLevelPoliciesEnabled(true);
-    c.setAcknowledgmentAtBatchIndexLevelEnabled(true);
-    c.setBrokerEntryMetadataInterceptors(
-        Set.of(
-            "org.apache.pulsar.common.intercept.AppendBrokerTimestampMetadataInterceptor",
-            "org.apache.pulsar.common.intercept.AppendIndexMetadataInterceptor"));
-    c.setExposingBrokerEntryMetadataToClientEnabled(true);
+    fitOnOneMachine(c);
+    adaptToTests(c);
 
     for (int i = 4; i < args.length; i++) {
       int equals = args[i].indexOf('=');
@@ -172,6 +173,49 @@ public final class BrokerMain {
       FieldParser.update(Map.of(key, value), c);
     }
     return c;
+  }
+
+  private static void fitOnOneMachine(ServiceConfiguration c) {
+    // There is only one bookie.
+    c.setManagedLedgerDefaultEnsembleSize(1);
+    c.setManagedLedgerDefaultWriteQuorum(1);
+    c.setManagedLedgerDefaultAckQuorum(1);
+    // Several brokers run at the same time, each with little memory.
+    c.setManagedLedgerCacheSizeMB(64);
+    c.setBookkeeperNumberOfChannelsPerBookie(1);
+    c.setNumIOThreads(2);
+    c.setNumHttpServerThreads(4);
+    c.setNumExecutorThreadPoolSize(2);
+    if (STANDALONE) {
+      // This broker owns all topics.
+      c.setLoadManagerClassName(NoopLoadManager.class.getName());
+      c.setDefaultNumberOfNamespaceBundles(1);
+    }
+  }
+
+  /** Clients can notice these differences from Pulsar's defaults. */
+  private static void adaptToTests(ServiceConfiguration c) {
+    // A killed broker loses the acknowledgements that it has not stored yet. By default, it stores
+    // them once per second, which can be all of a short test.
+    c.setManagedLedgerDefaultMarkDeleteRateLimit(1000);
+    // A full ledger is closed at once. The default of 10 minutes is longer than any test.
+    c.setManagedLedgerMinLedgerRolloverTimeMinutes(0);
+    // By default, a busy broker can send a message twice (docs/internals/pulsar.md). Tests that
+    // count deliveries could not distinguish that from a duplicate that Floatvalve has caused.
+    c.setDispatcherDispatchMessagesInSubscriptionThread(false);
+    // A topic moves or disappears only when a test asks for it.
+    c.setLoadBalancerEnabled(false);
+    c.setBrokerDeleteInactiveTopicsEnabled(false);
+    // Both defaults would let tests wait for up to a minute.
+    c.setBrokerShutdownTimeoutMs(0);
+    c.setBacklogQuotaCheckIntervalInSeconds(1);
+    // Tests of the latency need the time at which the broker has received a message.
+    // PrefetchIncidentsTest covers a broker that does not send this metadata.
+    c.setBrokerEntryMetadataInterceptors(
+        Set.of(
+            "org.apache.pulsar.common.intercept.AppendBrokerTimestampMetadataInterceptor",
+            "org.apache.pulsar.common.intercept.AppendIndexMetadataInterceptor"));
+    c.setExposingBrokerEntryMetadataToClientEnabled(true);
   }
 
   private static void createNamespaces(PulsarService broker) throws Exception {
