@@ -28,6 +28,9 @@ record PulsarInstall(List<Path> jars) {
   static final String ADMIN_ADDRESS = "FLOATVALVE_PULSAR_ADMIN";
   static final String JARS = "FLOATVALVE_PULSAR_JARS";
 
+  /** Replaces the list of jars, to run another version of the broker. */
+  static final String CLASS_PATH = "FLOATVALVE_PULSAR_CLASS_PATH";
+
   static final String MAIN = "io.floatvalve.testkit.pulsarbroker.BrokerMain";
 
   private static final String ARTIFACT = "floatvalve-testing-pulsar-broker";
@@ -50,7 +53,7 @@ record PulsarInstall(List<Path> jars) {
       Map<String, String> environment,
       UnaryOperator<@Nullable String> systemProperties) {
     List<String> names = new ArrayList<>();
-    for (String name : list.strip().split(":", -1)) {
+    for (String name : environment.getOrDefault(CLASS_PATH, list).strip().split(":", -1)) {
       names.add(name.startsWith(ROOT) ? name.substring(ROOT.length()) : name);
     }
     Set<Path> repositories = new LinkedHashSet<>();
