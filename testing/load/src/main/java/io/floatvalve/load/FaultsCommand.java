@@ -1,5 +1,6 @@
 package io.floatvalve.load;
 
+import io.floatvalve.testkit.PulsarNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,12 +65,21 @@ final class FaultsCommand implements Callable<Integer> {
       description = "The name of the only fault to cause. Repeat the option for several faults.")
   private List<String> only = new ArrayList<>();
 
+  @Option(
+      names = "--no-broker-duplicates",
+      description =
+          "Keeps a busy Pulsar broker from sending a message twice, which the run would report as a violation.")
+  private boolean noBrokerDuplicates;
+
   @Override
   public Integer call() throws Exception {
     try (TestBroker started =
         switch (broker) {
           case RABBIT -> new RabbitTestBroker(nodes);
-          case PULSAR -> new PulsarTestBroker();
+          case PULSAR ->
+              noBrokerDuplicates
+                  ? new PulsarTestBroker()
+                  : new PulsarTestBroker(PulsarNode.DEFAULT_DISPATCH);
         }) {
       FaultRun run =
           new FaultRun(

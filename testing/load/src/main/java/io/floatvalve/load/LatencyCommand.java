@@ -8,6 +8,7 @@ import io.floatvalve.testkit.RabbitNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -44,7 +45,7 @@ final class LatencyCommand implements Callable<Integer> {
         }
       }
       case PULSAR -> {
-        try (PulsarNode node = PulsarNode.start();
+        try (PulsarNode node = PulsarNode.start(List.of(PulsarNode.DEFAULT_DISPATCH));
             Messaging messaging = PulsarMessaging.create(node.serviceUrl())) {
           yield measure("Pulsar", messaging);
         }

@@ -43,11 +43,11 @@ final class PulsarTestBroker implements TestBroker {
   private final FaultProxy proxy;
   private volatile Duration tokenValidity = TOKEN_VALIDITY;
 
-  PulsarTestBroker() {
+  PulsarTestBroker(String... moreSettings) {
     List<String> settings = new ArrayList<>(PulsarTokens.settings());
     // A client without a token has all permissions.
     settings.add("anonymousUserRole=" + PulsarTokens.ROOT);
-    settings.add("backlogQuotaCheckIntervalInSeconds=1");
+    settings.addAll(List.of(moreSettings));
     node = PulsarNode.start(settings);
     proxy = node.openProxy();
     // Keep acknowledged messages, since the broker must deliver them again after a reset of the
