@@ -395,6 +395,7 @@ final class SubscriptionConsumer implements ReceiveLink {
   @Override
   public List<Health.Finding> findings() {
     List<Health.Finding> all = new ArrayList<>(failureTopics.findings());
+    watch.finding().ifPresent(all::add);
     OrderWatch.finding(subscription.orderAtRisk(), partitions.all(), System.nanoTime())
         .ifPresent(all::add);
     return all;

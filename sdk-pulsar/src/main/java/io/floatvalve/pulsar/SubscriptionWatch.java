@@ -1,7 +1,11 @@
 package io.floatvalve.pulsar;
 
+import io.floatvalve.Health;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.ReceiveLink.Listener;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +24,8 @@ final class SubscriptionWatch {
   private static final Logger LOG = LoggerFactory.getLogger(SubscriptionWatch.class);
   private static final long CHECK_MILLIS = 50;
   private static final long ASK_BROKER_AFTER_NANOS = TimeUnit.SECONDS.toNanos(2);
+  // The partitions of one connection do not reconnect at the same moment.
+  private static final long PARTIAL_OUTAGE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final Subscription subscription;
   private final Partitions partitions;
@@ -27,10 +33,13 @@ final class SubscriptionWatch {
   private final Runnable afterCheck;
   private final Consumer<String> onClosed;
   private final AtomicBoolean searching = new AtomicBoolean();
-  private volatile boolean connected = true;
+  private volatile boolean connected = true; // to all partitions
+  private volatile List<String> unavailable = List.of(); // empty unless other partitions work
   private volatile boolean cancelled;
   private volatile @Nullable ScheduledFuture<?> checking;
   private long nextSearchNanos; // used by one thread only
+  private boolean lossReported; // used by one thread only
+  private long allOrNoneUpNanos; // used by one thread only
   private long disconnectedNanos; // used by one thread only
 
   /**
@@ -55,6 +64,7 @@ final class SubscriptionWatch {
 
   void start(ScheduledExecutorService scheduler) {
     nextSearchNanos = System.nanoTime() + subscription.partitionSearchInterval().toNanos();
+    allOrNoneUpNanos = System.nanoTime();
     checking =
         scheduler.scheduleWithFixedDelay(
             this::checkConnectionsAndPartitions, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
@@ -70,6 +80,19 @@ final class SubscriptionWatch {
 
   boolean isConnected() {
     return connected;
+  }
+
+  Optional<Health.Finding> finding() {
+    List<String> names = unavailable;
+    return names.stream()
+        .findFirst()
+        .map(
+            first ->
+                new Health.Finding(
+                    "partition-unavailable",
+                    first,
+                    "no connection to " + String.join(", ", names) + ", although a broker answers",
+                    "check the broker that owns it, and look for errors of Pulsar's client in the log"));
   }
 
   private void checkConnectionsAndPartitions() {
@@ -92,7 +115,8 @@ final class SubscriptionWatch {
 
   /** Checks all connections. Returns false if Pulsar's client has closed a consumer. */
   private boolean checkConnections(long now) {
-    boolean all = true;
+    List<String> down = new ArrayList<>();
+    boolean any = false;
     String lost = null;
     for (PartitionConsumer each : partitions.all()) {
       String reason = each.checkConnection(now);
@@ -102,19 +126,33 @@ final class SubscriptionWatch {
         onClosed.accept(closeReason);
         return false;
       }
-      all &= each.isUp();
+      if (each.isUp()) {
+        any |= !each.isRetryTopic();
+      } else {
+        down.add(each.topic());
+      }
     }
+    boolean all = down.isEmpty();
+    if (all || !any) {
+      allOrNoneUpNanos = now;
+    }
+    boolean partly = now - allOrNoneUpNanos >= PARTIAL_OUTAGE_AFTER_NANOS;
+    unavailable = partly ? down : List.of();
     if (connected && (lost != null || !all)) {
       connected = false;
       disconnectedNanos = now;
+    }
+    if (!partly && !lossReported && (lost != null || !all)) {
+      lossReported = true;
       listener.disconnected(lost == null ? "connection lost" : lost);
     }
     if (!connected && !all && now - disconnectedNanos >= ASK_BROKER_AFTER_NANOS) {
       disconnectedNanos = now;
       findOutWhyReconnectingFails();
     }
-    if (!connected && all) {
-      connected = true;
+    if ((!connected && all) || (lossReported && partly)) {
+      connected = all;
+      lossReported = false;
       listener.reconnected();
     }
     return true;

@@ -95,6 +95,19 @@ final class AdminAccessTest {
   }
 
   @Test
+  void brokerThatFailsAfterARedirect_isNamed(PulsarNode node) throws Exception {
+    try (AdminServer admin = AdminServer.start();
+        AdminServer owner = AdminServer.start()) {
+      admin.redirectTo(owner.url());
+      owner.answer(503, "{}");
+
+      assertExplains(
+          BrokerFixture.builder(node.serviceUrl()).adminUrl(admin.url()),
+          "status 503, after a redirect to " + URI.create(owner.url()).getAuthority());
+    }
+  }
+
+  @Test
   void unknownAuthority_isNamed(PulsarNode node) throws Exception {
     try (AdminServer admin = AdminServer.startWithTls(AUTHORITY)) {
       assertExplains(builder(node, admin), "not signed by a trusted authority");

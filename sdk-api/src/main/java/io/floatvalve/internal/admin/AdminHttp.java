@@ -146,19 +146,20 @@ public final class AdminHttp {
   }
 
   private CompletableFuture<String> request(String method, String path, int expectedStatus) {
-    AtomicReference<CompletableFuture<?>> currentRequest = new AtomicReference<>();
+    AtomicReference<Sent> currentRequest = new AtomicReference<>();
     return CompletableFuture.completedFuture(URI.create(base + path))
         .thenCompose(target -> send(method, target, secret(), MAX_REDIRECTS, currentRequest))
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
         .handle(
             (response, error) -> {
+              Sent last = currentRequest.get();
+              String where = last == null ? "" : last.describeRedirect();
               if (error != null) {
-                CompletableFuture<?> pending = currentRequest.get();
-                boolean unused = pending != null && pending.cancel(true);
-                throw failure(method, path, describe(error));
+                boolean unused = last != null && last.response().cancel(true);
+                throw failure(method, path, describe(error) + where);
               }
               if (response.statusCode() != expectedStatus) {
-                throw failure(method, path, describe(response.statusCode()));
+                throw failure(method, path, describe(response.statusCode()) + where);
               }
               return response.body();
             });
@@ -205,7 +206,7 @@ public final class AdminHttp {
       URI target,
       String secret,
       int redirects,
-      AtomicReference<CompletableFuture<?>> currentRequest) {
+      AtomicReference<Sent> currentRequest) {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(target)
             .method(method, HttpRequest.BodyPublishers.noBody())
@@ -216,7 +217,7 @@ public final class AdminHttp {
     }
     CompletableFuture<HttpResponse<String>> sent =
         client().sendAsync(request.build(), info -> new LimitedBody());
-    currentRequest.set(sent);
+    currentRequest.set(new Sent(target, redirects < MAX_REDIRECTS, sent));
     return sent.thenCompose(
         response -> {
           boolean redirected = REDIRECT_CODES.contains(response.statusCode());
@@ -261,6 +262,13 @@ public final class AdminHttp {
   private static int port(URI uri) {
     boolean tls = "https".equals(uri.getScheme());
     return uri.getPort() >= 0 ? uri.getPort() : tls ? 443 : 80;
+  }
+
+  private record Sent(URI target, boolean redirected, CompletableFuture<?> response) {
+    /** Names only the host and the port, because the rest of the address can contain a secret. */
+    String describeRedirect() {
+      return redirected ? ", after a redirect to " + target.getHost() + ":" + port(target) : "";
+    }
   }
 
   /** A failure whose message contains no secret. */
