@@ -1,0 +1,80 @@
+package io.floatvalve.load.setups;
+
+import static io.floatvalve.load.setups.Interruptions.Kind.CUT;
+import static io.floatvalve.load.setups.Interruptions.Kind.PAUSE;
+import static io.floatvalve.load.setups.Interruptions.Kind.RESTART;
+import static io.floatvalve.load.setups.RabbitSetup.RETRY;
+import static io.floatvalve.load.setups.RabbitSetup.SOURCE;
+
+import io.floatvalve.load.setups.RabbitDeliveries.End;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message that the broker has dropped because of the policy.
+ *
+ * @param reason the broker's word: {@code expired}, {@code maxlen} or {@code delivery_limit}
+ * @param nanos the time at which a plain client learned of it
+ */
+record RabbitDrop(int number, String queue, String reason, long nanos) {
+  /** Allows for the way of the dropped message to the plain client. */
+  private static final Duration NOTICE = Duration.ofSeconds(1);
+
+  /**
+   * Returns why a plain client would have lost the message too, or null if Floatvalve has lost it.
+   *
+   * @param ends how the deliveries of the message from this queue have ended
+   */
+  @Nullable String excuse(List<End> ends, RabbitSetup setup, Interruptions interruptions) {
+    return switch (reason) {
+      case "delivery_limit" -> excuseRequeues(ends, setup.deliveryLimit(), interruptions);
+      case "expired" ->
+          excuseWaiting(ends, Objects.requireNonNullElse(setup.ttl(), 0), interruptions);
+      case "maxlen" -> excuseWaiting(ends, 0, interruptions);
+      default -> null;
+    };
+  }
+
+  private @Nullable String excuseRequeues(
+      List<End> ends, @Nullable Integer limit, Interruptions interruptions) {
+    if (limit == null || ends.contains(End.REQUEUED)) {
+      return null;
+    }
+    if (!queue.equals(SOURCE)) {
+      return interruptions.count(Long.MIN_VALUE, nanos, CUT) > limit ? "by cuts" : null;
+    }
+    // A plain client requeues once for each connection: at its end, or at a consumer timeout, after
+    // which it does not subscribe again.
+    long requeues = interruptions.count(Long.MIN_VALUE, nanos, CUT, RESTART);
+    if (last(ends) == End.CONSUMER_TIMEOUT) {
+      requeues++;
+    }
+    return requeues > limit ? "by one requeue for each connection" : null;
+  }
+
+  /** A TTL and a length limit only drop messages that are ready. */
+  private @Nullable String excuseWaiting(List<End> ends, int millis, Interruptions interruptions) {
+    return switch (last(ends)) {
+      case REQUEUED -> null;
+      case APPLICATION_CLOSED -> "after close()";
+      case CONNECTION_CUT -> "after a cut";
+      case CONSUMER_TIMEOUT -> queue.equals(SOURCE) ? "after a consumer timeout" : null;
+      case ACKNOWLEDGED -> {
+        if (!queue.equals(RETRY)) {
+          yield "before its delivery";
+        }
+        long since = nanos - NOTICE.plusMillis(millis).toNanos();
+        yield interruptions.count(since, nanos, CUT, RESTART, PAUSE) > 0
+            ? "while no consumer ran"
+            : null;
+      }
+    };
+  }
+
+  /** A message that was never delivered is like the copy of one that was acknowledged. */
+  private static End last(List<End> ends) {
+    return ends.isEmpty() ? End.ACKNOWLEDGED : ends.get(ends.size() - 1);
+  }
+}

@@ -1,0 +1,116 @@
+package io.floatvalve.load.setups;
+
+import static io.floatvalve.load.setups.RabbitSetup.DEAD;
+import static io.floatvalve.load.setups.RabbitSetup.DROPPED;
+import static io.floatvalve.load.setups.RabbitSetup.RETRY;
+import static io.floatvalve.load.setups.RabbitSetup.SOURCE;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
+
+/** The amqp-client of an episode. No fault and no missing permission affects it. */
+final class RabbitPlainClient implements AutoCloseable {
+  private static final Duration HANDLING = Duration.ofMillis(100);
+
+  private final Connection connection;
+  private final Ledger ledger;
+  private final List<RabbitDrop> drops = new CopyOnWriteArrayList<>();
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private volatile boolean draining;
+
+  RabbitPlainClient(String uri, Ledger ledger) throws Exception {
+    this.ledger = ledger;
+    ConnectionFactory factory = new ConnectionFactory();
+    factory.setUri(uri);
+    factory.setAutomaticRecoveryEnabled(false);
+    factory.setChannelRpcTimeout(60_000);
+    connection = factory.newConnection(threads);
+  }
+
+  void declareQueues(RabbitSetup setup) throws IOException {
+    Channel channel = connection.createChannel();
+    channel.queueDeclare(DROPPED, false, true, false, Map.of());
+    channel.queueBind(DROPPED, "amq.fanout", "");
+    channel.basicConsume(
+        DROPPED, true, (tag, got) -> dropped(got.getBody(), got.getProperties()), tag -> {});
+    Map<String, Object> arguments = new HashMap<>(Map.of("x-queue-type", setup.queueType()));
+    if (setup.failureQueuesExist()) {
+      channel.queueDeclare(RETRY, true, false, false, arguments);
+      channel.queueDeclare(DEAD, true, false, false, arguments);
+    }
+    if (setup.singleActive()) {
+      arguments.put("x-single-active-consumer", true);
+    }
+    if (setup.plainDeclares()) {
+      channel.queueDeclare(SOURCE, true, false, false, arguments);
+    }
+  }
+
+  private void dropped(byte[] payload, AMQP.BasicProperties properties) {
+    drops.add(
+        new RabbitDrop(
+            Ledger.number(payload),
+            String.valueOf(headers(properties).get("x-first-death-queue")),
+            String.valueOf(headers(properties).get("x-first-death-reason")),
+            System.nanoTime()));
+  }
+
+  List<RabbitDrop> drops() {
+    return List.copyOf(drops);
+  }
+
+  /** Starts a consumer of the source that never fails. */
+  void consumeBeside() throws IOException {
+    Channel channel = connection.createChannel();
+    channel.basicQos(2);
+    channel.basicConsume(
+        SOURCE,
+        (tag, got) -> {
+          LockSupport.parkNanos(draining ? 0 : HANDLING.toNanos());
+          ledger.found("a plain consumer", got.getBody(), headers(got.getProperties()));
+          channel.basicAck(got.getEnvelope().getDeliveryTag(), false);
+        },
+        tag -> {});
+  }
+
+  /** Starts to record all messages of a queue, if it exists. */
+  void drain(String queue) throws IOException {
+    draining = true;
+    try {
+      connection
+          .createChannel()
+          .basicConsume(
+              queue,
+              true,
+              (tag, got) -> ledger.found(queue, got.getBody(), headers(got.getProperties())),
+              tag -> {});
+    } catch (IOException e) {
+      if (!String.valueOf(e.getCause()).contains("NOT_FOUND")) {
+        throw e;
+      }
+      ledger.count("ends without " + queue);
+    }
+  }
+
+  private static Map<String, Object> headers(AMQP.BasicProperties properties) {
+    return Objects.requireNonNullElse(properties.getHeaders(), Map.of());
+  }
+
+  @Override
+  public void close() {
+    connection.abort(10_000);
+    threads.shutdown();
+  }
+}
