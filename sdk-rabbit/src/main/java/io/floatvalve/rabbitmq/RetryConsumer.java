@@ -42,6 +42,7 @@ final class RetryConsumer implements RetryChannel.Listener {
   private int prefetch; // 0 if there is no consumer
   private boolean changing;
   private int failures;
+  private long receivedCount;
   private boolean deleted;
   private boolean nodeWasDown;
   private boolean stopped;
@@ -187,6 +188,7 @@ final class RetryConsumer implements RetryChannel.Listener {
       } else {
         timedOut.received(message);
         buffer.add(message);
+        receivedCount++;
         prefetches.received(message.bytes, buffer.bytes());
       }
       advance();
@@ -288,6 +290,25 @@ final class RetryConsumer implements RetryChannel.Listener {
         && !changing
         && 10 * channel.usedPrefetch() >= 9 * prefetch
         && prefetches.next(prefetch, buffer.size(), buffer.bytes()) <= prefetch;
+  }
+
+  /**
+   * Returns how many more messages can arrive at once. It is unlimited if waiting would not help.
+   */
+  int unusedPrefetch() {
+    if (stopped || channel == null) {
+      return RetryWindow.UNLIMITED;
+    }
+    if (changing) {
+      return 0;
+    }
+    return prefetches.next(prefetch, buffer.size(), buffer.bytes()) > prefetch
+        ? prefetch - channel.usedPrefetch()
+        : RetryWindow.UNLIMITED;
+  }
+
+  long receivedCount() {
+    return receivedCount;
   }
 
   boolean isForeign() {

@@ -13,12 +13,14 @@ final class RetryRouter {
   private final RetryQueue queue;
   private final @Nullable String source;
   private final CopySender copies;
+  private final RetryWindow window;
   private volatile boolean closing;
 
-  RetryRouter(RetryQueue queue, @Nullable String source, CopySender copies) {
+  RetryRouter(RetryQueue queue, @Nullable String source, CopySender copies, RetryWindow window) {
     this.queue = queue;
     this.source = source;
     this.copies = copies;
+    this.window = window;
   }
 
   void consumerCloses() {
@@ -38,7 +40,7 @@ final class RetryRouter {
   }
 
   private void toRetryQueue(BasicProperties retry, byte[] body, CopyListener done) {
-    copies.send("", queue.name(), retry, body, done);
+    window.send(confirm -> copies.send("", queue.name(), retry, body, confirm), done);
   }
 
   private void toSource(String name, BasicProperties retry, byte[] body, CopyListener done) {

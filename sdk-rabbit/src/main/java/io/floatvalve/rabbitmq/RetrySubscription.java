@@ -19,11 +19,13 @@ final class RetrySubscription implements AckWriter.AckSource {
   private static final long SECOND = 1_000_000_000L;
   private static final long CLOSE_NANOS = 30 * SECOND;
   private static final long FINDING_NANOS = 10 * SECOND;
+  private static final long WINDOW_CHECK_NANOS = SECOND / 100;
   private static final int MAX_PASSED_PER_SECOND = 250;
 
   private final AmqpConnection connection;
   private final RetryQueue queue;
   private final CopySender copies;
+  private final RetryWindow window = new RetryWindow(this::start);
   private final RetryRouter router;
   private final ReceiveNotifier notifier;
   private final AckWriter timer;
@@ -61,7 +63,7 @@ final class RetrySubscription implements AckWriter.AckSource {
     this.notifier = notifier;
     this.timer = connection.ackWriter();
     this.prefetches = new RetryPrefetch(maxBytes);
-    this.router = new RetryRouter(queue, queues.sourceForRetries(), copies);
+    this.router = new RetryRouter(queue, queues.sourceForRetries(), copies, window);
     this.mover = new RetryMover(queue.name(), buffer, router, this::runSoon);
     this.consumer =
         new RetryConsumer(
@@ -142,8 +144,12 @@ final class RetrySubscription implements AckWriter.AckSource {
     boolean newlyReady;
     synchronized (buffer) {
       newlyReady = !closed && run(timer.now());
+      if (window.update(consumer.unusedPrefetch(), consumer.receivedCount())) {
+        nextRunNanos = Math.min(nextRunNanos, timer.now() + WINDOW_CHECK_NANOS);
+      }
       buffer.notifyAll();
     }
+    window.sendWaiting();
     if (newlyReady) {
       notifier.messageAvailable();
     }
@@ -297,6 +303,7 @@ final class RetrySubscription implements AckWriter.AckSource {
     }
     timer.remove(this);
     copies.close();
+    window.disable(); // the closed sender reports the waiting copies as failed
     return closer;
   }
 

@@ -137,6 +137,15 @@ class RetryPoliciesTest {
         .doesNotHaveDuplicates();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void burstOfFailures_doesNotOverflowTheRetryQueue(String type) throws Exception {
+    String queue = queue("burst", type, 200);
+    fixture.declare(queue + ".retry", type, Map.of("x-max-length", 40));
+    failOnce(consumer(queue).prefetch(200), Duration.ofSeconds(1));
+    awaitRetried(200);
+  }
+
   @Test
   void lossOfTheSourceChannel_requeuesNoRetry() throws Exception {
     String queue = queue("lost", "classic", 20);
