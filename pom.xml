@@ -30,6 +30,7 @@
     <module>sdk-rabbit</module>
     <module>sdk-pulsar</module>
     <module>sdk-spring</module>
+    <module>cli</module>
     <module>testing/published</module>
     <module>testing/compatibility</module>
     <module>testing/load</module>
@@ -147,6 +148,11 @@
       <dependency>
         <groupId>io.floatvalve</groupId>
         <artifactId>floatvalve-spring-boot-starter</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.floatvalve</groupId>
+        <artifactId>floatvalve-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The scripts ./demo and examples/run use this POM to get the libraries of the programs that they
+<!-- The scripts ./demo, ./floatvalve and examples/run use this POM to get the libraries of the programs that they
      compile. It is not a module of the build. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
@@ -70,6 +70,15 @@
         <dependency>
           <groupId>org.awaitility</groupId>
           <artifactId>awaitility</artifactId>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>cli</id>
+      <dependencies>
+        <dependency>
+          <groupId>info.picocli</groupId>
+          <artifactId>picocli</artifactId>
         </dependency>
       </dependencies>
     </profile>

@@ -1,0 +1,97 @@
+package io.floatvalve.cli;
+
+import io.floatvalve.Event;
+import io.floatvalve.Messaging;
+import io.floatvalve.pulsar.PulsarMessaging;
+import io.floatvalve.rabbitmq.RabbitMessaging;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** A mixin for the first parameter of a subcommand: the address of a broker. */
+final class BrokerOptions {
+  private static final String USERNAME = "FLOATVALVE_USERNAME";
+  private static final String PASSWORD = "FLOATVALVE_PASSWORD";
+  private static final String TOKEN = "FLOATVALVE_TOKEN";
+  private static final String CONNECTION_NAME = "floatvalve-cli";
+
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec command = CommandSpec.create();
+
+  @Parameters(
+      index = "0",
+      paramLabel = "URI",
+      description = {
+        "amqp[s]://host/vhost or pulsar[+ssl]://host:port. Credentials come from the environment: "
+            + USERNAME
+            + " and "
+            + PASSWORD
+            + " for RabbitMQ, "
+            + TOKEN
+            + " for Pulsar."
+      })
+  private String uri = "";
+
+  boolean isPulsar() {
+    return uri.matches("(?is)pulsar(\\+ssl)?://.*");
+  }
+
+  /** Connects in the background. Returns a {@link RabbitMessaging} or {@link PulsarMessaging}. */
+  Messaging open() {
+    return open(event -> {});
+  }
+
+  Messaging open(Consumer<Event> listener) {
+    try {
+      return isPulsar() ? openPulsar(listener) : openRabbit(listener);
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(command.commandLine(), String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /** Returns the token for Pulsar, or an empty string. */
+  String token() {
+    return variable(TOKEN).strip();
+  }
+
+  private Messaging openPulsar(Consumer<Event> listener) {
+    PulsarMessaging.Builder builder = PulsarMessaging.builder().serviceUrl(uri);
+    if (!token().isEmpty()) {
+      builder.token(this::token);
+    }
+    return builder.name(CONNECTION_NAME).onEvent(listener).build();
+  }
+
+  private Messaging openRabbit(Consumer<Event> listener) {
+    if (!uri.matches("(?is)amqps?://.*")) {
+      throw new IllegalArgumentException(
+          "The URI must start with amqp://, amqps://, pulsar:// or pulsar+ssl://");
+    }
+    if (variable(USERNAME).isEmpty() != variable(PASSWORD).isEmpty()) {
+      throw new IllegalArgumentException("Set both " + USERNAME + " and " + PASSWORD + ", or none");
+    }
+    RabbitMessaging.Builder builder = RabbitMessaging.builder().uri(uri);
+    if (!variable(USERNAME).isEmpty()) {
+      builder.credentials(variable(USERNAME), variable(PASSWORD));
+    }
+    return builder.name(CONNECTION_NAME).onEvent(listener).build();
+  }
+
+  private String variable(String name) {
+    return Main.environment(command).getOrDefault(name, "");
+  }
+
+  /** Hides the credentials of URIs and of the environment. Errors of picocli repeat arguments. */
+  static String withoutSecrets(String text, Map<String, String> environment) {
+    String hidden = text.replaceAll("(?s)(://|(?<=')[^\\s':]+:(?!//)).*@", "$1***@");
+    for (String name : List.of(PASSWORD, TOKEN)) {
+      String secret = environment.getOrDefault(name, "").strip();
+      hidden = secret.isEmpty() ? hidden : hidden.replace(secret, "***");
+    }
+    return hidden;
+  }
+}
