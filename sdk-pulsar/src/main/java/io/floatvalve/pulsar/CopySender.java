@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pulsar.client.api.CompressionType;
 import org.apache.pulsar.client.api.Message;
+import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.ProducerBuilder;
 import org.apache.pulsar.client.api.PulsarClient;
@@ -98,7 +99,7 @@ final class CopySender {
    * Sends a copy. The result completes when the broker has confirmed the copy, and fails after the
    * timeout.
    */
-  CompletableFuture<Void> send(ReceivedMessage original, ReceiveLink.CopyDetails copy) {
+  CompletableFuture<MessageId> send(ReceivedMessage original, ReceiveLink.CopyDetails copy) {
     CompletableFuture<Boolean> ready =
         copy.deadLetter() ? prepareDeadLetterTopic() : CompletableFuture.completedFuture(true);
     return ready
@@ -107,9 +108,9 @@ final class CopySender {
   }
 
   /** Only the producer knows whether a compressed copy exceeds the broker's limit. */
-  private CompletableFuture<Void> sendWholeOrInChunks(
+  private CompletableFuture<MessageId> sendWholeOrInChunks(
       ReceivedMessage original, ReceiveLink.CopyDetails copy, boolean maySubscribe) {
-    Function<Boolean, CompletableFuture<Void>> sending =
+    Function<Boolean, CompletableFuture<MessageId>> sending =
         chunks -> {
           Target target = target(topicOf(original, copy), original, maySubscribe, chunks);
           return producer(target, original)
@@ -156,7 +157,7 @@ final class CopySender {
         topic, original.partition().topic(), List.of(schema), keys, maySubscribe, chunks);
   }
 
-  private CompletableFuture<Void> send(
+  private CompletableFuture<MessageId> send(
       Producer<byte[]> producer,
       Target target,
       ReceivedMessage original,
@@ -173,7 +174,7 @@ final class CopySender {
         .handle(
             (id, failure) -> {
               if (failure == null) {
-                return null;
+                return id;
               }
               Throwable cause = Failures.cause(failure);
               switch (Failures.sendFailure(cause)) {

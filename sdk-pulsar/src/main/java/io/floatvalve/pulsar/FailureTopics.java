@@ -32,6 +32,7 @@ final class FailureTopics {
   private final Partitions partitions;
   private final CopySender copies;
   private final ExpiryPolicies policies;
+  private final DeletedRetries deleted = new DeletedRetries();
   private final List<String> restrictions = new ArrayList<>(); // not changed after `open`
   private boolean storesRetries; // not changed after `open`
   private volatile CompletableFuture<Void> policiesRead = CompletableFuture.completedFuture(null);
@@ -154,6 +155,7 @@ final class FailureTopics {
   /** Follows changes on the broker. Called by one thread. Does not wait. */
   @SuppressWarnings("FutureReturnValueIgnored") // the next refresh repeats what has failed
   void refreshIfDue(long now) {
+    deleted.check(partitions.all(), now);
     if (now - refreshedNanos
         < Math.min(REFRESH_NANOS, subscription.partitionSearchInterval().toNanos())) {
       return;
@@ -187,12 +189,19 @@ final class FailureTopics {
   }
 
   private CompletableFuture<Void> send(ReceivedMessage original, CopyDetails copy) {
-    return !copy.deadLetter()
-            && policies.deletesRetry(subscription.retryTopicOf(original), copy.delay())
-        ? CompletableFuture.failedFuture(
-            new CopyRefusal(
-                "the message TTL ends before the retry is due. Set the topic's TTL to 0"))
-        : copies.send(original, copy);
+    if (copy.deadLetter()) {
+      return copies.send(original, copy).thenAccept(id -> {});
+    }
+    String topic = subscription.retryTopicOf(original);
+    long now = System.nanoTime();
+    if (policies.deletesRetry(topic, copy.delay()) || deleted.threatens(topic, copy.delay(), now)) {
+      return CompletableFuture.failedFuture(
+          new CopyRefusal(
+              "the message TTL ends before the retry is due. Set the topic's TTL to 0"));
+    }
+    return copies
+        .send(original, copy)
+        .thenAccept(id -> deleted.watch(topic, id, copy.delay(), now));
   }
 
   private void reportFailure(
@@ -217,6 +226,7 @@ final class FailureTopics {
 
   List<Health.Finding> findings() {
     List<Health.Finding> all = new ArrayList<>(policies.findings());
+    all.addAll(deleted.findings(System.nanoTime()));
     for (Map.Entry<String, String> unread : whyRetriesAreUnread.entrySet()) {
       all.add(
           new Health.Finding(

@@ -577,6 +577,13 @@ final class PartitionConsumer {
     return received.get();
   }
 
+  /** See {@link ResizableReceiveQueue#markDeletePosition}. */
+  CompletableFuture<MessageIdAdv> markDeletePosition() {
+    return queue instanceof ResizableReceiveQueue q && isUp()
+        ? q.markDeletePosition()
+        : CompletableFuture.failedFuture(new IllegalStateException("the position is unknown"));
+  }
+
   int partlyAcked() {
     return batches.countPartlyAckedBatches();
   }

@@ -3,9 +3,12 @@ package io.floatvalve.pulsar;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
+import java.lang.reflect.Field;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.pulsar.client.api.Consumer;
@@ -220,6 +223,30 @@ final class ResizableReceiveQueue implements ReceiveQueue {
     } catch (RejectedExecutionException e) {
       LOG.debug("the client is closed; no more messages arrive", e);
     } catch (Throwable e) {
+      throw unexpected(e);
+    }
+  }
+
+  /**
+   * Requests the position up to which all messages of the subscription are acknowledged or deleted.
+   * The result fails if this version of the client or of the broker does not show it.
+   */
+  CompletableFuture<MessageIdAdv> markDeletePosition() {
+    try {
+      Object answer =
+          methods().consumer.getMethod("internalGetLastMessageIdAsync").invoke(consumer);
+      return ((CompletableFuture<?>) answer).thenApply(ResizableReceiveQueue::positionIn);
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private static MessageIdAdv positionIn(Object answer) {
+    try {
+      Field position = answer.getClass().getDeclaredField("markDeletePosition");
+      position.setAccessible(true);
+      return (MessageIdAdv) Objects.requireNonNull(position.get(answer));
+    } catch (ReflectiveOperationException e) {
       throw unexpected(e);
     }
   }

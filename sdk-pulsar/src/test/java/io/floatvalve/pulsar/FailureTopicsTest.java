@@ -12,6 +12,7 @@ import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarTokens;
+import io.floatvalve.testkit.Readings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -247,6 +248,30 @@ final class FailureTopicsTest {
     await()
         .atMost(TIMEOUT)
         .until(() -> node.rest().send("GET", path(dead) + "/subscriptions", "").contains("\"s\""));
+  }
+
+  /** The request runs the broker's check of the TTL, which is otherwise due every five minutes. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void expiredRetry_isNoticedWithoutTheAdminApi(boolean partitioned) throws Exception {
+    if (partitioned) {
+      node.rest().createPartitionedTopic(retries, 1);
+    }
+    String stored = partitioned ? retries + "-partition-0" : retries;
+    var consumer = consumer().retryDelays(Duration.ofSeconds(50)).pull();
+    sendAndReceive(consumer).retry();
+    awaitBacklog(stored, 1);
+    await()
+        .during(Duration.ofSeconds(2))
+        .atMost(TIMEOUT)
+        .until(() -> !Readings.findings(messaging).contains("harmful-policy"));
+
+    node.rest().send("POST", path(stored) + "/subscription/s/expireMessages/1", "");
+
+    BrokerFixture.awaitFinding(messaging, "harmful-policy", retries, "before they were due");
+    sendAndReceive(consumer).retry();
+    BrokerFixture.awaitFinding(messaging, "retries-in-process", retries, "TTL");
+    assertThat(BrokerFixture.backlog(node, stored)).isZero();
   }
 
   @Test
