@@ -70,6 +70,11 @@ final class Ledger {
     if (!headersKept || !Arrays.equals(payload, payload(number))) {
       changed.set(number);
     }
+    account(what, number);
+  }
+
+  /** Records the outcome of a message whose content the caller has compared. */
+  synchronized void account(String what, int number) {
     count(accounted.get(number) ? "duplicates" : what);
     accounted.set(number);
   }

@@ -50,9 +50,9 @@ public final class SetupsCommand implements Callable<Integer> {
   }
 
   private SetupBroker startBroker() throws Exception {
-    if (broker == BrokerType.RABBIT) {
-      return new RabbitSetupBroker();
-    }
-    throw new UnsupportedOperationException("There are no set-ups for " + broker);
+    return switch (broker) {
+      case RABBIT -> new RabbitSetupBroker();
+      case PULSAR -> new PulsarSetupBroker(seed, parallel);
+    };
   }
 }

@@ -1,0 +1,164 @@
+package io.floatvalve.load.setups;
+
+import io.floatvalve.testkit.PulsarRest;
+import io.floatvalve.testkit.PulsarStats;
+import io.floatvalve.testkit.PulsarTokens;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** What an operator does to the namespace of an episode. */
+final class PulsarNamespace {
+  static final String SUBSCRIPTION = "billing";
+  private static final Pattern TOPIC = Pattern.compile("persistent://[^\"]+/orders[^\"]*");
+  private static final String PRODUCE = "[\"produce\"]";
+  private static final String PRODUCE_AND_CONSUME = "[\"produce\",\"consume\"]";
+
+  final String source;
+  final String deadLetters;
+  final String role;
+  private final String name;
+  private final PulsarRest rest;
+  private final PulsarSetup setup;
+
+  PulsarNamespace(String episode, PulsarRest rest, PulsarSetup setup) {
+    this.name = "public/" + episode;
+    this.rest = rest;
+    this.setup = setup;
+    source = "persistent://" + name + "/orders";
+    deadLetters = source + "-dead";
+    role = setup.access == PulsarSetup.Access.SUPERUSER ? PulsarTokens.ROOT : episode;
+  }
+
+  void create() {
+    rest.createNamespace(name);
+    setPolicies();
+    createTopic(source, setup.partitions);
+    if (setup.creation == PulsarSetup.Creation.OFF_WITH_PREPARED_TOPICS) {
+      createTopic(source + "-" + SUBSCRIPTION + "-RETRY", 0);
+      createTopic(deadLetters, 0);
+    }
+    switch (setup.access) {
+      case SUPERUSER -> {}
+      case NAMESPACE -> set("permissions/" + role, PRODUCE_AND_CONSUME);
+      case CONSUME_ONLY -> {
+        set("permissions/" + role, "[\"consume\"]");
+        grant(source, PRODUCE);
+      }
+      case TOPIC_ONLY -> grant(source, PRODUCE_AND_CONSUME);
+    }
+  }
+
+  private void setPolicies() {
+    if (setup.ttlSeconds > 0) {
+      set("messageTTL", Integer.toString(setup.ttlSeconds));
+    }
+    if (setup.delays != null) {
+      set(
+          "delayedDelivery",
+          setup.delays == PulsarSetup.Delays.OFF
+              ? "{\"active\":false,\"tickTime\":1000}"
+              : "{\"active\":true,\"tickTime\":1000,\"maxDeliveryDelayInMillis\":100}");
+    }
+    if (setup.quota != null) {
+      set("backlogQuota", "{\"limitSize\":2000,\"policy\":\"" + setup.quota + "\"}");
+    }
+    if (setup.creation != null) {
+      set(
+          "autoTopicCreation",
+          setup.creation == PulsarSetup.Creation.PARTITIONED
+              ? "{\"allowAutoTopicCreation\":true,\"topicType\":\"partitioned\",\"defaultNumPartitions\":2}"
+              : "{\"allowAutoTopicCreation\":false}");
+    }
+    if (setup.compatibility != null) {
+      setCompatibility(setup.compatibility);
+    }
+    if (setup.oneSubscriptionType) {
+      set("subscriptionTypesEnabled", "[\"" + setup.type + "\"]");
+    }
+  }
+
+  void allowSchemaUpdates(boolean allow) {
+    set("isAllowAutoUpdateSchema", Boolean.toString(allow));
+  }
+
+  void removeQuota() {
+    rest.send("DELETE", "namespaces/" + name + "/backlogQuota", "");
+  }
+
+  /** Follows the manual's advice for refused dead letters. */
+  void acceptDeadLetters() {
+    if (topics(true).isEmpty()) {
+      createTopic(deadLetters, 0);
+    }
+    grant(deadLetters, PRODUCE);
+    setCompatibility("ALWAYS_COMPATIBLE");
+    allowSchemaUpdates(true);
+  }
+
+  void unload() {
+    topics().forEach(rest::unloadTopic);
+  }
+
+  void resetCursor() {
+    rest.send("POST", path(source) + "/subscription/" + SUBSCRIPTION + "/resetcursor/0", "");
+  }
+
+  /** Runs the broker's check of the TTL, which is otherwise due once a minute at most. */
+  void expireMessages() {
+    for (String topic : topics()) {
+      try {
+        rest.send(
+            "POST",
+            path(topic) + "/subscription/" + SUBSCRIPTION + "/expireMessages/" + setup.ttlSeconds,
+            "");
+      } catch (IllegalStateException e) {
+        // The broker answers with an error if no message is old enough.
+      }
+    }
+  }
+
+  /** Returns the partitions of the dead-letter topic, or those of the other topics. */
+  List<String> topics(boolean ofDeadLetters) {
+    return topics().stream()
+        .filter(topic -> topic.startsWith(deadLetters) == ofDeadLetters)
+        .toList();
+  }
+
+  private List<String> topics() {
+    String json = rest.send("GET", "persistent/" + name, "");
+    return TOPIC.matcher(json).results().map(found -> found.group()).toList();
+  }
+
+  /** Returns the number of entries that the subscription keeps; 0 if there is no subscription. */
+  long backlog(String topic) {
+    PulsarStats stats = rest.topicStats(topic);
+    return stats.has("subscriptions", SUBSCRIPTION)
+        ? stats.number("subscriptions", SUBSCRIPTION, "msgBacklog")
+        : 0;
+  }
+
+  private void createTopic(String topic, int partitions) {
+    if (partitions > 0) {
+      rest.createPartitionedTopic(topic, partitions);
+    } else {
+      rest.createTopic(topic);
+    }
+    rest.createSubscriptionFromFirst(topic, SUBSCRIPTION);
+  }
+
+  private void setCompatibility(String strategy) {
+    rest.send("PUT", "namespaces/" + name + "/schemaCompatibilityStrategy", '"' + strategy + '"');
+  }
+
+  private void grant(String topic, String actions) {
+    rest.send("POST", path(topic) + "/permissions/" + role, actions);
+  }
+
+  private void set(String policy, String json) {
+    rest.send("POST", "namespaces/" + name + "/" + policy, json);
+  }
+
+  private static String path(String topic) {
+    return topic.replace(":/", "");
+  }
+}

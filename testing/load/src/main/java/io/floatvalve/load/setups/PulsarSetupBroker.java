@@ -1,0 +1,48 @@
+package io.floatvalve.load.setups;
+
+import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.PulsarTokens;
+import io.floatvalve.testkit.PulsarWithProxies;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.pulsar.client.api.PulsarClient;
+
+/** A Pulsar broker on which each episode has its own namespace, role and proxy. */
+final class PulsarSetupBroker implements SetupBroker {
+  private final PulsarWithProxies broker;
+  private final PulsarClient plain;
+
+  /** The two lowest bits of the seed switch off features that a namespace cannot change. */
+  PulsarSetupBroker(long seed, int parallel) throws IOException {
+    List<String> settings = new ArrayList<>();
+    settings.add("subscriptionRedeliveryTrackerEnabled=" + ((seed & 1) == 0));
+    settings.add("acknowledgmentAtBatchIndexLevelEnabled=" + ((seed & 2) == 0));
+    System.out.println("Broker: " + String.join(", ", settings));
+    settings.addAll(PulsarTokens.settings());
+    settings.add("anonymousUserRole=" + PulsarTokens.ROOT); // the operator and the plain clients
+    settings.add("backlogQuotaCheckIntervalInSeconds=1");
+    settings.add("numHttpServerThreads=" + (8 + 2 * parallel)); // the broker also calls itself
+    broker = PulsarWithProxies.start(parallel, settings, List.of("-Xmx1g"));
+    plain = PulsarClient.builder().serviceUrl(broker.node().serviceUrl()).build();
+  }
+
+  @Override
+  public void runEpisode(String name, Draw draw, Ledger ledger) throws Exception {
+    FaultProxy proxy = broker.borrowProxy();
+    try {
+      new PulsarEpisode(name, draw, ledger, broker.node().rest(), plain, proxy)
+          .run(broker.node().adminUrl());
+    } finally {
+      broker.returnProxy(proxy);
+    }
+  }
+
+  @Override
+  public void close() {
+    try (broker) {
+      plain.closeAsync().orTimeout(1, TimeUnit.MINUTES).join();
+    }
+  }
+}

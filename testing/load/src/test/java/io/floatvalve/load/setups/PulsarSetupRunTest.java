@@ -1,0 +1,33 @@
+package io.floatvalve.load.setups;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.testkit.NeedsPulsar;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+final class PulsarSetupRunTest {
+  private static final long SEED = 1;
+  private static final List<Integer> EPISODES = List.of(4, 13, 45, 94);
+
+  @Test
+  @Tag("slow")
+  @Timeout(300)
+  @NeedsPulsar(ownProcess = true)
+  void nothingIsLostOrChanged_onDrawnPulsarSetups() throws Exception {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try (SetupBroker broker = new PulsarSetupBroker(SEED, EPISODES.size())) {
+      SetupRun run = new SetupRun(broker, SEED, new PrintStream(out, true, UTF_8));
+      assertThat(run.run(EPISODES, EPISODES.size())).as(() -> out.toString(UTF_8)).isTrue();
+    }
+    assertThat(out.toString(UTF_8))
+        .contains(
+            "two schema versions", "slow handlers", "plain consumer=", "found in dead letters")
+        .doesNotContain("excused");
+  }
+}
