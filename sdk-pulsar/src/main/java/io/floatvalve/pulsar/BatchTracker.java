@@ -1,7 +1,9 @@
 package io.floatvalve.pulsar;
 
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -76,6 +78,24 @@ final class BatchTracker {
     return partlyAckedCount;
   }
 
+  /**
+   * Returns the batches that lack messages although all received ones were acknowledged before the
+   * previous call. A batch is returned again only after it has received another message.
+   */
+  List<EntryId> findStalled() {
+    List<Batch> all;
+    synchronized (this) {
+      all = List.copyOf(batches.values());
+    }
+    List<EntryId> stalled = new ArrayList<>();
+    for (Batch each : all) {
+      if (each.countIdleCheck() == 2) {
+        stalled.add(new EntryId(each.id.ledger, each.id.entry, -1, -1, 0));
+      }
+    }
+    return stalled;
+  }
+
   synchronized int size() {
     return batches.size();
   }
@@ -108,6 +128,7 @@ final class BatchTracker {
     private int ackedCount; // guarded by this
     private int received; // guarded by this
     private int unsettled; // guarded by this
+    private int idleChecks; // guarded by this
     private volatile boolean removed; // changed only under the lock of `tracker`
     private boolean countedAsPartlyAcked; // guarded by tracker
 
@@ -137,6 +158,7 @@ final class BatchTracker {
         return false;
       }
       received++;
+      idleChecks = 0;
       unsettled++;
       return true;
     }
@@ -187,6 +209,10 @@ final class BatchTracker {
     /** Returns how many received messages were neither acknowledged nor returned to the broker. */
     synchronized int unsettled() {
       return unsettled;
+    }
+
+    private synchronized int countIdleCheck() {
+      return unsettled == 0 && ackedCount > 0 ? ++idleChecks : 0;
     }
 
     private synchronized boolean isPartlyReceived() {

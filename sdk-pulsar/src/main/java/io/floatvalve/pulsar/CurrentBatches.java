@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar;
 
+import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -8,6 +9,9 @@ import org.jspecify.annotations.Nullable;
  * subscription, the broker closes the connection, and acknowledged messages must be handled again.
  */
 final class CurrentBatches {
+  private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private long searchedNanos = System.nanoTime(); // used only by `redeliverStalled`
   private volatile BatchTracker tracker = new BatchTracker();
   // The time at which the previous connection was lost; 0 for the first connection. Changed by the
   // thread that receives messages.
@@ -21,6 +25,18 @@ final class CurrentBatches {
       tracker = new BatchTracker();
     }
     return tracker;
+  }
+
+  /**
+   * Requests incomplete batches again. Pulsar's client drops a redelivered message while its
+   * acknowledgement waits to be sent, and a broker without batch index acknowledgement ignores that
+   * acknowledgement. Called by one thread, while the receive queue is empty.
+   */
+  void redeliverStalled(Consumer<?> consumer, long nowNanos) {
+    if (nowNanos - searchedNanos >= SEARCH_NANOS) {
+      searchedNanos = nowNanos;
+      tracker.findStalled().forEach(consumer::negativeAcknowledge);
+    }
   }
 
   /** Forgets all batches. Called by the thread that receives messages. */

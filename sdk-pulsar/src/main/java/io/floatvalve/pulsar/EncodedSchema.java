@@ -111,7 +111,8 @@ final class EncodedSchema implements Schema<byte[]> {
   }
 
   @Override
-  public void setSchemaInfoProvider(SchemaInfoProvider versions) {
+  public void setSchemaInfoProvider(SchemaInfoProvider client) {
+    SchemaInfoProvider versions = new SchemaLookup(client);
     this.versions = versions;
     if (values != null && values.supportSchemaVersioning()) {
       values.setSchemaInfoProvider(versions);

@@ -419,7 +419,7 @@ final class PartitionConsumer {
       // The batch arrived on an earlier connection, and may be redelivered. So only this message is
       // acknowledged, and not the whole batch.
       id = EntryId.ofMessage(id);
-    } else if (complete && message.redelivered()) {
+    } else if (complete && (message.redelivered() || connection.isReconnected())) {
       id = EntryId.ofBatch(id);
     }
     acks.send(id);
@@ -508,6 +508,9 @@ final class PartitionConsumer {
       return loss;
     }
     repairPermits(q);
+    if (connection.isReconnected() && subscription.isSharedOrKeyShared() && q.depth() == 0) {
+      batches.redeliverStalled(c, nowNanos);
+    }
     return resubscribeAfterReadFailures(q, c, nowNanos)
         ? "subscribed to " + topic + " again, because some messages could not be read"
         : loss;

@@ -9,6 +9,21 @@ final class BatchTrackerTest {
   private final BatchTracker tracker = new BatchTracker();
 
   @Test
+  void batchWithAMissingMessage_isFoundOnceWhenIdle() {
+    BatchTracker batches = new BatchTracker();
+    BatchTracker.Batch incomplete = batches.batch(1, 2, 2);
+    incomplete.markReceived(1);
+    assertThat(batches.findStalled()).isEmpty();
+    assertThat(batches.findStalled()).isEmpty();
+
+    incomplete.markAcked(1);
+
+    assertThat(batches.findStalled()).isEmpty();
+    assertThat(batches.findStalled()).extracting(EntryId::getEntryId).containsExactly(2L);
+    assertThat(batches.findStalled()).isEmpty();
+  }
+
+  @Test
   void batch_isNoLongerTrackedAfterItsLastAck() {
     Batch batch = tracker.batch(1, 1, 3);
     for (int i = 0; i < 3; i++) {
