@@ -143,7 +143,14 @@ final class PulsarNamespace {
     } else {
       rest.createTopic(topic);
     }
-    rest.createSubscriptionFromFirst(topic, SUBSCRIPTION);
+    try {
+      rest.createSubscriptionFromFirst(topic, SUBSCRIPTION);
+    } catch (IllegalStateException e) {
+      // A running consumer can create the subscription first.
+      if (!rest.topicStats(topic).has("subscriptions", SUBSCRIPTION)) {
+        throw e;
+      }
+    }
   }
 
   private void setCompatibility(String strategy) {
