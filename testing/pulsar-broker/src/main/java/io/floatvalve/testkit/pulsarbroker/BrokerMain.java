@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,7 +118,8 @@ public final class BrokerMain {
     System.setProperty("zookeeper.forceSync", "no"); // like the journal of the bookie
     int anyNumberOfClients = 0;
     ServerCnxnFactory.createFactory(
-            new InetSocketAddress(LOOPBACK, ZOOKEEPER_PORT), anyNumberOfClients)
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), ZOOKEEPER_PORT),
+            anyNumberOfClients)
         .startup(new ZooKeeperServer(data, data, ZooKeeperServer.DEFAULT_TICK_TIME));
   }
 
