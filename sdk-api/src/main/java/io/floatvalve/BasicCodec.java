@@ -2,7 +2,7 @@ package io.floatvalve;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.nio.ByteBuffer;
+import io.floatvalve.internal.codec.Payloads;
 
 /** Implements {@link Codec#bytes} and {@link Codec#text}. */
 final class BasicCodec<T> implements Codec<T> {
@@ -11,7 +11,7 @@ final class BasicCodec<T> implements Codec<T> {
   static final Codec<String> TEXT =
       new BasicCodec<>(
           text -> Message.builder(text.getBytes(UTF_8)).contentType("text/plain").build(),
-          message -> UTF_8.newDecoder().decode(ByteBuffer.wrap(message.payload())).toString());
+          Payloads::text);
 
   private interface Conversion<A, B> {
     B convert(A from) throws Exception;

@@ -16,6 +16,25 @@ public interface Codec<T> {
   T decode(Message message) throws Exception;
 
   /**
+   * Returns a codec that also writes the class name of each value to the header {@code __TypeId__}.
+   * Spring AMQP needs it for a {@code @RabbitListener} on a class. Decoding ignores the header.
+   */
+  default Codec<T> withTypeId() {
+    return new TypeIdCodec<>(this, null);
+  }
+
+  /**
+   * Like {@link #withTypeId()}, but writes this id: the name of the receiver's class, or a key of
+   * its type mapping.
+   */
+  default Codec<T> withTypeId(String id) {
+    if (id.isBlank()) {
+      throw new IllegalArgumentException("the type id must not be blank");
+    }
+    return new TypeIdCodec<>(this, id);
+  }
+
+  /**
    * Copies bytes to and from the payload. So a publisher may reuse its array, and a handler may
    * change the one that it receives. {@link Publisher#publish(Message)} makes no copy.
    */
@@ -23,7 +42,10 @@ public interface Codec<T> {
     return BasicCodec.BYTES;
   }
 
-  /** Converts between strings and UTF-8 text. */
+  /**
+   * Writes strings as UTF-8. Reads text in the charset of its byte order mark, content type or
+   * content encoding, and otherwise as UTF-8. Decompresses gzip up to 16 MiB.
+   */
   static Codec<String> text() {
     return BasicCodec.TEXT;
   }

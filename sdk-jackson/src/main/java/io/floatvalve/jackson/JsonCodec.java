@@ -2,6 +2,7 @@ package io.floatvalve.jackson;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
+import io.floatvalve.internal.codec.Payloads;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -100,7 +101,7 @@ public final class JsonCodec<T> implements Codec<T> {
     if (message.isTombstone()) {
       return null;
     }
-    @Nullable T value = reader.readValue(message.payload());
+    @Nullable T value = reader.readValue(Payloads.json(message));
     if (value == null) {
       throw new IllegalArgumentException("the payload is the JSON value null");
     }
