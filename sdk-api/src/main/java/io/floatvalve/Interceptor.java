@@ -1,9 +1,11 @@
 package io.floatvalve;
 
+import java.net.InetSocketAddress;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Wraps each publish and each call of a handler, for example for tracing or a logging context. */
 public interface Interceptor {
@@ -28,5 +30,28 @@ public interface Interceptor {
   default CompletionStage<?> handle(
       String source, Delivery<?> delivery, Callable<CompletionStage<?>> next) throws Exception {
     return next.call();
+  }
+
+  /**
+   * Returns the interceptor for one publisher or consumer. Called once, before it opens, except for
+   * a pull consumer. An interceptor that wraps another one should pass this call on.
+   */
+  default Interceptor forEndpoint(Endpoint endpoint) {
+    return this;
+  }
+
+  /** Describes where a publisher or consumer sends or receives. Floatvalve implements it. */
+  interface Endpoint {
+    /** Returns the kind of broker, such as {@code rabbitmq} or {@code pulsar}. */
+    String system();
+
+    /** Returns the first configured address of the broker, unresolved, or null if it has none. */
+    @Nullable InetSocketAddress server();
+
+    /** Returns the subscription of a Pulsar consumer, else null. */
+    @Nullable String subscription();
+
+    /** Returns the RabbitMQ routing key with which a message is sent or was received, else null. */
+    @Nullable String routingKey(Message message);
   }
 }

@@ -1,13 +1,16 @@
 package io.floatvalve.internal;
 
-import io.floatvalve.Latency;
 import io.floatvalve.Metric;
 import io.floatvalve.PublishOutcome;
+import io.floatvalve.internal.consume.ConsumerReader;
 import io.floatvalve.internal.consume.ConsumerStatus;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.latency.LatencyView;
 import io.floatvalve.internal.latency.RecentLatency;
+import io.floatvalve.internal.metrics.LatencyMetrics;
+import io.floatvalve.internal.metrics.MetricList;
+import io.floatvalve.internal.metrics.NameGroups;
 import io.floatvalve.internal.publish.PublisherEngine;
 import io.floatvalve.internal.publish.PublisherStatus;
 import io.floatvalve.internal.publish.Publishers;
@@ -19,7 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
-import org.HdrHistogram.Histogram;
+import java.util.function.Function;
 
 /**
  * Reads the metrics of all publishers and consumers. The names of the metrics must not change,
@@ -31,26 +34,44 @@ final class EngineMetrics {
   /** The latency percentiles cover at least this time, and at most twice this time. */
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private final Publishers publishing;
-  private final Consumers consuming;
+  private static final LatencyMetrics PUBLISHER_LATENCY = new LatencyMetrics("publisher");
+  private static final LatencyMetrics CONSUMER_LATENCY = new LatencyMetrics("consumer");
+
+  private final NameGroups<PublisherEngine> publishers =
+      new NameGroups<>(each -> each.settings().name(), EngineMetrics::ofPublisher);
+  private final NameGroups<ConsumerReader> consumers =
+      new NameGroups<>(ConsumerReader::name, EngineMetrics::ofConsumer);
 
   /** The recent latencies of each publisher and consumer. This object's lock guards the map. */
   private final Map<Object, RecentLatency> recent = new WeakHashMap<>();
 
   EngineMetrics(Publishers publishing, Consumers consuming) {
-    this.publishing = publishing;
-    this.consuming = consuming;
+    publishing.observe(publishers::add, publishers::remove);
+    consuming.observe(consumers::add, consumers::remove);
   }
 
   /** Returns the current metrics of all publishers and consumers. */
   synchronized List<Metric> read() {
     MetricList list = new MetricList();
-    publishing.publishers().forEach(each -> addPublisher(list, each));
-    consuming.statistics().forEach(each -> addConsumer(list, each));
+    for (NameGroups.Group<PublisherEngine> group : publishers.groups()) {
+      group.open().forEach(each -> ofPublisher(each).forEach(list::add));
+      group.closedCounters().forEach(list::add);
+      PUBLISHER_LATENCY.addPercentiles(
+          list,
+          group.name(),
+          LatencyView.ofPublisher(recentOfAll(group, PublisherEngine::latency)));
+    }
+    for (NameGroups.Group<ConsumerReader> group : consumers.groups()) {
+      group.open().forEach(each -> ofConsumer(each).forEach(list::add));
+      group.closedCounters().forEach(list::add);
+      CONSUMER_LATENCY.addPercentiles(
+          list, group.name(), LatencyView.ofConsumer(recentOfAll(group, ConsumerReader::latency)));
+    }
     return list.toList();
   }
 
-  private void addPublisher(MetricList list, PublisherEngine publisher) {
+  private static List<Metric> ofPublisher(PublisherEngine publisher) {
+    MetricList list = new MetricList();
     String name = publisher.settings().name();
     PublisherStatus s = publisher.status();
     for (PublishOutcome.Kind each : PublishOutcome.Kind.values()) {
@@ -88,20 +109,18 @@ final class EngineMetrics {
     list.gauge(
         "floatvalve.publisher.oldest.unconfirmed.seconds", seconds(s.oldestInFlight()), tags);
     addRates(list, "floatvalve.publisher.", publisher.usage(), tags);
-    addLatencies(
-        list,
-        "floatvalve.publisher.latency.seconds",
-        LatencyView.ofPublisher(recent(publisher, publisher.latency())),
-        List.of(Latency.Stage.PUBLISH, Latency.Stage.SEND_QUEUE, Latency.Stage.CONFIRM),
-        tags);
+    PUBLISHER_LATENCY.addCounters(list, name, LatencyView.ofPublisher(publisher.latency()));
+    return list.toList();
   }
 
-  private void addConsumer(MetricList list, Consumers.Statistics consumer) {
+  private static List<Metric> ofConsumer(ConsumerReader consumer) {
+    MetricList list = new MetricList();
     String name = consumer.name();
     ConsumerStatus s = consumer.status();
     addResult(list, name, "acknowledged", s.acknowledged());
     addResult(list, name, "retried", s.allRetries());
-    addResult(list, name, "dead_lettered", s.rejected());
+    addResult(list, name, "dead_lettered", s.rejected() - s.discarded());
+    addResult(list, name, "discarded", s.discarded());
     addResult(list, name, "requeued", s.requeued());
     addResult(list, name, "connection_lost", s.channelLost());
     String[] tags = {"consumer", name};
@@ -126,16 +145,8 @@ final class EngineMetrics {
     list.gauge(
         "floatvalve.consumer.oldest.unacknowledged.seconds", seconds(s.oldestUnsettled()), tags);
     addRates(list, "floatvalve.consumer.", consumer.usage(), tags);
-    addLatencies(
-        list,
-        "floatvalve.consumer.latency.seconds",
-        LatencyView.ofConsumer(recent(consumer.consumer(), consumer.latency())),
-        List.of(
-            Latency.Stage.TRANSIT,
-            Latency.Stage.PREFETCH,
-            Latency.Stage.HANDLER,
-            Latency.Stage.END_TO_END),
-        tags);
+    CONSUMER_LATENCY.addCounters(list, name, LatencyView.ofConsumer(consumer.latency()));
+    return list.toList();
   }
 
   private static void addResult(MetricList list, String name, String result, long count) {
@@ -168,24 +179,11 @@ final class EngineMetrics {
         .at(now, all);
   }
 
-  private static void addLatencies(
-      MetricList list, String name, Latency latency, List<Latency.Stage> stages, String[] tags) {
-    for (Latency.Stage stage : stages) {
-      Histogram histogram = latency.histogram(stage);
-      for (double percentile : new double[] {50, 99, 99.9, 100}) {
-        list.gauge(
-            name,
-            histogram.getTotalCount() == 0
-                ? Double.NaN
-                : histogram.getValueAtPercentile(percentile) / NANOS_PER_SECOND,
-            tags[0],
-            tags[1],
-            "stage",
-            word(stage),
-            "percentile",
-            String.format(Locale.ROOT, "%s", percentile).replaceAll("\\.0$", ""));
-      }
-    }
+  private <E> LatencySnapshot recentOfAll(
+      NameGroups.Group<E> group, Function<E, LatencySnapshot> latencyOf) {
+    return group.open().stream()
+        .map(each -> recent(each, latencyOf.apply(each)))
+        .reduce(LatencySnapshot.empty(), LatencySnapshot::plus);
   }
 
   private static double seconds(Duration time) {

@@ -5,6 +5,7 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -23,6 +24,13 @@ final class Interceptors {
   }
 
   private record Pair(Interceptor outer, Interceptor inner) implements Interceptor {
+    @Override
+    public Interceptor forEndpoint(Endpoint endpoint) {
+      return new Pair(
+          Objects.requireNonNullElse(outer.forEndpoint(endpoint), outer),
+          Objects.requireNonNullElse(inner.forEndpoint(endpoint), inner));
+    }
+
     @Override
     public CompletableFuture<PublishOutcome> publish(
         String destination,

@@ -1,16 +1,10 @@
 package io.floatvalve.micrometer;
 
 import io.floatvalve.Messaging;
-import io.floatvalve.Metric;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.binder.MeterBinder;
-import java.util.HashMap;
+import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -19,27 +13,23 @@ import java.util.concurrent.TimeUnit;
  * Registers all metrics of a {@link Messaging} in a Micrometer registry. Publishers and consumers
  * that are opened later appear within 10 seconds, and closed ones disappear. Names and tags are the
  * same as in {@link Messaging#metrics}.
+ *
+ * <p>Several {@code Messaging} objects can share a registry. Metrics with the same name and tags
+ * are then added. Of gauges that are times or ratios, the largest counts.
  */
 public final class FloatvalveMetrics implements MeterBinder, AutoCloseable {
   private static final long REFRESH_SECONDS = 10;
 
-  /**
-   * The result of {@link Messaging#metrics} is used for one second. Prometheus, for example, reads
-   * hundreds of meters in a row, and this must not cause hundreds of calls.
-   */
-  private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-  record Key(String name, Map<String, String> tags) {}
-
-  private final Messaging messaging;
+  private final List<Messaging> sources;
   private final ScheduledExecutorService timer;
-  // This object's lock guards the next two fields.
-  private Map<Key, Metric> latest = Map.of();
-  private long readNanos;
 
   /** Creates the binder. It registers nothing before {@link #bindTo} is called. */
   public FloatvalveMetrics(Messaging messaging) {
-    this.messaging = messaging;
+    this(List.of(messaging));
+  }
+
+  private FloatvalveMetrics(List<Messaging> sources) {
+    this.sources = sources;
     this.timer =
         Executors.newSingleThreadScheduledExecutor(
             task -> {
@@ -49,58 +39,18 @@ public final class FloatvalveMetrics implements MeterBinder, AutoCloseable {
             });
   }
 
+  /** Creates one binder for several {@code Messaging} objects. */
+  public static FloatvalveMetrics of(Collection<? extends Messaging> all) {
+    return new FloatvalveMetrics(List.<Messaging>copyOf(all));
+  }
+
   @Override
   public void bindTo(MeterRegistry registry) {
-    Map<Key, Meter> meters = new HashMap<>();
-    refresh(registry, meters);
+    RegistryMeters meters = RegistryMeters.of(registry);
+    meters.refresh(sources);
     var unused =
         timer.scheduleWithFixedDelay(
-            () -> refresh(registry, meters), REFRESH_SECONDS, REFRESH_SECONDS, TimeUnit.SECONDS);
-  }
-
-  /** Registers the meters of new publishers and consumers, and removes those of closed ones. */
-  void refresh(MeterRegistry registry, Map<Key, Meter> meters) {
-    Map<Key, Metric> now = read();
-    synchronized (meters) {
-      meters
-          .entrySet()
-          .removeIf(
-              each -> {
-                boolean closed = !now.containsKey(each.getKey());
-                if (closed) {
-                  registry.remove(each.getValue());
-                }
-                return closed;
-              });
-      now.forEach((key, metric) -> meters.computeIfAbsent(key, k -> register(registry, metric)));
-    }
-  }
-
-  private Meter register(MeterRegistry registry, Metric metric) {
-    Key key = new Key(metric.name(), metric.tags());
-    List<Tag> tags =
-        metric.tags().entrySet().stream().map(tag -> Tag.of(tag.getKey(), tag.getValue())).toList();
-    return metric.type() == Metric.Type.COUNTER
-        ? FunctionCounter.builder(metric.name(), this, m -> m.value(key))
-            .tags(tags)
-            .register(registry)
-        : Gauge.builder(metric.name(), this, m -> m.value(key)).tags(tags).register(registry);
-  }
-
-  private double value(Key key) {
-    Metric metric = read().get(key);
-    return metric == null ? Double.NaN : metric.value();
-  }
-
-  private synchronized Map<Key, Metric> read() {
-    long now = System.nanoTime();
-    if (latest.isEmpty() || now - readNanos > MAX_AGE_NANOS) {
-      Map<Key, Metric> read = new HashMap<>();
-      messaging.metrics().forEach(each -> read.put(new Key(each.name(), each.tags()), each));
-      latest = read;
-      readNanos = now;
-    }
-    return latest;
+            () -> meters.refresh(sources), REFRESH_SECONDS, REFRESH_SECONDS, TimeUnit.SECONDS);
   }
 
   /** Stops registering new publishers and consumers. Existing meters stay in the registry. */

@@ -4,7 +4,10 @@ import io.floatvalve.Delivery;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
+import io.floatvalve.internal.spi.TracedDelivery;
 import io.opentelemetry.api.OpenTelemetry;
+import io.opentelemetry.api.common.Attributes;
+import io.opentelemetry.api.common.AttributesBuilder;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanBuilder;
 import io.opentelemetry.api.trace.SpanContext;
@@ -14,6 +17,7 @@ import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.propagation.TextMapGetter;
 import io.opentelemetry.context.propagation.TextMapPropagator;
+import java.net.InetSocketAddress;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -28,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The spans follow the <a
  * href="https://opentelemetry.io/docs/specs/semconv/messaging/messaging-spans/">semantic
  * conventions for messaging</a>. The span of a publish ends with the outcome. The span of a handler
- * is the current span while the handler runs. The propagator determines the names of the headers,
- * such as {@code traceparent}. If a message already has these headers, they are not changed.
+ * is the current span while the handler runs, and the baggage of the message is the current
+ * baggage. The propagator determines the names of the headers, such as {@code traceparent}. If a
+ * message already has these headers, they are not changed.
  */
 public final class TracingInterceptor implements Interceptor {
   private static final TextMapGetter<Map<String, Object>> HEADERS =
@@ -47,14 +52,47 @@ public final class TracingInterceptor implements Interceptor {
 
   private final Tracer tracer;
   private final TextMapPropagator propagator;
+  private final @Nullable Endpoint endpoint;
+  private final Attributes ofEndpoint;
 
-  /** The attribute {@code messaging.system}. It is unknown before the first confirm or delivery. */
+  /**
+   * The attribute {@code messaging.system} if a wrapper has not passed on {@link #forEndpoint}. It
+   * is unknown before the first confirm or delivery.
+   */
   private volatile @Nullable String system;
 
   /** Creates an interceptor. Pass it to the builder of a {@code Messaging}. */
   public TracingInterceptor(OpenTelemetry telemetry) {
-    this.tracer = telemetry.getTracer("io.floatvalve");
-    this.propagator = telemetry.getPropagators().getTextMapPropagator();
+    this(
+        telemetry.getTracer("io.floatvalve"),
+        telemetry.getPropagators().getTextMapPropagator(),
+        null);
+  }
+
+  private TracingInterceptor(
+      Tracer tracer, TextMapPropagator propagator, @Nullable Endpoint endpoint) {
+    this.tracer = tracer;
+    this.propagator = propagator;
+    this.endpoint = endpoint;
+    this.ofEndpoint = endpoint == null ? Attributes.empty() : attributes(endpoint);
+  }
+
+  @Override
+  public Interceptor forEndpoint(Endpoint endpoint) {
+    return new TracingInterceptor(tracer, propagator, endpoint);
+  }
+
+  private static Attributes attributes(Endpoint endpoint) {
+    AttributesBuilder all = Attributes.builder().put("messaging.system", endpoint.system());
+    InetSocketAddress server = endpoint.server();
+    if (server != null) {
+      all.put("server.address", server.getHostString()).put("server.port", server.getPort());
+    }
+    String subscription = endpoint.subscription();
+    if (subscription != null) {
+      all.put("messaging.destination.subscription.name", subscription);
+    }
+    return all.build();
   }
 
   @Override
@@ -94,7 +132,7 @@ public final class TracingInterceptor implements Interceptor {
   }
 
   private void recordOutcome(Span span, PublishOutcome outcome) {
-    if (outcome instanceof PublishOutcome.Confirmed confirmed) {
+    if (endpoint == null && outcome instanceof PublishOutcome.Confirmed confirmed) {
       system = confirmed.messageId() == null ? "rabbitmq" : "pulsar";
     } else if (outcome instanceof PublishOutcome.Unconfirmed failed) {
       span.setStatus(StatusCode.ERROR, failed.detail());
@@ -112,14 +150,20 @@ public final class TracingInterceptor implements Interceptor {
     if (carried.isValid()) {
       builder.addLink(carried);
     }
-    Span span = builder.setParent(extract(message, Context.current())).startSpan();
+    Context parent = extract(message, Context.current());
+    Span span = builder.setParent(parent).startSpan();
+    if (delivery instanceof TracedDelivery traced && span.getSpanContext().isValid()) {
+      traced.setTraceId(span.getSpanContext().getTraceId());
+    }
     span.setAttribute("floatvalve.attempt", (long) delivery.attempt());
-    String type = delivery.unwrap(Object.class).getClass().getName();
-    system = type.startsWith("org.apache.pulsar") ? "pulsar" : "rabbitmq";
-    setSystemAttribute(span);
+    if (endpoint == null) {
+      String type = delivery.unwrap(Object.class).getClass().getName();
+      system = type.startsWith("org.apache.pulsar") ? "pulsar" : "rabbitmq";
+      setSystemAttribute(span);
+    }
     CompletionStage<?> stage;
     try {
-      stage = Context.current().with(span).wrap(next).call();
+      stage = parent.with(span).wrap(next).call();
     } catch (Throwable e) {
       recordError(span, e);
       span.end();
@@ -145,10 +189,15 @@ public final class TracingInterceptor implements Interceptor {
         tracer
             .spanBuilder(name + " " + destination)
             .setSpanKind(kind)
+            .setAllAttributes(ofEndpoint)
             .setAttribute("messaging.operation.name", name)
             .setAttribute("messaging.operation.type", type)
             .setAttribute("messaging.destination.name", destination)
             .setAttribute("messaging.message.body.size", (long) message.payload().length);
+    String routingKey = endpoint == null ? null : endpoint.routingKey(message);
+    if (routingKey != null && !routingKey.isEmpty()) {
+      builder.setAttribute("messaging.rabbitmq.destination.routing_key", routingKey);
+    }
     String id = message.messageId();
     if (id != null) {
       builder.setAttribute("messaging.message.id", id);

@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Messaging;
 import io.floatvalve.Metric;
-import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.Proxy;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
@@ -44,16 +42,12 @@ final class FloatvalveMetricsTest {
   @Test
   void metrics_areAddedAndRemovedWithTheirPublishers() {
     var registry = new SimpleMeterRegistry();
-    Map<FloatvalveMetrics.Key, Meter> meters = new HashMap<>();
     metrics.set(List.of(SENT));
 
     try (var binder = new FloatvalveMetrics(messaging)) {
-      binder.refresh(registry, meters);
+      binder.bindTo(registry);
       metrics.set(List.of(QUEUED));
-    }
-    // A second binder is needed, because the first one caches the metrics.
-    try (var binder = new FloatvalveMetrics(messaging)) {
-      binder.refresh(registry, meters);
+      binder.bindTo(registry);
     }
 
     assertThat(registry.getMeters())

@@ -7,6 +7,7 @@ import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -79,6 +80,23 @@ final class PulsarBroker implements Broker {
               thread.setDaemon(true);
               return thread;
             });
+  }
+
+  @Override
+  public String system() {
+    return "pulsar";
+  }
+
+  @Override
+  public @Nullable InetSocketAddress server() {
+    int defaultPort = settings.isTls() ? 6651 : 6650;
+    return settings.addresses().stream()
+        .findFirst()
+        .map(
+            uri ->
+                InetSocketAddress.createUnresolved(
+                    uri.getHost(), uri.getPort() < 0 ? defaultPort : uri.getPort()))
+        .orElse(null);
   }
 
   @Override

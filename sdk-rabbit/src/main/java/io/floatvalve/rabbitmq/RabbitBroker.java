@@ -10,6 +10,7 @@ import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.rabbitmq.RabbitMessaging.ChannelFunction;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,6 +122,17 @@ final class RabbitBroker implements Broker {
     } catch (IOException | TimeoutException | ShutdownSignalException | BrokerException e) {
       throw BrokerErrors.commandFailure(what, e);
     }
+  }
+
+  @Override
+  public String system() {
+    return "rabbitmq";
+  }
+
+  @Override
+  public InetSocketAddress server() {
+    Endpoint first = settings.endpoints().get(0);
+    return InetSocketAddress.createUnresolved(first.host(), first.port());
   }
 
   @Override

@@ -10,7 +10,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.health.autoconfigure.contributor.CompositeHealthContributorConfiguration;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.HealthContributor;
@@ -52,12 +51,11 @@ final class FloatvalveActuatorAutoConfiguration {
 
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(MeterRegistry.class)
-  @ConditionalOnSingleCandidate(Messaging.class)
   static final class MetricsConfiguration {
     @Bean
     @ConditionalOnMissingBean
-    FloatvalveMetrics floatvalveMetrics(Messaging messaging) {
-      return new FloatvalveMetrics(messaging);
+    FloatvalveMetrics floatvalveMetrics(ObjectProvider<Messaging> all) {
+      return FloatvalveMetrics.of(all.stream().toList());
     }
   }
 }

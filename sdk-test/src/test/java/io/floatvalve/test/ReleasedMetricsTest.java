@@ -56,7 +56,17 @@ final class ReleasedMetricsTest {
       GAUGE consumer.rate.limit.used.ratio
       GAUGE consumer.latency.seconds stage=transit,prefetch percentile=50,99,99.9,100
       GAUGE consumer.latency.seconds stage=handler,end_to_end percentile=50,99,99.9,100
+      COUNTER consumer.messages result=discarded
+      COUNTER publisher.latency.count stage=publish,send_queue,confirm
+      COUNTER publisher.latency.sum.seconds stage=publish,send_queue,confirm
+      COUNTER publisher.latency.buckets stage=publish,send_queue,confirm le=BOUNDS
+      COUNTER consumer.latency.count stage=transit,prefetch,handler,end_to_end
+      COUNTER consumer.latency.sum.seconds stage=transit,prefetch,handler,end_to_end
+      COUNTER consumer.latency.buckets stage=transit,prefetch,handler,end_to_end le=BOUNDS
       """;
+
+  private static final String BOUNDS =
+      "0.0005,0.001,0.0025,0.005,0.01,0.025,0.05,0.1,0.25,0.5,1,2.5,5,10,30,60,300,+Inf";
 
   private record Series(String type, String name, Map<String, String> tags) {
     static Series of(Metric metric) {
@@ -84,7 +94,7 @@ final class ReleasedMetricsTest {
   }
 
   private static List<Series> parse(String line) {
-    String[] words = line.split("[ =]", -1);
+    String[] words = line.replace("BOUNDS", BOUNDS).split("[ =]", -1);
     String owner = words[1].substring(0, words[1].indexOf('.'));
     List<Series> all =
         List.of(new Series(words[0], "floatvalve." + words[1], Map.of(owner, "orders")));

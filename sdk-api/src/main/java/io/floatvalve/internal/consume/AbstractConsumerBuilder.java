@@ -13,6 +13,7 @@ import io.floatvalve.MessageHandler;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.BrokerEndpoint;
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -310,7 +311,9 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   }
 
   private HandlerChain<T> chain() {
-    return new HandlerChain<>(addresses, decoder(), interceptor);
+    Interceptor bound =
+        new BrokerEndpoint(consumers.broker(), null, subscription).bind(interceptor);
+    return new HandlerChain<>(addresses, decoder(), bound);
   }
 
   @Override
@@ -341,6 +344,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
     refuseIf(!backOff.isEmpty(), "backOffOn needs a handler, and pull() has none");
     PullQueue queue =
         consumers.startPull(settings(prefetch == 0 ? DEFAULT_PULLED : prefetch, 1, Duration.ZERO));
-    return new RunningPullConsumer<>(queue.engine(), queue, chain()::decode);
+    return new RunningPullConsumer<>(
+        queue.engine(), queue, new HandlerChain<>(addresses, decoder(), null)::decode);
   }
 }

@@ -12,6 +12,7 @@ final class ConsumerChannel implements ReceiveLink.Listener {
   private volatile @Nullable ReceiveLink link;
   private volatile boolean lost;
   private volatile boolean connected = true;
+  long countedUnreadable; // written by ConsumerStatistics, under the engine's lock
 
   ConsumerChannel(ConsumerEngine engine, long generation, boolean first) {
     this.engine = engine;

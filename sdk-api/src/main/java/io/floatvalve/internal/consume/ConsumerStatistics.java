@@ -36,6 +36,7 @@ final class ConsumerStatistics {
   private long maxUnsettledReachedNanos; // 0 if never reached
   private long lastAgeNanos;
   private long channels;
+  private long unreadable;
 
   private boolean waitedBefore; // used by the timer only
 
@@ -142,6 +143,9 @@ final class ConsumerStatistics {
   ConsumerStatus status(@Nullable ConsumerChannel channel, @Nullable Observation observation) {
     engine.lock.lock();
     try {
+      if (channel != null && observation != null) {
+        countUnreadable(channel, observation.broken());
+      }
       UnsettledDeliveries unsettled = engine.unsettled();
       InboundDelivery oldest = unsettled.oldest();
       while (oldest != null && oldest.stage() == Stage.SETTLED_IN_HANDLER) {
@@ -176,11 +180,12 @@ final class ConsumerStatistics {
           unsettled.count(Outcome.RETRIED),
           unsettled.retriedLocally(),
           unsettled.count(Outcome.DEAD_LETTERED) + unsettled.count(Outcome.DISCARDED),
+          unsettled.count(Outcome.DISCARDED),
           requeuedHere,
           unsettled.count(Outcome.LOST),
           copiesFailed.get(),
           observation == null ? -1 : observation.partlyAcked(),
-          observation == null ? 0 : observation.broken(),
+          unreadable,
           Math.max(0, channels - 1),
           lastLoss,
           refusal,
@@ -191,6 +196,14 @@ final class ConsumerStatistics {
           maxUnsettledReachedNanos != 0 && LastSeconds.isRecent(now, maxUnsettledReachedNanos));
     } finally {
       engine.lock.unlock();
+    }
+  }
+
+  /** Each channel counts from 0, and two threads can bring their observations in any order. */
+  private void countUnreadable(ConsumerChannel channel, long observed) {
+    if (observed > channel.countedUnreadable) {
+      unreadable += observed - channel.countedUnreadable;
+      channel.countedUnreadable = observed;
     }
   }
 

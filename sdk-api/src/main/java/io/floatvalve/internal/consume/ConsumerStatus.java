@@ -31,12 +31,13 @@ import org.jspecify.annotations.Nullable;
  * @param retried how many failed messages were published again for a retry
  * @param retriedLocally how many retries used the original message, without publishing a copy
  * @param rejected how many messages were dead-lettered or discarded
+ * @param discarded how many of the rejected messages were discarded
  * @param requeued how many messages were requeued
  * @param channelLost how many messages were unacknowledged when their channel was lost. The broker
  *     redelivers them
  * @param copiesFailed how many attempts to publish a retry or a dead letter have failed
  * @param partlyAcked how many Pulsar batches are only partly acknowledged; -1 if unknown
- * @param broken how many messages the client library could not read
+ * @param broken how many messages the client library could not read, on all channels
  * @param reopened how often a lost channel was replaced
  * @param lastLoss why the last channel was lost; empty if none was lost
  * @param refusal the kind of error at the last attempt to open a channel, or null
@@ -67,6 +68,7 @@ public record ConsumerStatus(
     long retried,
     long retriedLocally,
     long rejected,
+    long discarded,
     long requeued,
     long channelLost,
     long copiesFailed,

@@ -34,6 +34,8 @@ public final class Consumers {
   private final SharedThreads handlerThreads = new SharedThreads("floatvalve-handler");
   private final SharedThreads recoveryThreads = new SharedThreads("floatvalve-reconnect");
   private final Set<ConsumerEngine> consumers = ConcurrentHashMap.newKeySet();
+  private volatile Consumer<ConsumerReader> onOpen = consumer -> {};
+  private volatile Consumer<ConsumerReader> onClose = consumer -> {};
   private volatile boolean closed;
   private volatile boolean paused;
 
@@ -55,22 +57,32 @@ public final class Consumers {
     timer.setStatisticsReader(statisticsReader);
   }
 
-  /**
-   * The current numbers of a consumer, for metrics.
-   *
-   * @param consumer an object that identifies the consumer
-   */
-  public record Statistics(
-      Object consumer, String name, ConsumerStatus status, Usage usage, LatencySnapshot latency) {}
+  /** Sets the callbacks for each consumer that is opened or closed from now on. */
+  public void observe(Consumer<ConsumerReader> opened, Consumer<ConsumerReader> closed) {
+    onOpen = opened;
+    onClose = closed;
+  }
 
-  public List<Statistics> statistics() {
-    List<Statistics> all = new ArrayList<>();
-    consumers.forEach(
-        each ->
-            all.add(
-                new Statistics(
-                    each, each.settings().name(), each.status(), each.usage(), each.latency())));
-    return all;
+  private record Reader(ConsumerEngine engine) implements ConsumerReader {
+    @Override
+    public String name() {
+      return engine.settings().name();
+    }
+
+    @Override
+    public ConsumerStatus status() {
+      return engine.status();
+    }
+
+    @Override
+    public Usage usage() {
+      return engine.usage();
+    }
+
+    @Override
+    public LatencySnapshot latency() {
+      return engine.latency();
+    }
   }
 
   /** Describes the state and the problems of each consumer. */
@@ -106,6 +118,7 @@ public final class Consumers {
     ConsumerEngine engine =
         new ConsumerEngine(this, broker, settings, pulls, timer, recoveryThreads, startup);
     engine.open();
+    onOpen.accept(new Reader(engine));
     consumers.add(engine);
     if (closed) {
       engine.closer().closeWithin(settings.timeouts().consumerClose());
@@ -121,6 +134,10 @@ public final class Consumers {
     return new BrokerException(BrokerException.Kind.CLOSED, "messaging is closed", null);
   }
 
+  Broker broker() {
+    return broker;
+  }
+
   Timeouts timeouts() {
     return timeouts;
   }
@@ -131,6 +148,7 @@ public final class Consumers {
   }
 
   void unregister(ConsumerEngine engine) {
+    onClose.accept(new Reader(engine));
     consumers.remove(engine);
   }
 

@@ -132,7 +132,7 @@ final class FailureHandler {
     engine.report(
         Event.Type.HANDLER_FAILED,
         "the handler failed for "
-            + d.received.describe()
+            + d.describe()
             + " after the message was settled or its channel was lost; the exception causes no retry",
         failure);
   }
@@ -164,7 +164,7 @@ final class FailureHandler {
     if (cause != null) {
       engine.report(
           Event.Type.HANDLER_FAILED,
-          "attempt " + d.attempt() + " failed for " + d.received.describe() + "; " + next,
+          "attempt " + d.attempt() + " failed for " + d.describe() + "; " + next,
           cause);
     }
   }
@@ -183,7 +183,7 @@ final class FailureHandler {
   private void deadLetter(InboundDelivery d, Decision decision, String reason) {
     engine.report(
         Event.Type.DEAD_LETTERED,
-        d.received.describe() + " is moved to " + settings.deadLetter() + " (" + reason + ")",
+        d.describe() + " is moved to " + settings.deadLetter() + " (" + reason + ")",
         decision.cause());
     Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS); // RabbitMQ stores only seconds
     publishCopy(d, new CopyDetails(true, d.attempt(), Duration.ZERO, reason, now), 1);
@@ -191,9 +191,7 @@ final class FailureHandler {
 
   private void discard(InboundDelivery d, Decision decision, String reason) {
     engine.report(
-        Event.Type.DISCARDED,
-        d.received.describe() + " is discarded (" + reason + ")",
-        decision.cause());
+        Event.Type.DISCARDED, d.describe() + " is discarded (" + reason + ")", decision.cause());
     engine.settler().acknowledgeFailed(d, Outcome.DISCARDED);
   }
 
@@ -261,7 +259,7 @@ final class FailureHandler {
       reportedNanos = System.nanoTime();
       engine.report(
           Event.Type.STALLED,
-          d.received.describe()
+          d.describe()
               + (copy.deadLetter() ? " cannot be moved to the dead letters" : " cannot be retried")
               + " and stays unacknowledged. Floatvalve keeps trying. Reason: "
               + failure,
@@ -285,7 +283,7 @@ final class FailureHandler {
       engine.statistics().countFailedCopy();
       engine.report(
           Event.Type.STALLED,
-          d.received.describe()
+          d.describe()
               + " is too large to be dead-lettered. The handler receives it again. Reason: "
               + reason,
           null);

@@ -3,6 +3,7 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.TracedDelivery;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.time.Duration;
@@ -13,7 +14,8 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** One attempt to handle a received message. The next attempt is another object. */
-final class InboundDelivery extends UnsettledDeliveries.Entry implements Delivery<Object> {
+final class InboundDelivery extends UnsettledDeliveries.Entry
+    implements Delivery<Object>, TracedDelivery {
   private static final int OPEN = 0;
   private static final int DECIDED = 1;
 
@@ -41,6 +43,8 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements Deliver
   private volatile int state;
 
   @Nullable Object value; // the decoded message; set before the handler is called
+
+  private @Nullable String traceId; // set before the handler is called
 
   // Written by KeyOrder, under the engine's lock.
   KeyOrder.@Nullable Key key;
@@ -209,6 +213,17 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements Deliver
   @Override
   public <N> N unwrap(Class<N> type) {
     return Objects.requireNonNull(type, "type").cast(received.nativeMessage());
+  }
+
+  @Override
+  public void setTraceId(String traceId) {
+    this.traceId = traceId;
+  }
+
+  /** Names the message and its trace, for the log. */
+  String describe() {
+    String trace = traceId == null ? TraceHeader.traceId(received) : traceId;
+    return received.describe() + (trace == null ? "" : ", trace_id=" + trace);
   }
 
   @Override

@@ -241,6 +241,7 @@ final class MessageSelector {
     String partition = rateLimits.dependOnPartition() ? partitionOf(d) : "";
     long wait = rateLimits.nanosUntilAdmitted(d, d.size, partition, now);
     if (wait > 0) {
+      engine.statistics().rates().countRateLimitWait(now, wait);
       wakeAt(now + wait, now);
     }
     return wait == 0;

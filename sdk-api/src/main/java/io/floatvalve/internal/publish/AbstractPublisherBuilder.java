@@ -8,6 +8,7 @@ import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.BrokerEndpoint;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -110,7 +111,8 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
 
   @Override
   public Publisher<T> open() {
-    return new CodecPublisher<>(address.name(), publishers.open(settings()), codec, interceptor);
+    Interceptor bound = new BrokerEndpoint(publishers.broker(), address, null).bind(interceptor);
+    return new CodecPublisher<>(address.name(), publishers.open(settings()), codec, bound);
   }
 
   PublisherSettings settings() {

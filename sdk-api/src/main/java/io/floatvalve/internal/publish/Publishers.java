@@ -53,6 +53,8 @@ public final class Publishers {
   private final OutcomeDispatcher outcomes;
   private final ScheduledThreadPoolExecutor timer;
   private final ThreadPoolExecutor openers;
+  private volatile Consumer<PublisherEngine> onOpen = publisher -> {};
+  private volatile Consumer<PublisherEngine> onClose = publisher -> {};
   private volatile boolean closed;
   // 0 until the first publisher is opened
   private long lastTick;
@@ -138,6 +140,7 @@ public final class Publishers {
             timer.scheduleWithFixedDelay(
                 this::runTimerTasks, TICK_NANOS, TICK_NANOS, TimeUnit.NANOSECONDS);
       }
+      onOpen.accept(publisher);
       publishers.add(publisher);
     }
     boolean opened = false;
@@ -147,7 +150,7 @@ public final class Publishers {
       return publisher;
     } finally {
       if (!opened) {
-        publishers.remove(publisher);
+        unregister(publisher);
       }
     }
   }
@@ -161,9 +164,10 @@ public final class Publishers {
     return statisticsReader;
   }
 
-  /** Returns the open publishers. */
-  public List<PublisherEngine> publishers() {
-    return List.copyOf(publishers);
+  /** Sets the callbacks for each publisher that is opened or closed from now on. */
+  public void observe(Consumer<PublisherEngine> opened, Consumer<PublisherEngine> closed) {
+    onOpen = opened;
+    onClose = closed;
   }
 
   /** Diagnoses all open publishers. */
@@ -331,6 +335,7 @@ public final class Publishers {
   }
 
   void unregister(PublisherEngine publisher) {
+    onClose.accept(publisher);
     publishers.remove(publisher);
   }
 

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.spi;
 
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,16 @@ import org.jspecify.annotations.Nullable;
 public interface Broker {
   /** Returns the broker's product name and address, such as {@code RabbitMQ at localhost:5672}. */
   String describe();
+
+  /** Returns the kind of broker, as OpenTelemetry names it. */
+  default String system() {
+    return "floatvalve";
+  }
+
+  /** Returns the first configured address, unresolved, or null if there is none. */
+  default @Nullable InetSocketAddress server() {
+    return null;
+  }
 
   /**
    * Opens a channel for publishing.

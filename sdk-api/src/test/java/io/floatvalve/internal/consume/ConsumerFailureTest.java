@@ -69,6 +69,19 @@ final class ConsumerFailureTest extends ConsumerFixture {
   }
 
   @Test
+  void unreadableMessages_areCountedOverAllChannels() {
+    consumer().start(delivery -> {});
+    broker.channel().unreadable = 3;
+    assertThat(metric("unreadable")).isEqualTo(3);
+
+    broker.channel().loseConnection();
+    await().atMost(LIMIT).until(() -> metric("reconnects") == 1);
+    broker.channel().unreadable = 2;
+
+    assertThat(metric("unreadable")).isEqualTo(5);
+  }
+
+  @Test
   void message_isNotAcknowledgedUntilItsDeadLetterIsStored() {
     broker.copyFailure = "the dead letters are full";
     consumer().deadLetter("dead").start(delivery -> delivery.deadLetter("bad"));

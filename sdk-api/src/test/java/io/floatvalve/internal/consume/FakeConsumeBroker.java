@@ -221,6 +221,7 @@ public final class FakeConsumeBroker implements Broker {
 
   /** One consumer of the queue. */
   final class FakeChannel implements ReceiveLink {
+    volatile long unreadable;
     private final Listener listener;
     private final ArrayDeque<FakeReceived> waiting = new ArrayDeque<>();
     private final TreeMap<Integer, Stored> unacked = new TreeMap<>();
@@ -345,7 +346,7 @@ public final class FakeConsumeBroker implements Broker {
             prefetch - waiting.size(),
             0,
             received,
-            0,
+            unreadable,
             -1);
       }
     }

@@ -16,7 +16,7 @@ final class ConsumerMetrics {
 
   ConsumerMetrics(List<Metric> metrics) {
     for (Metric each : metrics) {
-      if (each.name().startsWith(PREFIX) && !each.tags().containsKey("percentile")) {
+      if (each.name().startsWith(PREFIX) && !each.tags().containsKey("stage")) {
         String name = each.name().substring(PREFIX.length());
         String result = each.tags().get("result");
         values.merge(result == null ? name : name + "." + result, each.value(), Double::sum);

@@ -1,4 +1,4 @@
-package io.floatvalve.internal;
+package io.floatvalve.internal.metrics;
 
 import io.floatvalve.Metric;
 import java.util.ArrayList;
@@ -11,18 +11,29 @@ import java.util.TreeMap;
  * Collects metrics. If several publishers or consumers have the same name, the list contains the
  * sum of their values. For gauges that are times or ratios, it contains the largest value instead.
  */
-final class MetricList {
-  private record Key(String name, Map<String, String> tags) {}
+public final class MetricList {
+  /** Identifies a time series. */
+  public record Series(String name, Map<String, String> tags) {
+    public static Series of(Metric metric) {
+      return new Series(metric.name(), metric.tags());
+    }
+  }
 
-  private final Map<Key, Metric> all = new LinkedHashMap<>();
+  /**
+   * Counters are multiples of this, about a millionth, so their sum is exact in any order. A sum
+   * that falls by a rounding error would look like a restart.
+   */
+  private static final double STEP = 0x1p-20;
+
+  private final Map<Series, Metric> all = new LinkedHashMap<>();
 
   /** Adds a counter to the list. {@code tags} contains names and values alternately. */
-  void counter(String name, Number value, String... tags) {
-    add(Metric.Type.COUNTER, name, value.doubleValue(), tags);
+  public void counter(String name, Number value, String... tags) {
+    add(Metric.Type.COUNTER, name, Math.rint(value.doubleValue() / STEP) * STEP, tags);
   }
 
   /** Adds a gauge to the list. {@code tags} contains names and values alternately. */
-  void gauge(String name, Number value, String... tags) {
+  public void gauge(String name, Number value, String... tags) {
     add(Metric.Type.GAUGE, name, value.doubleValue(), tags);
   }
 
@@ -31,11 +42,17 @@ final class MetricList {
     for (int i = 0; i < tags.length; i += 2) {
       named.put(tags[i], tags[i + 1]);
     }
-    Metric metric = new Metric(name, type, Map.copyOf(named), value);
-    all.merge(new Key(name, metric.tags()), metric, MetricList::merged);
+    add(new Metric(name, type, Map.copyOf(named), value));
+  }
+
+  public void add(Metric metric) {
+    all.merge(Series.of(metric), metric, MetricList::merged);
   }
 
   private static Metric merged(Metric a, Metric b) {
+    if (Double.isNaN(a.value()) || Double.isNaN(b.value())) { // a percentile without messages
+      return Double.isNaN(a.value()) ? b : a;
+    }
     boolean largest =
         a.type() == Metric.Type.GAUGE
             && (a.name().endsWith(".seconds") || a.name().endsWith(".ratio"));
@@ -43,7 +60,7 @@ final class MetricList {
     return new Metric(a.name(), a.type(), a.tags(), value);
   }
 
-  List<Metric> toList() {
+  public List<Metric> toList() {
     return new ArrayList<>(all.values());
   }
 }

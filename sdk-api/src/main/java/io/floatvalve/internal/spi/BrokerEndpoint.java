@@ -1,0 +1,45 @@
+package io.floatvalve.internal.spi;
+
+import io.floatvalve.Interceptor;
+import io.floatvalve.Message;
+import java.net.InetSocketAddress;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes a publisher or consumer to interceptors.
+ *
+ * @param destination the address of a publisher; null for a consumer
+ */
+public record BrokerEndpoint(
+    Broker broker, @Nullable Address destination, @Nullable String subscription)
+    implements Interceptor.Endpoint {
+  /** Returns the interceptor for this endpoint, or null if there is none. */
+  public @Nullable Interceptor bind(@Nullable Interceptor interceptor) {
+    return interceptor == null
+        ? null
+        : Objects.requireNonNullElse(interceptor.forEndpoint(this), interceptor);
+  }
+
+  @Override
+  public String system() {
+    return broker.system();
+  }
+
+  @Override
+  public @Nullable InetSocketAddress server() {
+    return broker.server();
+  }
+
+  @Override
+  public @Nullable String routingKey(Message message) {
+    if (destination == null) {
+      return message.routingKey();
+    }
+    return switch (destination.kind()) {
+      case QUEUE -> destination.routingKey();
+      case EXCHANGE -> Objects.requireNonNullElse(message.routingKey(), destination.routingKey());
+      case TOPIC -> null;
+    };
+  }
+}

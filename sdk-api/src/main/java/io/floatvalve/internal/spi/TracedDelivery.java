@@ -1,0 +1,6 @@
+package io.floatvalve.internal.spi;
+
+/** A delivery that remembers its trace, because its failure is logged after the span has ended. */
+public interface TracedDelivery {
+  void setTraceId(String traceId);
+}
