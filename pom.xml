@@ -36,6 +36,7 @@
     <module>testing/load</module>
     <module>testing/benchmarks</module>
     <module>testing/demo</module>
+    <module>testing/monitoring</module>
     <module>testing/comparisons</module>
     <module>examples</module>
     <module>examples/orders</module>

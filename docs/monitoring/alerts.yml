@@ -1,0 +1,137 @@
+# Alert rules for Prometheus. Adjust the thresholds to your application.
+#
+# increase() misses what a counter had at its first scrape. So the rules for single messages also
+# match a new series that is above 0.
+groups:
+  - name: floatvalve
+    rules:
+      - alert: FloatvalvePublisherDisconnected
+        expr: floatvalve_publisher_disconnected > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Publisher '{{ $labels.publisher }}' has no connection"
+          description: Check the broker and the network. Floatvalve reconnects by itself.
+
+      - alert: FloatvalveConsumerDisconnected
+        expr: floatvalve_consumer_disconnected > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Consumer '{{ $labels.consumer }}' has no connection"
+          description: Check the broker and the network. Floatvalve reconnects by itself.
+
+      - alert: FloatvalvePublisherBlocked
+        expr: floatvalve_publisher_blocked > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Publisher '{{ $labels.publisher }}' is blocked by the broker"
+          description: Check the broker's memory, disk and quotas.
+
+      - alert: FloatvalveMessagesNotConfirmed
+        expr: |
+          sum by (job, publisher, reason) (
+            increase(floatvalve_publisher_unconfirmed_total[5m]) > 0
+            or (
+              floatvalve_publisher_unconfirmed_total > 0
+              unless last_over_time(floatvalve_publisher_unconfirmed_total[1h] offset 5m)
+            )
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: "Publisher '{{ $labels.publisher }}' has unconfirmed messages ({{ $labels.reason }})"
+          description: The broker may not have these messages. The log has the details.
+
+      - alert: FloatvalveSendQueueFilling
+        expr: floatvalve_publisher_queued > 100
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Publisher '{{ $labels.publisher }}' has {{ $value }} messages that wait to be sent"
+          description: The broker or a rate limit is slower than the application. Read explain().
+
+      - alert: FloatvalveDeadLetters
+        expr: |
+          sum by (job, consumer) (
+            increase(floatvalve_consumer_messages_total{result="dead_lettered"}[5m]) > 0
+            or (
+              floatvalve_consumer_messages_total{result="dead_lettered"} > 0
+              unless last_over_time(floatvalve_consumer_messages_total{result="dead_lettered"}[1h] offset 5m)
+            )
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: "Consumer '{{ $labels.consumer }}' has new dead letters"
+          description: Read the reasons in their headers, fix the cause, and replay them.
+
+      - alert: FloatvalveMessagesDiscarded
+        expr: |
+          sum by (job, consumer) (
+            increase(floatvalve_consumer_messages_total{result="discarded"}[5m]) > 0
+            or (
+              floatvalve_consumer_messages_total{result="discarded"} > 0
+              unless last_over_time(floatvalve_consumer_messages_total{result="discarded"}[1h] offset 5m)
+            )
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: "Consumer '{{ $labels.consumer }}' discards messages"
+          description: The log has one line for each discarded message.
+
+      - alert: FloatvalveHandlersFailing
+        expr: |
+          sum by (job, consumer) (rate(floatvalve_consumer_messages_total{result="retried"}[5m]))
+            / sum by (job, consumer) (rate(floatvalve_consumer_messages_total[5m])) > 0.5
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Consumer '{{ $labels.consumer }}' retries most of its attempts"
+          description: The log has the exceptions of the handler.
+
+      - alert: FloatvalveMessageStuck
+        expr: floatvalve_consumer_oldest_unacknowledged_seconds > 30
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Consumer '{{ $labels.consumer }}' has not acknowledged a message for {{ $value | humanizeDuration }}"
+          description: A handler hangs, or a message waits for a retry. Read explain().
+
+      - alert: FloatvalveSlowPublishing
+        expr: |
+          histogram_quantile(0.99, sum by (job, publisher, le) (
+            rate(floatvalve_publisher_latency_buckets_total{stage="publish"}[5m])
+          )) > 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Publisher '{{ $labels.publisher }}' needs {{ $value | humanizeDuration }} for a message (p99)"
+          description: Compare the stages send_queue and confirm on the dashboard.
+
+      - alert: FloatvalvePublisherNearRateLimit
+        expr: floatvalve_publisher_rate_limit_used_ratio > 0.8
+        for: 10m
+        labels:
+          severity: info
+        annotations:
+          summary: "Publisher '{{ $labels.publisher }}' uses {{ $value | humanizePercentage }} of its rate limit"
+          description: Raise the limit, or publish less.
+
+      - alert: FloatvalveConsumerNearRateLimit
+        expr: floatvalve_consumer_rate_limit_used_ratio > 0.8
+        for: 10m
+        labels:
+          severity: info
+        annotations:
+          summary: "Consumer '{{ $labels.consumer }}' uses {{ $value | humanizePercentage }} of its rate limit"
+          description: Raise the limit, or expect a backlog.
