@@ -3,12 +3,12 @@ package io.floatvalve.jackson;
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
 import io.floatvalve.internal.codec.Payloads;
+import java.lang.reflect.Type;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.JavaType;
-import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.PropertyName;
 import tools.jackson.databind.SerializationConfig;
@@ -20,16 +20,22 @@ import tools.jackson.databind.json.JsonMapper;
  * null, so check them in the constructor of your record. Unknown fields are ignored, so a publisher
  * can add fields before its consumers know them.
  *
+ * <p>Charsets and gzip are read as by {@link Codec#text}. The first message without any known field
+ * logs a warning. Unless you pass a mapper, field names match in any case, times can be seconds or
+ * milliseconds since 1970, and a fraction is refused for an integer.
+ *
  * <p>A value of a subtype is written with all its fields. To decode it as that subtype, annotate
  * the declared type with {@code @JsonTypeInfo}.
  */
 public final class JsonCodec<T> implements Codec<T> {
   private final Function<Object, byte[]> writer;
-  private final ObjectReader reader;
+  private final ValueReader<T> reader;
 
-  private JsonCodec(JsonMapper mapper, JavaType type) {
+  private JsonCodec(JsonMapper mapper, @Nullable JsonMapper anyCase, Type declared) {
+    JavaType type = mapper.constructType(declared);
     this.writer = writerOf(mapper, type);
-    this.reader = mapper.readerFor(type);
+    this.reader =
+        new ValueReader<>(mapper.readerFor(type), anyCase == null ? null : anyCase.readerFor(type));
   }
 
   /**
@@ -61,7 +67,7 @@ public final class JsonCodec<T> implements Codec<T> {
   }
 
   public static <T> JsonCodec<T> of(Class<T> type) {
-    return of(type, JsonMapper.shared());
+    return new JsonCodec<>(Mappers.EXACT_CASE, Mappers.ANY_CASE, type);
   }
 
   /**
@@ -69,17 +75,17 @@ public final class JsonCodec<T> implements Codec<T> {
    * TypeReference<List<Order>>() {})}.
    */
   public static <T> JsonCodec<T> of(TypeReference<T> type) {
-    return of(type, JsonMapper.shared());
+    return new JsonCodec<>(Mappers.EXACT_CASE, Mappers.ANY_CASE, type.getType());
   }
 
   /** Returns a codec that uses the application's own Jackson mapper. */
   public static <T> JsonCodec<T> of(Class<T> type, JsonMapper mapper) {
-    return new JsonCodec<>(mapper, mapper.constructType(type));
+    return new JsonCodec<>(mapper, null, type);
   }
 
   /** Returns a codec for a generic type, with the application's own Jackson mapper. */
   public static <T> JsonCodec<T> of(TypeReference<T> type, JsonMapper mapper) {
-    return new JsonCodec<>(mapper, mapper.constructType(type));
+    return new JsonCodec<>(mapper, null, type.getType());
   }
 
   /**
@@ -101,7 +107,7 @@ public final class JsonCodec<T> implements Codec<T> {
     if (message.isTombstone()) {
       return null;
     }
-    @Nullable T value = reader.readValue(Payloads.json(message));
+    @Nullable T value = reader.read(Payloads.json(message));
     if (value == null) {
       throw new IllegalArgumentException("the payload is the JSON value null");
     }

@@ -1,0 +1,71 @@
+package io.floatvalve.jackson;
+
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.util.JsonParserDelegate;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
+
+/** Refuses 2.9 for an integer. Jackson's own setting for this would also refuse 2.0. */
+final class IntegerDeserializer extends DelegatingDeserializer {
+  private static final Set<Class<?>> TYPES =
+      Set.of(
+          byte.class,
+          short.class,
+          int.class,
+          long.class,
+          Byte.class,
+          Short.class,
+          Integer.class,
+          Long.class,
+          BigInteger.class,
+          byte[].class,
+          short[].class,
+          int[].class,
+          long[].class);
+
+  IntegerDeserializer(ValueDeserializer<?> standard) {
+    super(standard);
+  }
+
+  @Override
+  protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> standard) {
+    return new IntegerDeserializer(standard);
+  }
+
+  static ValueDeserializer<?> wrapIfInteger(Class<?> type, ValueDeserializer<?> standard) {
+    return TYPES.contains(type) ? new IntegerDeserializer(standard) : standard;
+  }
+
+  @Override
+  public @Nullable Object deserialize(JsonParser parser, DeserializationContext context) {
+    refuseFraction(parser, context);
+    return super.deserialize(
+        parser.hasToken(JsonToken.START_ARRAY) ? checkingElements(parser, context) : parser,
+        context);
+  }
+
+  private JsonParser checkingElements(JsonParser parser, DeserializationContext context) {
+    return new JsonParserDelegate(parser) {
+      @Override
+      public JsonToken nextToken() {
+        JsonToken next = parser.nextToken();
+        refuseFraction(parser, context);
+        return next;
+      }
+    };
+  }
+
+  private void refuseFraction(JsonParser parser, DeserializationContext context) {
+    if (parser.hasToken(JsonToken.VALUE_NUMBER_FLOAT)
+        && new BigDecimal(parser.getString()).stripTrailingZeros().scale() > 0) {
+      context.reportInputMismatch(
+          this, "the number has a fraction: declare the field as BigDecimal or double");
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.floatvalve.jackson;
+
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.deser.BeanDeserializerBuilder;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.type.ArrayType;
+
+/** The mappers of codecs to which the application has passed none. */
+final class Mappers {
+  static final JsonMapper EXACT_CASE = builder().build();
+  static final JsonMapper ANY_CASE =
+      builder()
+          .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_PROPERTIES)
+          .disable(DeserializationFeature.EAGER_DESERIALIZER_FETCH)
+          .build();
+
+  private Mappers() {}
+
+  private static JsonMapper.Builder builder() {
+    return JsonMapper.builder()
+        .addModule(new SimpleModule("floatvalve").setDeserializerModifier(new Modifier()));
+  }
+
+  private static final class Modifier extends ValueDeserializerModifier {
+    private static final long serialVersionUID = 1;
+
+    /** The mapper ignores unknown fields anyway, and {@link UnknownFields} must see them. */
+    @Override
+    public BeanDeserializerBuilder updateBuilder(
+        DeserializationConfig config,
+        BeanDescription.Supplier bean,
+        BeanDeserializerBuilder builder) {
+      builder.setIgnoreUnknownProperties(false);
+      return builder;
+    }
+
+    @Override
+    public ValueDeserializer<?> modifyDeserializer(
+        DeserializationConfig config,
+        BeanDescription.Supplier bean,
+        ValueDeserializer<?> standard) {
+      Class<?> type = bean.getBeanClass();
+      if (TimestampDeserializer.TYPES.contains(type)) {
+        return new TimestampDeserializer(standard);
+      }
+      ValueDeserializer<?> checked = IntegerDeserializer.wrapIfInteger(type, standard);
+      return type.isPrimitive() ? new PrimitiveDeserializer(checked) : checked;
+    }
+
+    @Override
+    public ValueDeserializer<?> modifyArrayDeserializer(
+        DeserializationConfig config,
+        ArrayType type,
+        BeanDescription.Supplier bean,
+        ValueDeserializer<?> standard) {
+      return IntegerDeserializer.wrapIfInteger(type.getRawClass(), standard);
+    }
+  }
+}
