@@ -15,6 +15,7 @@ import java.net.http.HttpTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -65,7 +66,7 @@ public final class AdminHttp {
       Duration timeout,
       @Nullable Set<String> trustedHosts,
       Callable<SSLContext> tls) {
-    this.base = validated(base);
+    this.base = validated(base.strip());
     this.authorization = authorization;
     this.timeout = timeout;
     this.trustedHosts = trustedHosts == null ? null : Set.copyOf(trustedHosts);
@@ -101,7 +102,8 @@ public final class AdminHttp {
   private static String validated(String base) {
     try {
       URI uri = new URI(base);
-      boolean http = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
+      String scheme = String.valueOf(uri.getScheme()).toLowerCase(Locale.ROOT);
+      boolean http = scheme.equals("http") || scheme.equals("https");
       if (uri.getRawUserInfo() != null || base.contains("@")) {
         throw new IllegalArgumentException(
             "the address must not contain a user or password; use the settings for credentials");
@@ -109,7 +111,8 @@ public final class AdminHttp {
       if (!http || uri.getHost() == null || uri.getRawQuery() != null) {
         throw new IllegalArgumentException("the address must be http://host:port or https://…");
       }
-      return base.endsWith("/") ? base.substring(0, base.length() - 1) : base;
+      // The address of the management UI, as a browser shows it, ends with a fragment.
+      return scheme + "://" + uri.getRawAuthority() + uri.getRawPath().replaceFirst("/$", "");
     } catch (URISyntaxException e) {
       // The exception's message repeats the address, which may contain a password.
       throw new IllegalArgumentException("the address is not a valid URI: " + e.getReason());
