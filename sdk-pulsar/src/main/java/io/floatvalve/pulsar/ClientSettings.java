@@ -3,7 +3,6 @@ package io.floatvalve.pulsar;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import java.net.URI;
-import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -37,7 +36,6 @@ final class ClientSettings {
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
   private static final Logger LOG = LoggerFactory.getLogger(ClientSettings.class);
-  private static final String TLS = "pulsar+ssl://";
   private static final Set<String> RESERVED =
       Set.of("serviceUrl", "serviceUrlProvider", "statsInterval", "memoryLimit");
 
@@ -56,7 +54,7 @@ final class ClientSettings {
    */
   ClientSettings(
       String serviceUrl, @Nullable Supplier<String> token, Consumer<ClientBuilder> settings) {
-    this.serviceUrl = requireValid(serviceUrl);
+    this.serviceUrl = ServiceUrl.normalize(serviceUrl);
     this.token = token;
     this.custom = new NativeSettings<>(ClientBuilder.class, RESERVED, settings);
     this.values = custom.applyTo(PulsarClient.builder());
@@ -66,40 +64,6 @@ final class ClientSettings {
               + " pretend to be the broker.",
           hosts());
     }
-  }
-
-  private static String requireValid(String serviceUrl) {
-    if (!serviceUrl.startsWith("pulsar://") && !serviceUrl.startsWith(TLS)) {
-      throw new IllegalArgumentException("serviceUrl must begin with pulsar:// or pulsar+ssl://");
-    }
-    // An invalid address can contain a secret at any position. So no exception contains the
-    // address.
-    if (serviceUrl.contains("@")) {
-      throw new IllegalArgumentException(
-          "serviceUrl must not contain a user or password: use token(...) or client(...)");
-    }
-    int start = serviceUrl.indexOf("://") + 3;
-    int end = serviceUrl.length() - (serviceUrl.endsWith("/") ? 1 : 0);
-    if (end <= start) {
-      throw new IllegalArgumentException("serviceUrl has no host");
-    }
-    for (String each : serviceUrl.substring(start, end).split(",", -1)) {
-      try {
-        URI uri = new URI("pulsar://" + each);
-        if (uri.getHost() == null || uri.getPort() == 0 || uri.getPort() > 65_535) {
-          throw new IllegalArgumentException(
-              "serviceUrl must contain host names, each with a port from 1 to 65535 or without a port");
-        }
-        if (uri.getRawQuery() != null
-            || uri.getRawFragment() != null
-            || !uri.getRawPath().isEmpty()) {
-          throw new IllegalArgumentException("serviceUrl must have no path, query or fragment");
-        }
-      } catch (URISyntaxException e) {
-        throw new IllegalArgumentException("serviceUrl is not a valid address: " + e.getReason());
-      }
-    }
-    return serviceUrl;
   }
 
   /**
@@ -151,7 +115,7 @@ final class ClientSettings {
 
   /** Returns one address for each host. */
   List<URI> addresses() {
-    String scheme = isTls() ? TLS : "pulsar://";
+    String scheme = isTls() ? ServiceUrl.TLS : "pulsar://";
     return Arrays.stream(hosts().split(","))
         .map(each -> URI.create(scheme + each.strip()))
         .filter(each -> each.getHost() != null)
@@ -159,7 +123,7 @@ final class ClientSettings {
   }
 
   boolean isTls() {
-    return serviceUrl.startsWith(TLS);
+    return serviceUrl.startsWith(ServiceUrl.TLS);
   }
 
   boolean verifiesHostNames() {

@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.testkit.Seeds;
 import java.io.PrintWriter;
@@ -70,6 +71,32 @@ final class RandomAddressesTest {
     }
     assertThat(refused).isGreaterThan(100);
     assertThat(parsed).isGreaterThan(100);
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("seeds")
+  void everySpellingOfAList_hasTheSameHosts(long seed) {
+    Random random = new Random(seed);
+    for (int i = 0; i < 100; i++) {
+      String address =
+          pick(random, "", " ")
+              + pick(random, "pulsar+ssl://", "PULSAR+SSL://")
+              + "a:1"
+              + pick(random, ",", " , ", ";", "/,\n")
+              + pick(random, "", "pulsar+ssl://")
+              + "[::1]:2"
+              + pick(random, "", "/", "\r\n");
+
+      assertThat(BrokerFixture.at(address).addresses())
+          .as(address)
+          .hasToString("[pulsar+ssl://a:1, pulsar+ssl://[::1]:2]");
+      assertThatThrownBy(() -> BrokerFixture.at(address + ",pulsar://c"))
+          .hasMessageContaining("same scheme");
+    }
+  }
+
+  private static String pick(Random random, String... choices) {
+    return choices[random.nextInt(choices.length)];
   }
 
   private static String address(Random random) {

@@ -8,7 +8,9 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.internal.spi.Timeouts;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -25,7 +27,9 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
   private static final int MIN_INBOUND_BYTES = 128 << 20;
 
   private String[] uris = {"amqp://localhost"};
-  private @Nullable Supplier<Credentials> credentials;
+  private @Nullable String username;
+  private @Nullable Supplier<String> password;
+  private @Nullable String virtualHost;
   private @Nullable SSLContext sslContext;
   private Consumer<ConnectionFactory> clientSettings = factory -> {};
   private String name = "floatvalve";
@@ -45,15 +49,24 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
   @Override
   public MessagingBuilder credentials(String username, String password) {
     Credentials fixed = new Credentials(username, password);
-    this.credentials = () -> fixed;
-    return this;
+    return credentials(username, fixed::password);
   }
 
   @Override
   public MessagingBuilder credentials(String username, Supplier<String> password) {
-    Objects.requireNonNull(username, "username");
-    Objects.requireNonNull(password, "password");
-    this.credentials = () -> new Credentials(username, password.get());
+    this.username = Objects.requireNonNull(username, "username");
+    return password(password);
+  }
+
+  @Override
+  public MessagingBuilder password(Supplier<String> password) {
+    this.password = Objects.requireNonNull(password, "password");
+    return this;
+  }
+
+  @Override
+  public MessagingBuilder virtualHost(String name) {
+    this.virtualHost = Objects.requireNonNull(name, "name");
     return this;
   }
 
@@ -111,20 +124,30 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
   }
 
   ConnectionSettings connectionSettings() {
-    List<Endpoint.Parsed> addresses =
-        Stream.of(uris).map(uri -> Endpoint.parse(Objects.requireNonNull(uri, "uri"))).toList();
-    List<Endpoint> endpoints = addresses.stream().map(Endpoint.Parsed::endpoint).toList();
+    List<AmqpUri> addresses =
+        Stream.of(uris)
+            .flatMap(uri -> AmqpUri.parseList(Objects.requireNonNull(uri, "uri")))
+            .toList();
+    List<Endpoint> endpoints =
+        addresses.stream().flatMap(each -> each.endpoints().stream()).toList();
     checkTls(endpoints);
     String virtualHost = Objects.requireNonNullElse(commonVirtualHost(addresses), "/");
     Credentials user = Objects.requireNonNullElse(commonUser(addresses), Credentials.GUEST);
     return new ConnectionSettings(
         endpoints,
-        AmqpLimits.requireShortString("virtualHost", virtualHost),
-        credentials == null ? () -> user : credentials,
+        AmqpLimits.requireShortString(
+            "virtualHost", Objects.requireNonNullElse(this.virtualHost, virtualHost)),
+        credentialsOr(user),
         sslContext,
         Math.max(MIN_INBOUND_BYTES, maxMessageBytes),
         AmqpLimits.requireShortString("connectionName", name),
-        clientSettings);
+        commonParameters(addresses).andThen(clientSettings));
+  }
+
+  private Supplier<Credentials> credentialsOr(Credentials ofUri) {
+    String user = username == null ? ofUri.username() : username;
+    Supplier<String> secret = password == null ? ofUri::password : password;
+    return () -> new Credentials(user, secret.get());
   }
 
   private void checkTls(List<Endpoint> endpoints) {
@@ -139,9 +162,9 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
     }
   }
 
-  private static @Nullable String commonVirtualHost(List<Endpoint.Parsed> addresses) {
+  private static @Nullable String commonVirtualHost(List<AmqpUri> addresses) {
     String common = null;
-    for (Endpoint.Parsed each : addresses) {
+    for (AmqpUri each : addresses) {
       String own = each.virtualHost();
       if (common != null && own != null && !common.equals(own)) {
         throw new IllegalArgumentException(
@@ -152,9 +175,9 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
     return common;
   }
 
-  private static @Nullable Credentials commonUser(List<Endpoint.Parsed> addresses) {
+  private static @Nullable Credentials commonUser(List<AmqpUri> addresses) {
     Credentials common = null;
-    for (Endpoint.Parsed each : addresses) {
+    for (AmqpUri each : addresses) {
       String username = each.username();
       if (username != null) {
         String password = each.password();
@@ -168,6 +191,18 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
       }
     }
     return common;
+  }
+
+  private static Consumer<ConnectionFactory> commonParameters(List<AmqpUri> addresses) {
+    Map<UriParameter, Integer> common = new EnumMap<>(UriParameter.class);
+    addresses.forEach(each -> common.putAll(each.parameters()));
+    for (AmqpUri each : addresses) {
+      if (!common.entrySet().containsAll(each.parameters().entrySet())) {
+        throw new IllegalArgumentException(
+            "if several addresses contain a parameter, its value must be the same");
+      }
+    }
+    return factory -> common.forEach((parameter, value) -> parameter.set(factory, value));
   }
 
   /** Lets tests shorten the times that applications cannot set. */

@@ -144,7 +144,9 @@ public interface RabbitMessaging extends Messaging {
   interface Builder {
     /**
      * Sets the addresses of the broker's nodes, which are tried in order: {@code
-     * amqp://user:password@host/vhost}, or {@code amqps} for TLS.
+     * amqp://user:password@host/vhost}, or {@code amqps} for TLS. Each text can list several hosts
+     * or URIs, separated by commas. The query can set {@code heartbeat} (seconds), {@code
+     * connection_timeout} (milliseconds) and {@code channel_max}.
      */
     Builder uri(String... uris);
 
@@ -156,6 +158,19 @@ public interface RabbitMessaging extends Messaging {
      * passwords that change.
      */
     Builder credentials(String username, Supplier<String> password);
+
+    /**
+     * Replaces only the password, and keeps the user. The supplier is called for each new
+     * connection.
+     */
+    default Builder password(Supplier<String> password) {
+      throw new UnsupportedOperationException("password");
+    }
+
+    /** Sets the virtual host, without percent-encoding. It replaces that of the URI. */
+    default Builder virtualHost(String name) {
+      throw new UnsupportedOperationException("virtualHost");
+    }
 
     /**
      * Sets the TLS context, for a private certificate authority or a client certificate. Host names

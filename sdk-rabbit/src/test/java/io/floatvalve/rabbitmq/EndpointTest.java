@@ -19,12 +19,12 @@ class EndpointTest {
     "amqps://[fe80::1], fe80::1, 5671, true",
   })
   void uri_isParsedToHostPortAndTls(String uri, String host, int port, boolean tls) {
-    assertThat(Endpoint.parse(uri).endpoint()).isEqualTo(new Endpoint(host, port, tls));
+    assertThat(AmqpUri.parse(uri).endpoints()).containsExactly(new Endpoint(host, port, tls));
   }
 
   @Test
   void userPasswordAndVirtualHost_arePercentDecoded() {
-    Endpoint.Parsed parsed = Endpoint.parse("amqp://us%2Fer:p%40s+s%3A@host/a%2Fb");
+    AmqpUri parsed = AmqpUri.parse("amqp://us%2Fer:p%40s+s%3A@host/a%2Fb");
 
     assertThat(parsed.username()).isEqualTo("us/er");
     assertThat(parsed.password()).isEqualTo("p@s+s:");
@@ -34,7 +34,7 @@ class EndpointTest {
   @ParameterizedTest
   @ValueSource(strings = {"amqp://host", "amqp://host/"})
   void uriWithoutPath_hasNoVirtualHost(String uri) {
-    assertThat(Endpoint.parse(uri).virtualHost()).isNull();
+    assertThat(AmqpUri.parse(uri).virtualHost()).isNull();
   }
 
   @ParameterizedTest
@@ -51,7 +51,7 @@ class EndpointTest {
         "amqp://user:s3cret@[::1]x",
         "amqp://user:s3cret%zz@host",
         "amqp://user:s3cret@host/a/b",
-        "amqp://user:s3cret@host?heartbeat=10",
+        "amqp://user:s3cret@host?heartbeat=ten",
         "amqp://user:s3cret@host/v#x",
         "amqp://user:s3cret/@host/a/b",
         "amqp://user:s3cret@s3cret@host:",
@@ -65,7 +65,7 @@ class EndpointTest {
         "",
       })
   void exceptionForMalformedUri_containsNoPassword(String uri) {
-    assertThatThrownBy(() -> Endpoint.parse(uri))
+    assertThatThrownBy(() -> AmqpUri.parse(uri))
         .isInstanceOf(IllegalArgumentException.class)
         .hasNoCause()
         .hasMessageStartingWith("address '")
@@ -74,14 +74,14 @@ class EndpointTest {
 
   @Test
   void exceptionForMalformedUri_containsOnlyItsScheme() {
-    assertThatThrownBy(() -> Endpoint.parse("amqp://user:99999"))
+    assertThatThrownBy(() -> AmqpUri.parse("amqp://user:99999"))
         .hasMessage("address 'amqp://***' must have a port from 1 to 65535, or none");
-    assertThatThrownBy(() -> Endpoint.parse("amqps://"))
+    assertThatThrownBy(() -> AmqpUri.parse("amqps://"))
         .hasMessage("address 'amqps://' must name a host");
   }
 
   @Test
   void parsedUri_isPrintedWithoutItsPassword() {
-    assertThat(Endpoint.parse("amqp://user:s3cret@host").toString()).doesNotContain("s3cret");
+    assertThat(AmqpUri.parse("amqp://user:s3cret@host").toString()).doesNotContain("s3cret");
   }
 }

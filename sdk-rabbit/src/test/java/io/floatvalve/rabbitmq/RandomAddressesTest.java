@@ -42,6 +42,9 @@ final class RandomAddressesTest {
     SECRET,
     "+",
     "//",
+    ",amqp://",
+    "?heartbeat=",
+    "&",
     ","
   };
 
@@ -58,12 +61,15 @@ final class RandomAddressesTest {
     for (int i = 0; i < 2_000; i++) {
       String address = address(random);
       try {
-        Endpoint.Parsed parsed = Endpoint.parse(address);
-        parsedCount++;
-        assertThat(parsed.endpoint().host()).as(address).isNotEmpty().doesNotContain("@");
-        assertThat(parsed.endpoint().port()).as(address).isBetween(1, 65_535);
-        if (!parsed.endpoint().host().contains(SECRET)) {
-          assertThat(parsed.toString()).doesNotContain(SECRET);
+        for (AmqpUri parsed : AmqpUri.parseList(address).toList()) {
+          parsedCount++;
+          for (Endpoint each : parsed.endpoints()) {
+            assertThat(each.host()).as(address).isNotEmpty().doesNotContain("@");
+            assertThat(each.port()).as(address).isBetween(1, 65_535);
+          }
+          if (!parsed.endpoints().toString().contains(SECRET)) {
+            assertThat(parsed.toString()).doesNotContain(SECRET);
+          }
         }
       } catch (IllegalArgumentException e) {
         refused++;
