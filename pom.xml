@@ -41,6 +41,7 @@
     <module>examples</module>
     <module>examples/orders</module>
     <module>testing/spring-boot</module>
+    <module>testing/spring-migration</module>
   </modules>
 
   <properties>
@@ -64,7 +65,8 @@
 
     <picocli.version>4.7.7</picocli.version>
     <jackson.version>2.21.8</jackson.version>
-    <jackson3.version>3.3.0</jackson3.version>
+    <!-- Later versions need a newer jackson-annotations than Spring Boot 3.5 selects. -->
+    <jackson3.version>3.1.8</jackson3.version>
     <h2.version>2.3.232</h2.version>
     <!-- The version with which Pulsar's client was built. -->
     <protobuf.version>3.25.5</protobuf.version>
@@ -417,6 +419,7 @@
               <!-- These folders do not inherit from this POM. -->
               <include>examples/orders/src/**/*.java</include>
               <include>testing/spring-boot/src/**/*.java</include>
+              <include>testing/spring-migration/**/src/**/*.java</include>
               <include>testing/release-check/**/*.java</include>
             </includes>
           </java>

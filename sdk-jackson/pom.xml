@@ -26,7 +26,7 @@
            Pulsar's client depends on. -->
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-annotations</artifactId>
-      <version>2.23</version>
+      <version>2.21</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -60,6 +60,7 @@ class DocumentationTest {
       import io.floatvalve.opentelemetry.TracingInterceptor;
       import io.floatvalve.pulsar.*;
       import io.floatvalve.rabbitmq.*;
+      import io.floatvalve.spring.*;
       import io.floatvalve.test.*;
       import io.micrometer.core.instrument.MeterRegistry;
       import io.opentelemetry.api.OpenTelemetry;

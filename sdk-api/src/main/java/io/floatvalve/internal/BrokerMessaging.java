@@ -1,10 +1,12 @@
 package io.floatvalve.internal;
 
+import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Messaging;
 import io.floatvalve.Metric;
+import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.event.Printable;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +55,17 @@ public abstract class BrokerMessaging implements Messaging {
     this.metrics = new EngineMetrics(publishers, consumers);
     this.interceptor = Interceptors.compose(settings.interceptors());
     this.closeTimeout = settings.closeTimeout();
+  }
+
+  /**
+   * Lets configuration replace the settings of the application's code. The functions get the name
+   * and the builder of each consumer or publisher, directly before it opens.
+   */
+  public final void overrideSettings(
+      BiConsumer<String, ConsumerBuilder<?>> ofConsumers,
+      BiConsumer<String, PublisherBuilder<?>> ofPublishers) {
+    consumers.setOverrides(ofConsumers);
+    publishers.setOverrides(ofPublishers);
   }
 
   protected final Publishers publishers() {

@@ -8,8 +8,12 @@ import io.floatvalve.opentelemetry.TracingInterceptor;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.opentelemetry.api.OpenTelemetry;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.boot.LazyInitializationExcludeFilter;
@@ -20,19 +24,28 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Scope;
 import org.springframework.core.annotation.Order;
+import org.springframework.core.env.Environment;
 
-/** Creates a {@link Messaging} bean for the broker whose address is in {@code floatvalve.uri}. */
+/**
+ * Creates a {@link Messaging} bean for the broker whose address is in {@code floatvalve.uri}, or
+ * else in the properties of Spring Boot.
+ */
 @AutoConfiguration(
-    afterName =
-        "org.springframework.boot.opentelemetry.autoconfigure.OpenTelemetrySdkAutoConfiguration")
+    afterName = {
+      "org.springframework.boot.opentelemetry.autoconfigure.OpenTelemetrySdkAutoConfiguration",
+      "org.springframework.boot.actuate.autoconfigure.opentelemetry.OpenTelemetryAutoConfiguration"
+    })
 @EnableConfigurationProperties(FloatvalveProperties.class)
+@Import(ListenerConfiguration.class)
 final class FloatvalveAutoConfiguration {
   @Bean
   static MessagingLifecycle floatvalveLifecycle(ObjectProvider<FloatvalveProperties> properties) {
@@ -53,12 +66,16 @@ final class FloatvalveAutoConfiguration {
   BrokerSettings floatvalveBrokerSettings(
       FloatvalveProperties properties,
       ObjectProvider<FloatvalveConnectionDetails> connection,
+      Environment environment,
       ObjectProvider<SslBundles> bundles,
       ObjectProvider<Interceptor> interceptors,
       MessagingLifecycle lifecycle,
       ApplicationEventPublisher publisher) {
     return new BrokerSettings(
-        connection.getIfAvailable(() -> new PropertiesConnection(properties, bundles)),
+        connection.getIfAvailable(
+            () ->
+                new PropertiesConnection(
+                    properties, environment.getProperty("floatvalve.virtual-host"), bundles)),
         properties.closeTimeout(),
         interceptors.orderedStream().toList(),
         event -> {
@@ -75,7 +92,7 @@ final class FloatvalveAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   Messaging floatvalveMessaging(FloatvalveProperties properties) {
-    String uri = Objects.requireNonNullElse(properties.uri(), "");
+    String uri = Objects.requireNonNullElse(properties.uri(), "").strip().toLowerCase(Locale.ROOT);
     String missing =
         uri.startsWith("amqp")
             ? "floatvalve-rabbitmq"
@@ -88,6 +105,23 @@ final class FloatvalveAutoConfiguration {
             : "The property floatvalve.uri must begin with amqp://, amqps://, pulsar:// or"
                 + " pulsar+ssl://",
         null);
+  }
+
+  /** Returns whether the connection comes from the settings of Spring Boot with this prefix. */
+  private static boolean usesBootSettings(
+      FloatvalveConnectionDetails connection,
+      ApplicationContext context,
+      String prefix,
+      Function<BeanFactory, Optional<Object>> details) {
+    if (!(connection instanceof PropertiesConnection own) || own.properties().uri() != null) {
+      return false;
+    }
+    Environment environment = context.getEnvironment();
+    if (OnScheme.hasBothModules(context.getClassLoader())) { // the broker must be unambiguous
+      return OnScheme.hasProperties(environment, SpringRabbitConnection.PREFIX)
+          != OnScheme.hasProperties(environment, SpringPulsarConnection.PREFIX);
+    }
+    return OnScheme.hasProperties(environment, prefix) || details.apply(context).isPresent();
   }
 
   private static void requireUnset(String property, @Nullable String value, String advice) {
@@ -105,19 +139,30 @@ final class FloatvalveAutoConfiguration {
     @Bean
     @Scope(ConfigurableBeanFactory.SCOPE_PROTOTYPE)
     @ConditionalOnMissingBean
-    RabbitMessaging.Builder rabbitMessagingBuilder(BrokerSettings settings) {
+    RabbitMessaging.Builder rabbitMessagingBuilder(
+        BrokerSettings settings, ApplicationContext context) {
       FloatvalveConnectionDetails connection = settings.connection();
       requireUnset("token", connection.token(), "Use floatvalve.username and floatvalve.password.");
       RabbitMessaging.Builder builder =
           RabbitMessaging.builder()
-              .uri(connection.uri().split("\\s*,\\s*(?=amqps?://)"))
               .closeTimeout(settings.closeTimeout())
               .onEvent(settings.events());
+      if (usesBootSettings(
+          connection, context, SpringRabbitConnection.PREFIX, SpringRabbitConnection::details)) {
+        new SpringRabbitConnection(context.getEnvironment(), context).applyTo(builder);
+      } else {
+        builder.uri(connection.uri().split("\\s*,\\s*(?=amqps?://)"));
+      }
       settings.interceptors().forEach(builder::interceptor);
       String username = connection.username();
       if (username != null) {
         builder.credentials(username, () -> Objects.toString(connection.password(), ""));
+      } else if (!Objects.toString(connection.password(), "").isEmpty()) {
+        builder.password(() -> Objects.toString(connection.password(), ""));
       }
+      Optional.ofNullable(connection.virtualHost())
+          .filter(name -> !name.isEmpty())
+          .ifPresent(builder::virtualHost);
       SslBundle bundle = connection.sslBundle();
       if (bundle != null) {
         builder.sslContext(bundle.createSslContext());
@@ -140,14 +185,21 @@ final class FloatvalveAutoConfiguration {
     @Bean
     @Scope(ConfigurableBeanFactory.SCOPE_PROTOTYPE)
     @ConditionalOnMissingBean
-    PulsarMessaging.Builder pulsarMessagingBuilder(BrokerSettings settings) {
+    PulsarMessaging.Builder pulsarMessagingBuilder(
+        BrokerSettings settings, ApplicationContext context) {
       FloatvalveConnectionDetails connection = settings.connection();
       requireUnset("username", connection.username(), "Use floatvalve.token.");
+      requireUnset("virtual-host", connection.virtualHost(), "Name the namespace in the topics.");
       PulsarMessaging.Builder builder =
           PulsarMessaging.builder()
-              .serviceUrl(connection.uri())
               .closeTimeout(settings.closeTimeout())
               .onEvent(settings.events());
+      if (usesBootSettings(
+          connection, context, SpringPulsarConnection.PREFIX, SpringPulsarConnection::details)) {
+        new SpringPulsarConnection(context.getEnvironment(), context).applyTo(builder);
+      } else {
+        builder.serviceUrl(connection.uri());
+      }
       settings.interceptors().forEach(builder::interceptor);
       if (connection.token() != null) {
         builder.token(() -> Objects.toString(connection.token(), ""));

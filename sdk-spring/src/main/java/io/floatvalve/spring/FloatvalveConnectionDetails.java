@@ -23,6 +23,11 @@ public interface FloatvalveConnectionDetails extends ConnectionDetails {
     return null;
   }
 
+  /** Returns the virtual host for RabbitMQ, or null for that of the URI. */
+  default @Nullable String virtualHost() {
+    return null;
+  }
+
   /** Returns the token for Pulsar, or null. Called for each new connection. */
   default @Nullable String token() {
     return null;

@@ -6,13 +6,12 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The properties {@code floatvalve.*}, which configure the connection to the broker. Publishers and
- * consumers are configured in code.
+ * The properties {@code floatvalve.*}, which configure the connection to the broker.
  *
  * @param uri {@code amqp://}, {@code amqps://}, {@code pulsar://} or {@code pulsar+ssl://}. The
  *     scheme determines whether the broker is RabbitMQ or Pulsar. Separate several nodes by commas
  * @param username the user for RabbitMQ, if the URI does not contain it
- * @param password the password of this user
+ * @param password the password of this user, or of the user in the URI
  * @param token the token for Pulsar
  * @param sslBundle the name of an SSL bundle of Spring Boot, for a private certificate authority or
  *     a client certificate

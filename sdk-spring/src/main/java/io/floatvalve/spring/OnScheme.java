@@ -1,13 +1,21 @@
 package io.floatvalve.spring;
 
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyState;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.util.ClassUtils;
 
 /**
  * Checks whether the property {@code floatvalve.uri} is the address of RabbitMQ, or of Pulsar. Also
  * accepts a missing property, for example with Testcontainers. Then the Floatvalve module on the
- * class path determines the broker.
+ * class path determines the broker, or with both modules, the properties of Spring Boot.
  */
 abstract class OnScheme implements Condition {
   private final String scheme;
@@ -19,7 +27,32 @@ abstract class OnScheme implements Condition {
   @Override
   public final boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
     String uri = context.getEnvironment().getProperty("floatvalve.uri");
-    return uri == null || uri.startsWith(scheme);
+    return uri == null
+        ? schemeOfBoot(context).map(scheme::equals).orElse(true)
+        : uri.strip().toLowerCase(Locale.ROOT).startsWith(scheme);
+  }
+
+  private static Optional<String> schemeOfBoot(ConditionContext context) {
+    boolean rabbit = hasProperties(context.getEnvironment(), SpringRabbitConnection.PREFIX);
+    boolean pulsar = hasProperties(context.getEnvironment(), SpringPulsarConnection.PREFIX);
+    return rabbit != pulsar && hasBothModules(context.getClassLoader())
+        ? Optional.of(rabbit ? "amqp" : "pulsar")
+        : Optional.empty();
+  }
+
+  static boolean hasBothModules(@Nullable ClassLoader loader) {
+    return ClassUtils.isPresent("io.floatvalve.rabbitmq.RabbitMessaging", loader)
+        && ClassUtils.isPresent("io.floatvalve.pulsar.PulsarMessaging", loader);
+  }
+
+  static boolean hasProperties(Environment environment, String prefix) {
+    for (var source : ConfigurationPropertySources.get(environment)) {
+      if (source.containsDescendantOf(ConfigurationPropertyName.of(prefix))
+          == ConfigurationPropertyState.PRESENT) {
+        return true;
+      }
+    }
+    return false;
   }
 
   static final class Amqp extends OnScheme {

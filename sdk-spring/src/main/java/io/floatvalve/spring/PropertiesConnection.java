@@ -7,7 +7,10 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 
 /** Reads the address and the credentials from the properties {@code floatvalve.*}. */
-record PropertiesConnection(FloatvalveProperties properties, ObjectProvider<SslBundles> bundles)
+record PropertiesConnection(
+    FloatvalveProperties properties,
+    @Nullable String virtualHost,
+    ObjectProvider<SslBundles> bundles)
     implements FloatvalveConnectionDetails {
   @Override
   public String uri() {
@@ -18,7 +21,7 @@ record PropertiesConnection(FloatvalveProperties properties, ObjectProvider<SslB
               + " amqp://localhost or pulsar://localhost:6650.",
           null);
     }
-    return uri;
+    return uri.strip();
   }
 
   @Override

@@ -1,6 +1,7 @@
 /**
- * Configures Floatvalve in applications with Spring Boot. Only the property {@code floatvalve.uri}
- * is required. {@link io.floatvalve.spring.FloatvalveProperties} describes the others.
+ * Configures Floatvalve in applications with Spring Boot. {@link
+ * io.floatvalve.spring.FloatvalveProperties} describes the connection, and {@link
+ * io.floatvalve.spring.FloatvalveListener} marks handlers.
  */
 @NullMarked
 package io.floatvalve.spring;

@@ -99,7 +99,7 @@ final class FloatvalveAutoConfigurationTest {
   @Test
   void optionalLibraries_canBeMissing() throws Exception {
     String optional =
-        ".*(pulsar|testcontainers|docker|actuator|health|opentelemetry|micrometer-(core|metrics)).*";
+        ".*(jackson-(core|databind)|springframework/amqp|pulsar|testcontainers|docker|actuator|health|opentelemetry|micrometer-(core|metrics)).*";
     String classPath =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
             .filter(each -> !each.matches(optional))

@@ -268,6 +268,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
 
   /** Returns the settings of a consumer whose handler receives one message in each call. */
   ConsumerSettings settings() {
+    consumers.applyOverrides(name, this);
     return settings(handlers(), 1, Duration.ZERO);
   }
 
@@ -334,6 +335,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
     Objects.requireNonNull(handler, "handler");
     within("maxMessages", maxMessages, 1, 10_000);
     within("maxWait", maxWait, Duration.ZERO, Duration.ofHours(1));
+    consumers.applyOverrides(name, this);
     ConsumerSettings settings = settings(handlers(), withinPrefetch(maxMessages), maxWait);
     refuseIf(ordered, "ordered() handles one message at a time. For batches, use orderedBy(...)");
     return consumers.start(settings, chain().batches(handler, consumers::runShortlyLater));
@@ -341,6 +343,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
 
   @Override
   public PullConsumer<T> pull() {
+    consumers.applyOverrides(name, this);
     refuseIf(!backOff.isEmpty(), "backOffOn needs a handler, and pull() has none");
     PullQueue queue =
         consumers.startPull(settings(prefetch == 0 ? DEFAULT_PULLED : prefetch, 1, Duration.ZERO));

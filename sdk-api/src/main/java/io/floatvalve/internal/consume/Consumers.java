@@ -2,6 +2,7 @@ package io.floatvalve.internal.consume;
 
 import static io.floatvalve.internal.consume.ConsumerCloser.timeLeft;
 
+import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Event;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,7 @@ public final class Consumers {
   private volatile Consumer<ConsumerReader> onOpen = consumer -> {};
   private volatile Consumer<ConsumerReader> onClose = consumer -> {};
   private volatile boolean closed;
+  private volatile BiConsumer<String, ConsumerBuilder<?>> overrides = (name, builder) -> {};
   private volatile boolean paused;
 
   /**
@@ -50,6 +53,15 @@ public final class Consumers {
     this.broker = broker;
     this.startup = startup;
     this.events = events;
+  }
+
+  /** Sets a function that gets the name and the builder of each consumer before it opens. */
+  public void setOverrides(BiConsumer<String, ConsumerBuilder<?>> overrides) {
+    this.overrides = overrides;
+  }
+
+  void applyOverrides(String name, ConsumerBuilder<?> builder) {
+    overrides.accept(name, builder);
   }
 
   /** Sets the object from which health checks read the broker's own statistics. */

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
     implements PublisherBuilder<T> {
   private final Publishers publishers;
-  private final Codec<T> codec;
+  private Codec<T> codec;
   private final @Nullable Interceptor interceptor;
   private final Address address;
   private String name;
@@ -56,6 +56,11 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   /** Returns the maximum payload size in bytes. */
   protected int maxMessageBytes() {
     return 16 << 20;
+  }
+
+  /** Lets configuration apply {@link Codec#withTypeId(String)}. */
+  public final void typeId(String id) {
+    codec = codec.withTypeId(id);
   }
 
   // The cast is safe, because this object is a B.
@@ -111,6 +116,7 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
 
   @Override
   public Publisher<T> open() {
+    publishers.applyOverrides(name, this);
     Interceptor bound = new BrokerEndpoint(publishers.broker(), address, null).bind(interceptor);
     return new CodecPublisher<>(address.name(), publishers.open(settings()), codec, bound);
   }

@@ -1,6 +1,7 @@
 package io.floatvalve.internal.publish;
 
 import io.floatvalve.Event;
+import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.Explanation;
@@ -22,6 +23,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +58,7 @@ public final class Publishers {
   private volatile Consumer<PublisherEngine> onOpen = publisher -> {};
   private volatile Consumer<PublisherEngine> onClose = publisher -> {};
   private volatile boolean closed;
+  private volatile BiConsumer<String, PublisherBuilder<?>> overrides = (name, builder) -> {};
   // 0 until the first publisher is opened
   private long lastTick;
   private volatile long pauseNanos;
@@ -153,6 +156,15 @@ public final class Publishers {
         unregister(publisher);
       }
     }
+  }
+
+  /** Sets a function that gets the name and the builder of each publisher before it opens. */
+  public void setOverrides(BiConsumer<String, PublisherBuilder<?>> overrides) {
+    this.overrides = overrides;
+  }
+
+  void applyOverrides(String name, PublisherBuilder<?> builder) {
+    overrides.accept(name, builder);
   }
 
   /** Sets the object from which health checks read the broker's own statistics. */

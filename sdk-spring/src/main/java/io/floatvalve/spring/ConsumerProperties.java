@@ -1,0 +1,79 @@
+package io.floatvalve.spring;
+
+import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.Message;
+import io.floatvalve.rabbitmq.RabbitConsumerBuilder;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.unit.DataSize;
+
+/**
+ * The properties {@code floatvalve.consumers.NAME.*}. Null and false keep what the code has set.
+ */
+record ConsumerProperties(
+    @Nullable String subscription,
+    @Nullable Integer concurrency,
+    @Nullable Integer prefetch,
+    @Nullable DataSize memoryLimit,
+    boolean ordered,
+    boolean orderedByKey,
+    @Nullable List<Duration> retryDelays,
+    @Nullable Integer maxAttempts,
+    @Nullable String deadLetter,
+    @Nullable String deadLetterExchange,
+    @Nullable String deadLetterRoutingKey,
+    boolean discardFailed,
+    @Nullable List<Class<?>> backOffOn,
+    @Nullable List<Class<?>> noRetryOn,
+    @Nullable RateProperties rateLimit) {
+
+  void applyTo(ConsumerBuilder<?> builder) {
+    Optional.ofNullable(subscription).ifPresent(builder::subscription);
+    Optional.ofNullable(concurrency).ifPresent(builder::concurrency);
+    Optional.ofNullable(prefetch).ifPresent(builder::prefetch);
+    Optional.ofNullable(memoryLimit).map(DataSize::toBytes).ifPresent(builder::memoryLimit);
+    Optional.ofNullable(rateLimit).map(RateProperties::limits).ifPresent(builder::rateLimit);
+    if (ordered) {
+      builder.ordered();
+    }
+    if (orderedByKey) {
+      builder.orderedBy(Message::key);
+    }
+    applyFailureHandling(builder);
+  }
+
+  private void applyFailureHandling(ConsumerBuilder<?> builder) {
+    Optional.ofNullable(maxAttempts).ifPresent(builder::maxAttempts);
+    Optional.ofNullable(deadLetter).ifPresent(builder::deadLetter);
+    Optional.ofNullable(backOffOn).ifPresent(all -> all.forEach(each -> builder.backOffOn(each)));
+    Optional.ofNullable(noRetryOn).ifPresent(all -> all.forEach(each -> builder.noRetryOn(each)));
+    if (retryDelays != null) {
+      builder.retryDelays(retryDelays.toArray(Duration[]::new));
+    }
+    if (discardFailed) {
+      builder.discardFailed();
+    }
+    if (deadLetterExchange != null || deadLetterRoutingKey != null) {
+      applyDeadLetterExchange(builder);
+    }
+  }
+
+  private void applyDeadLetterExchange(ConsumerBuilder<?> builder) {
+    if (deadLetterExchange == null || deadLetterRoutingKey == null || deadLetter != null) {
+      throw new IllegalArgumentException(
+          "set dead-letter, or both dead-letter-exchange and dead-letter-routing-key");
+    }
+    // Each of these modules can be missing from the class path.
+    switch (builder.getClass().getPackageName()) {
+      case "io.floatvalve.rabbitmq" ->
+          ((RabbitConsumerBuilder<?>) builder)
+              .deadLetterExchange(deadLetterExchange, deadLetterRoutingKey);
+      case "io.floatvalve.test" ->
+          builder.deadLetter(
+              deadLetterExchange.isEmpty() ? deadLetterRoutingKey : deadLetterExchange);
+      default -> throw new IllegalArgumentException("dead-letter-exchange needs RabbitMQ");
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package io.floatvalve.spring;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Makes a method of a bean the handler of a consumer. A message is acknowledged when the method
+ * returns, and retried if it throws. By default, up to 16 calls run at once, on Floatvalve's
+ * threads. Calls go through the proxy of the bean, so {@code @Transactional} applies.
+ *
+ * <p>The method returns {@code void} and has one parameter: {@code T} or {@code Delivery<T>}, or a
+ * {@code List} of one of these for batches. A bean of type {@code Codec<T>} decodes the messages.
+ * Without one, {@code String} is text, {@code byte[]} and {@code Message} are not decoded, and all
+ * other types are read by {@link JsonCodecs}.
+ *
+ * <p>All attributes accept property placeholders, but no expressions. The properties {@code
+ * floatvalve.consumers.NAME.*} replace the attributes, and have further settings.
+ */
+@Documented
+@Target(ElementType.METHOD)
+@Retention(RetentionPolicy.RUNTIME)
+public @interface FloatvalveListener {
+  /** The queue or topic. */
+  String value();
+
+  /** The name in properties, metrics and logs. Default: the queue or topic. */
+  String name() default "";
+
+  /** The subscription, which Pulsar requires. */
+  String subscription() default "";
+
+  /** How many calls may run at once. Default: 16. */
+  String concurrency() default "";
+
+  /**
+   * The queue or topic for messages that keep failing. Default: none, they are retried without end.
+   */
+  String deadLetter() default "";
+
+  /** The maximum size of a {@code List} parameter. Default: 100. */
+  String batchSize() default "";
+
+  /** How long the first message of a {@code List} waits for others. Default: {@code 100ms}. */
+  String batchWait() default "";
+}

@@ -1,0 +1,96 @@
+package io.floatvalve.spring;
+
+import io.floatvalve.Delivery;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.List;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.util.ReflectionUtils;
+
+/** A method with {@link FloatvalveListener}, whose signature has been checked. */
+final class ListenerMethod {
+  private final Object bean;
+  private final Method method;
+  private final boolean batch;
+  private final boolean takesDelivery;
+  private final ResolvableType valueType;
+
+  /** Throws {@link IllegalArgumentException} if the method cannot be a handler. */
+  ListenerMethod(Object bean, Class<?> beanClass, Method declared) {
+    checkDeclaration(bean, beanClass, declared);
+    this.bean = bean;
+    method = AopUtils.selectInvocableMethod(declared, bean.getClass());
+    ReflectionUtils.makeAccessible(method);
+    ResolvableType parameter =
+        ResolvableType.forType(
+            GenericTypeResolver.resolveType(declared.getGenericParameterTypes()[0], beanClass));
+    batch = parameter.toClass() == List.class;
+    ResolvableType element = batch ? parameter.getGeneric(0) : parameter;
+    takesDelivery = element.toClass() == Delivery.class;
+    valueType = takesDelivery ? element.getGeneric(0) : element;
+    refuseIf(valueType.resolve() == null, "the parameter must name the type of the values");
+    refuseIf(
+        valueType
+            .toClass()
+            .getName()
+            .matches("(org.springframework.(amqp|messaging)|org.apache.pulsar|com.rabbitmq)\\..*"),
+        valueType + " belongs to another library. Use io.floatvalve.Delivery");
+  }
+
+  private static void checkDeclaration(Object bean, Class<?> beanClass, Method method) {
+    refuseIf(
+        method.getParameterCount() != 1,
+        "the method must have one parameter: T, Delivery<T>, or a List of one of these");
+    refuseIf(method.getReturnType() != void.class, "the method must return void");
+    refuseIf(
+        AopUtils.isCglibProxy(bean)
+            && (method.getModifiers() & (Modifier.FINAL | Modifier.PRIVATE | Modifier.STATIC)) != 0,
+        "the method must not be final, private or static, because the bean has a proxy");
+    refuseIf(
+        AnnotatedElementUtils.hasAnnotation(method, Async.class)
+            || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class),
+        "with @Async, a message would be acknowledged before it is handled");
+  }
+
+  private static void refuseIf(boolean wrong, String problem) {
+    if (wrong) {
+      throw new IllegalArgumentException(problem);
+    }
+  }
+
+  boolean takesBatch() {
+    return batch;
+  }
+
+  ResolvableType valueType() {
+    return valueType;
+  }
+
+  void handle(Delivery<?> delivery) throws Exception {
+    call(argument(delivery));
+  }
+
+  void handleBatch(List<? extends Delivery<?>> deliveries) throws Exception {
+    List<Object> arguments = new ArrayList<>(deliveries.size());
+    deliveries.forEach(each -> arguments.add(argument(each)));
+    call(arguments);
+  }
+
+  private Object argument(Delivery<?> delivery) {
+    return takesDelivery ? delivery : delivery.value();
+  }
+
+  private void call(Object argument) throws Exception {
+    try {
+      method.invoke(bean, argument);
+    } catch (InvocationTargetException e) {
+      ReflectionUtils.rethrowException(e.getTargetException());
+    }
+  }
+}

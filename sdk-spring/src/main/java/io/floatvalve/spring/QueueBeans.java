@@ -1,0 +1,86 @@
+package io.floatvalve.spring;
+
+import io.floatvalve.rabbitmq.RabbitMessaging;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.amqp.AmqpException;
+import org.springframework.amqp.core.AmqpAdmin;
+import org.springframework.amqp.rabbit.core.RabbitAdmin;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.core.NestedExceptionUtils;
+
+/**
+ * Lets spring-rabbit declare its {@code Queue}, {@code Exchange} and {@code Binding} beans before
+ * Floatvalve uses them. By itself, it declares them only when it opens its own connection.
+ */
+final class QueueBeans implements BeanPostProcessor, DisposableBean {
+  private static final Logger LOG = LoggerFactory.getLogger(QueueBeans.class);
+
+  private final ListableBeanFactory beans;
+  private final ScheduledExecutorService retries =
+      Executors.newSingleThreadScheduledExecutor(
+          task -> {
+            Thread thread = new Thread(task, "floatvalve-queue-beans");
+            thread.setDaemon(true);
+            return thread;
+          });
+  private volatile boolean needed;
+  private volatile boolean failed;
+
+  QueueBeans(ListableBeanFactory beans) {
+    this.beans = beans;
+  }
+
+  @Override
+  public Object postProcessAfterInitialization(Object bean, String name) {
+    if (bean instanceof RabbitMessaging) {
+      needed = true;
+      declare();
+    }
+    return bean;
+  }
+
+  /** Declares the beans that were created after the connection. Repeats this until it succeeds. */
+  void declareRemaining() {
+    if (needed && (failed || !declare())) {
+      retryAfter(500);
+    }
+  }
+
+  private void retryAfter(long millis) {
+    Runnable retry =
+        () -> {
+          if (!declare()) {
+            retryAfter(Math.min(2 * millis, 10_000));
+          }
+        };
+    var unused = retries.schedule(retry, millis, TimeUnit.MILLISECONDS);
+  }
+
+  private boolean declare() {
+    try {
+      beans.getBeansOfType(AmqpAdmin.class).values().stream()
+          .filter(each -> each instanceof RabbitAdmin admin && admin.isAutoStartup())
+          .forEach(AmqpAdmin::initialize);
+      return true;
+    } catch (AmqpException e) {
+      if (!failed) {
+        LOG.warn(
+            "spring-rabbit could not declare its queues and exchanges ({}). Floatvalve tries again in the background.",
+            NestedExceptionUtils.getMostSpecificCause(e).toString());
+      }
+      failed = true;
+      return false;
+    }
+  }
+
+  @Override
+  public void destroy() {
+    retries.shutdownNow();
+  }
+}

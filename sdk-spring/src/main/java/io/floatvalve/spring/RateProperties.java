@@ -1,0 +1,16 @@
+package io.floatvalve.spring;
+
+import io.floatvalve.RateLimit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.unit.DataSize;
+
+/** The properties {@code rate-limit.*} of a consumer or publisher. */
+record RateProperties(@Nullable Long messagesPerSecond, @Nullable DataSize bytesPerSecond) {
+  RateLimit[] limits() {
+    return Stream.concat(
+            Stream.ofNullable(messagesPerSecond).map(RateLimit::messagesPerSecond),
+            Stream.ofNullable(bytesPerSecond).map(DataSize::toBytes).map(RateLimit::bytesPerSecond))
+        .toArray(RateLimit[]::new);
+  }
+}
