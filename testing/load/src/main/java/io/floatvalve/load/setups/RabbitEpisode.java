@@ -96,6 +96,9 @@ final class RabbitEpisode {
       }
       interruptions.add(RESTART, closing, System.nanoTime());
       await(() -> numbers(plain.drops()).containsAll(ledger.missing()));
+      if (plain.hasLostItsDeadLetters()) {
+        excuseDeadLetters(numbers(plain.drops()));
+      }
       judge(plain.drops());
     } finally {
       stop();
@@ -188,6 +191,13 @@ final class RabbitEpisode {
       application.close();
       application = null;
     }
+  }
+
+  /** The broker reports no drop for the messages of an expired queue. */
+  private void excuseDeadLetters(Set<Integer> dropped) {
+    RabbitCopies.storedIn(DEAD, tap.events()).stream()
+        .filter(number -> !dropped.contains(number))
+        .forEach(number -> ledger.excuse(number, DEAD + " expired like that of a plain client"));
   }
 
   private void judge(List<RabbitDrop> drops) {

@@ -9,6 +9,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -22,6 +23,9 @@ import java.util.concurrent.locks.LockSupport;
 
 /** The amqp-client of an episode. No fault and no missing permission affects it. */
 final class RabbitPlainClient implements AutoCloseable {
+  /** The dead-letter queue of the plain client, under the same policy. */
+  private static final String CONTROL = "orders.control";
+
   private static final Duration HANDLING = Duration.ofMillis(100);
 
   private final Connection connection;
@@ -29,6 +33,7 @@ final class RabbitPlainClient implements AutoCloseable {
   private final List<RabbitDrop> drops = new CopyOnWriteArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private volatile boolean draining;
+  private volatile boolean controlExpired;
 
   RabbitPlainClient(String uri, Ledger ledger) throws Exception {
     this.ledger = ledger;
@@ -46,6 +51,12 @@ final class RabbitPlainClient implements AutoCloseable {
     channel.basicConsume(
         DROPPED, true, (tag, got) -> dropped(got.getBody(), got.getProperties()), tag -> {});
     Map<String, Object> arguments = new HashMap<>(Map.of("x-queue-type", setup.queueType()));
+    if (setup.deadLettersExpireUnrenewed()) {
+      channel.queueDeclare(CONTROL, true, false, false, arguments);
+      Channel control = connection.createChannel();
+      control.addReturnListener(returned -> controlExpired = true);
+      threads.execute(() -> publishDeadLetters(control));
+    }
     if (setup.failureQueuesExist()) {
       channel.queueDeclare(RETRY, true, false, false, arguments);
       channel.queueDeclare(DEAD, true, false, false, arguments);
@@ -58,7 +69,26 @@ final class RabbitPlainClient implements AutoCloseable {
     }
   }
 
+  private void publishDeadLetters(Channel control) {
+    try {
+      while (!controlExpired) {
+        control.basicPublish("", CONTROL, true, null, new byte[0]);
+        LockSupport.parkNanos(5 * HANDLING.toNanos());
+      }
+    } catch (IOException | ShutdownSignalException e) {
+      ledger.count("ends with " + CONTROL);
+    }
+  }
+
+  /** Returns whether the broker has deleted the queue to which this client kept publishing. */
+  boolean hasLostItsDeadLetters() {
+    return controlExpired;
+  }
+
   private void dropped(byte[] payload, AMQP.BasicProperties properties) {
+    if (Ledger.number(payload) < 0) {
+      return; // from the control
+    }
     drops.add(
         new RabbitDrop(
             Ledger.number(payload),

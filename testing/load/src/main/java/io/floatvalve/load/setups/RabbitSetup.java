@@ -81,6 +81,15 @@ record RabbitSetup(
         draw.maybe("consumer-timeout", timeoutPolicy ? 0.3 : 0, List.of(2_000, 4_000)));
   }
 
+  /**
+   * A renewal takes a message, so a consumer must know the policy and be allowed to read the queue.
+   */
+  boolean deadLettersExpireUnrenewed() {
+    return quorum
+        && expires != null
+        && (!management || permissions == Permissions.READ_SOURCE_ONLY);
+  }
+
   String queueType() {
     return quorum ? "quorum" : "classic";
   }
