@@ -1,10 +1,12 @@
 package io.floatvalve.rabbitmq;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.GetResponse;
 import io.floatvalve.internal.spi.ReceiveLink.CopyDetails;
 import java.util.Date;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -87,6 +89,20 @@ final class CopyProperties {
     Map<String, Object> headers = new HashMap<>(retry.getHeaders());
     headers.put(RETURNED_TO, source);
     return retry.builder().headers(headers).build();
+  }
+
+  /** Keeps the history of a dead letter, also if the broker or another client has stored it. */
+  static BasicProperties forRenewal(GetResponse deadLetter) {
+    BasicProperties original = deadLetter.getProps();
+    Map<String, Object> headers =
+        new HashMap<>(Objects.requireNonNullElse(original.getHeaders(), Map.of()));
+    headers
+        .keySet()
+        .removeIf(
+            name -> name.equals("CC") || name.equals("BCC") || MessageMapper.isDeliveryCount(name));
+    headers.putIfAbsent(ORIGIN_KEY, deadLetter.getEnvelope().getRoutingKey());
+    headers.put(MessageMapper.SEND_ID, new byte[Long.BYTES]);
+    return original.builder().headers(headers).userId(null).build();
   }
 
   static BasicProperties forDeadLetter(ReceivedMessage original, String queue, CopyDetails copy) {

@@ -138,6 +138,13 @@ final class PrefetchSwitcher {
     return unused;
   }
 
+  /** A quorum queue counts a cancelled consumer until its messages are settled. */
+  int consumersAtBroker() {
+    synchronized (lock) {
+      return subscribed().size() + (queue.classic() ? 0 : draining.size());
+    }
+  }
+
   List<ChannelConsumer> subscribed() {
     List<ChannelConsumer> subscribed = new ArrayList<>(2);
     // The newest is cancelled first, so that it does not become the single active consumer.

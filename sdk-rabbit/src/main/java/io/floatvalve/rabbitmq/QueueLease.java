@@ -21,6 +21,11 @@ final class QueueLease implements AckWriter.AckSource {
   interface Renewal {
     void run(Channel channel) throws IOException;
 
+    /** Returns the time between two calls of {@link #isDue}. */
+    default long intervalNanos() {
+      return INTERVAL_NANOS;
+    }
+
     /** Does not wait. */
     default boolean isDue() {
       return true;
@@ -41,7 +46,7 @@ final class QueueLease implements AckWriter.AckSource {
     this.queue = queue;
     this.timer = connection.ackWriter();
     timer.add(this);
-    renewIn(INTERVAL_NANOS);
+    renewIn(renewal.intervalNanos());
   }
 
   @Override
@@ -52,7 +57,7 @@ final class QueueLease implements AckWriter.AckSource {
   @Override
   public void writeAcks(WriteBuffer out) {
     if (!renewal.isDue()) {
-      renewIn(INTERVAL_NANOS);
+      renewIn(renewal.intervalNanos());
       return;
     }
     nextNanos = AckWriter.NEVER;
@@ -67,7 +72,7 @@ final class QueueLease implements AckWriter.AckSource {
         channel = current;
       }
       renewal.run(current);
-      renewIn(INTERVAL_NANOS);
+      renewIn(renewal.intervalNanos());
     } catch (IOException | RuntimeException e) {
       LOG.debug("renewing {} failed", queue, e);
       renewIn(AFTER_FAILURE_NANOS);

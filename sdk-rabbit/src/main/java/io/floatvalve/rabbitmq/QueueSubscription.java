@@ -55,6 +55,7 @@ final class QueueSubscription implements AckWriter.AckSource {
   private final String name;
   private final Instant firstOpened;
   private final ConsumerCanceller canceller;
+  private final OtherConsumers others;
   private final Object lock = new Object();
 
   // `lock` guards the following fields, up to `nextOffset`.
@@ -121,6 +122,7 @@ final class QueueSubscription implements AckWriter.AckSource {
     this.switcher =
         new PrefetchSwitcher(this, channel, subscriber, consumed, name, demand, lock, deliveries);
     this.canceller = new ConsumerCanceller(channel, consumed, switcher, deliveries, lock);
+    this.others = new OtherConsumers(connection, queue, switcher::consumersAtBroker);
     QueueSubscription before =
         request.previous() instanceof ReceiveChannel last ? last.source() : null;
     this.firstOpened = before == null ? Instant.now() : before.firstOpened;
@@ -395,14 +397,16 @@ final class QueueSubscription implements AckWriter.AckSource {
    * Requeues the messages that wait for a handler, except the first {@code keep} of them. Returns
    * how many were requeued.
    */
-  int requeueWaiting(int keep, DeliveryLimit limit) {
+  int requeueWaiting(int keep, boolean mayBeDropped, Duration consumerTimeout) {
     /*
-     * Two kinds of messages are not requeued. If the consumer of a message is still subscribed, the
+     * Three kinds of messages are not requeued. If the consumer of a message is still subscribed, the
      * broker would redeliver the message to it at once. If a message was delivered
-     * before, another requeue could exceed the delivery limit of the queue.
+     * before, another requeue could exceed the delivery limit of the queue. A message with an
+     * expiration can expire only in the queue.
      */
     synchronized (lock) {
-      if (isRequeuedByClosing() || (!stopped && (!switcher.isSideBySide() || limit.isNear(1)))) {
+      if (isRequeuedByClosing()
+          || (!stopped && (mayBeDropped || !isRequeueUseful(consumerTimeout)))) {
         return 0;
       }
       int requeuedForNewConsumer = stopped ? 0 : switcher.cancelOldEarly();
@@ -413,6 +417,7 @@ final class QueueSubscription implements AckWriter.AckSource {
         if (remaining.size() < keep
             || (!stopped
                 && (next.redelivered()
+                    || next.properties().getExpiration() != null
                     || (switcher.isSubscribed(next.consumer()) && --requeuedForNewConsumer < 0)))) {
           remaining.add(next);
         } else {
@@ -426,6 +431,16 @@ final class QueueSubscription implements AckWriter.AckSource {
       scheduleAckWrite(0);
       return requeued;
     }
+  }
+
+  /** An unknown policy can drop requeued messages, so a requeue needs a reason. */
+  private boolean isRequeueUseful(Duration consumerTimeout) {
+    ReceivedMessage oldest = waiting.peek();
+    if (oldest == null || !switcher.isSideBySide()) {
+      return false;
+    }
+    Duration waited = Duration.ofNanos(System.nanoTime() - oldest.arrivedNanos());
+    return waited.compareTo(consumerTimeout.dividedBy(2)) > 0 || others.exist();
   }
 
   /** Returns whether messages are requeued only when the channel is closed. */
@@ -692,7 +707,12 @@ final class QueueSubscription implements AckWriter.AckSource {
     if (!markClosed(cause)) {
       return;
     }
-    notifier.reportLoss(connection, detail);
+    // During a change of the prefetch, the refusal of the new consumer can overtake the cancel.
+    boolean missing =
+        detail.contains(describeQueue())
+            && (detail.contains("404 NOT_FOUND") || detail.contains("{shutdown,delete}"));
+    notifier.reportLoss(
+        connection, missing ? describeQueue() + " was deleted or has moved: " + detail : detail);
     if (channel.isOpen()) {
       Threads.start("floatvalve-rabbit-close", () -> AmqpConnection.abort(channel));
     }

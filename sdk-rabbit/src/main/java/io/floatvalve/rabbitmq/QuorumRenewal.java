@@ -5,24 +5,31 @@ import com.rabbitmq.client.GetResponse;
 import java.io.IOException;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Renews a quorum queue, which counts only consumers and {@code basic.get} as a use. Both cost its
- * first message a delivery. So this happens only if a policy is known to let the queue expire, and
- * the delivery limit is out of reach.
+ * first message a delivery. So this happens only if a policy is known to let the queue expire. If
+ * the delivery limit is within reach, a confirmed copy replaces the message.
  */
 final class QuorumRenewal implements QueueLease.Renewal {
   private static final long MIN_DELIVERY_LIMIT = 100_000;
+  // Short, because opening a new channel does not renew a quorum queue.
+  private static final long INTERVAL_NANOS = 500_000_000L;
 
   private final AmqpConnection connection;
   private final String queue;
   private final HarmfulPolicies policies;
+  private final CopySender copies;
+  private volatile boolean copyFailed; // further attempts would use up the limit
   private volatile long nextNanos = System.nanoTime();
   private volatile @Nullable DeliveryLimit withoutPolicy;
   private volatile int deliveries;
 
-  QuorumRenewal(AmqpConnection connection, String queue, HarmfulPolicies policies) {
+  QuorumRenewal(
+      AmqpConnection connection, String queue, HarmfulPolicies policies, CopySender copies) {
+    this.copies = copies;
     this.connection = connection;
     this.queue = queue;
     this.policies = policies;
@@ -31,6 +38,11 @@ final class QuorumRenewal implements QueueLease.Renewal {
 
   private OptionalLong expiresMillis() {
     return policies.value(queue, "expires");
+  }
+
+  @Override
+  public long intervalNanos() {
+    return INTERVAL_NANOS;
   }
 
   @Override
@@ -43,6 +55,8 @@ final class QuorumRenewal implements QueueLease.Renewal {
     DeliveryLimit limit = limit();
     if (limit.requeues() >= MIN_DELIVERY_LIMIT && !limit.isNear(deliveries)) {
       requeueFirst(channel);
+    } else if (!copyFailed && limit.requeues() > 0 && channel.consumerCount(queue) == 0) {
+      moveFirstToEnd(channel);
     }
     nextNanos = System.nanoTime() + expiresMillis().orElse(0) / 4 * 1_000_000;
   }
@@ -56,6 +70,31 @@ final class QuorumRenewal implements QueueLease.Renewal {
         deliveries = count.intValue();
       }
     }
+  }
+
+  private void moveFirstToEnd(Channel channel) throws IOException {
+    GetResponse first = channel.basicGet(queue, false);
+    if (first == null) {
+      return;
+    }
+    long tag = first.getEnvelope().getDeliveryTag();
+    if (storeCopy(first)) {
+      channel.basicAck(tag, false);
+    } else {
+      copyFailed = true;
+      channel.basicNack(tag, false, true);
+    }
+  }
+
+  private boolean storeCopy(GetResponse message) {
+    CompletableFuture<Boolean> stored = new CompletableFuture<>();
+    copies.send(
+        "",
+        queue,
+        CopyProperties.forRenewal(message),
+        message.getBody(),
+        failure -> stored.complete(failure == null));
+    return stored.join();
   }
 
   private DeliveryLimit limit() throws IOException {

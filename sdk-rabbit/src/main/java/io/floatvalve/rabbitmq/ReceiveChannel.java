@@ -199,7 +199,7 @@ final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public int requeueWaiting(int keep) {
-    return source.requeueWaiting(keep, limits.deliveryLimit());
+    return source.requeueWaiting(keep, limits.mayDropRequeued(), consumerTimeout);
   }
 
   @Override

@@ -119,7 +119,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
           limits,
           retries,
           deadLetters,
-          lease(openConnection, queues),
+          lease(openConnection, queues, deadLetters),
           permissions,
           policies);
     } catch (IOException | RuntimeException e) {
@@ -216,10 +216,11 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
         detail -> source.closeAfterFailure(true, detail));
   }
 
-  private @Nullable QueueLease lease(AmqpConnection openConnection, FailureQueues queues)
+  private @Nullable QueueLease lease(
+      AmqpConnection openConnection, FailureQueues queues, @Nullable CopySender deadLetters)
       throws IOException {
     String name = FailureQueues.deadLetterQueue(request);
-    if (name == null) {
+    if (name == null || deadLetters == null) {
       return null;
     }
     if (queues.type() == QueueType.CLASSIC) {
@@ -227,7 +228,8 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     }
     return policies == null
         ? null
-        : new QueueLease(openConnection, name, new QuorumRenewal(openConnection, name, policies));
+        : new QueueLease(
+            openConnection, name, new QuorumRenewal(openConnection, name, policies, deadLetters));
   }
 
   /** Returns the sender for dead letters, or null if the consumer has no destination for them. */

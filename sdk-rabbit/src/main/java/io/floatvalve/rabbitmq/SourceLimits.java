@@ -42,9 +42,19 @@ final class SourceLimits {
    * For a classic queue that costs no delivery, so it needs no known reason.
    */
   boolean needsConsumer() {
-    return queue.classic()
-        || queue.properties().arguments().containsKey("x-expires")
-        || policy("expires").isPresent();
+    return queue.classic() || has("expires");
+  }
+
+  /** Returns whether a known rule can drop a message after its first requeue. */
+  boolean mayDropRequeued() {
+    return deliveryLimit().isNear(1)
+        || has("message-ttl")
+        || has("max-length")
+        || has("max-length-bytes");
+  }
+
+  private boolean has(String rule) {
+    return queue.properties().arguments().containsKey("x-" + rule) || policy(rule).isPresent();
   }
 
   private OptionalLong policy(String key) {

@@ -156,6 +156,7 @@ class ConsumeFaultsTest {
         fixture
             .messaging
             .consumer(queue)
+            .prefetch(1) // a change of the prefetch would race with the deletion
             .start(
                 delivery -> {
                   seen.add(number(delivery));
@@ -164,7 +165,11 @@ class ConsumeFaultsTest {
       fixture.delete(queue);
       await()
           .atMost(TIMEOUT)
-          .until(() -> fixture.reported(Event.Type.CONNECTION_LOST, "was deleted"));
+          .untilAsserted(
+              () ->
+                  assertThat(fixture.reported(Event.Type.CONNECTION_LOST, "was deleted"))
+                      .as(() -> fixture.events + "\n" + fixture.messaging.explain())
+                      .isTrue());
       await().atMost(TIMEOUT).until(() -> fixture.reported(Event.Type.REFUSED_BY_BROKER, "404"));
       fixture.declare(queue, type, Map.of());
       fixture.publish(queue, 10, 20);

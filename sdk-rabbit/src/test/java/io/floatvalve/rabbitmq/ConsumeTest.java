@@ -353,6 +353,7 @@ class ConsumeTest {
   @Tag("slow")
   void waitingMessages_areRequeuedOnlyOnce_ifHandlersAreBlocked(String type) throws Exception {
     String queue = fixture.queue(type, Map.of());
+    fixture.addBusyConsumer(queue);
     fixture.publish(queue, 0, 5_000);
     CountDownLatch handlersMayContinue = new CountDownLatch(1);
     AtomicInteger started = new AtomicInteger();

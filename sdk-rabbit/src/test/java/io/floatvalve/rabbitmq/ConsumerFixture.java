@@ -2,6 +2,8 @@ package io.floatvalve.rabbitmq;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.floatvalve.Delivery;
@@ -16,7 +18,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +36,7 @@ final class ConsumerFixture implements AutoCloseable {
   final PlainClient broker;
   final List<Event> events = new CopyOnWriteArrayList<>();
   final RabbitMessaging messaging;
+  private final List<Connection> otherConnections = new CopyOnWriteArrayList<>();
 
   ConsumerFixture(RabbitNode node) {
     this(node, RabbitMessaging.builder().uri(node.uri()));
@@ -98,6 +103,21 @@ final class ConsumerFixture implements AutoCloseable {
     }
   }
 
+  /** Starts another consumer of an empty queue. It blocks on one message of its own. */
+  void addBusyConsumer(String queue) throws Exception {
+    ConnectionFactory factory = new ConnectionFactory();
+    factory.setUri(node.uri());
+    factory.setAutomaticRecoveryEnabled(false);
+    Connection connection = factory.newConnection();
+    otherConnections.add(connection);
+    Channel channel = connection.createChannel();
+    channel.basicQos(1);
+    CompletableFuture<String> busy = new CompletableFuture<>();
+    channel.basicConsume(queue, (tag, message) -> busy.complete(tag), tag -> {});
+    publish(queue, -1, 0);
+    busy.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+  }
+
   long ready(String queue) throws Exception {
     return broker.withChannel(channel -> channel.messageCount(queue));
   }
@@ -143,5 +163,6 @@ final class ConsumerFixture implements AutoCloseable {
   @Override
   public void close() {
     messaging.close();
+    otherConnections.forEach(Connection::abort);
   }
 }

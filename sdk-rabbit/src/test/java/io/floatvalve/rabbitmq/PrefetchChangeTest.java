@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -165,6 +166,7 @@ class PrefetchChangeTest {
   @ValueSource(strings = {"classic", "quorum"})
   void lowerPrefetch_requeuesOnlyMessagesOfTheOldConsumer(String type) throws Exception {
     String queue = fixture.queue(type);
+    fixture.addBusyConsumer(queue);
     fixture.publish(queue, 0, 49);
     ReceiveLink link = unordered(queue);
     link.setPrefetch(40, 0);
@@ -196,6 +198,7 @@ class PrefetchChangeTest {
   @Test
   void redeliveredMessages_areNotRequeued_whenThePrefetchShrinks() throws Exception {
     String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 2));
+    fixture.addBusyConsumer(queue);
     fixture.publish(queue, 0, 49);
     ReceiveLink first = unordered(queue);
     first.setPrefetch(40, 0);
@@ -209,9 +212,37 @@ class PrefetchChangeTest {
     link.setPrefetch(2, 0);
     await().atMost(TIMEOUT).until(() -> link.waiting() == 53);
 
-    assertThat(link.requeueWaiting(0)).isZero();
+    assertRequeuesNothing(link);
     assertThat(link.waiting()).isEqualTo(53);
     link.close(TIMEOUT);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"classic, ''", "quorum, ''", "classic, x-message-ttl", "quorum, x-max-length"})
+  void nothingIsRequeued_withoutAnotherConsumer_orUnderALimit(String type, String limit)
+      throws Exception {
+    String queue = fixture.queue(type, limit.isEmpty() ? Map.of() : Map.of(limit, 600_000));
+    if (!limit.isEmpty()) {
+      fixture.addBusyConsumer(queue);
+    }
+    fixture.publish(queue, 0, 100);
+    ReceiveLink link = unordered(queue);
+    link.setPrefetch(40, 0);
+    await().atMost(TIMEOUT).until(() -> link.waiting() == 49);
+
+    link.setPrefetch(2, 0);
+    await().atMost(TIMEOUT).until(() -> link.waiting() == 53);
+
+    assertRequeuesNothing(link);
+    link.close(TIMEOUT);
+  }
+
+  /** Takes long enough for the channel to count the consumers twice. */
+  private static void assertRequeuesNothing(ReceiveLink link) throws InterruptedException {
+    for (int i = 0; i < 13; i++) {
+      assertThat(link.requeueWaiting(0)).isZero();
+      TimeUnit.MILLISECONDS.sleep(100);
+    }
   }
 
   private ReceiveLink unordered(String queue) {

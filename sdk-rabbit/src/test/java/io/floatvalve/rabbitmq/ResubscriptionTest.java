@@ -75,6 +75,7 @@ class ResubscriptionTest {
   @Tag("slow")
   void redeliveredMessages_areNotRequeuedForOtherConsumers() throws Exception {
     String queue = fixture.queue("classic");
+    fixture.addBusyConsumer(queue);
     fixture.publish(queue, 0, 3_000);
     requeueFirst(queue, 3_000);
     AtomicInteger calls = new AtomicInteger();

@@ -179,12 +179,24 @@ class RetryPoliciesTest {
       String quorum = queue("expires", "quorum", 5);
       consumer(classic).deadLetter(classic + ".dead").start(d -> d.deadLetter("invalid"));
       managed.consumer(quorum).deadLetter(quorum + ".dead").start(d -> d.deadLetter("invalid"));
+      String limited = queue("expires", "quorum", 5);
+      fixture.declare(limited + ".dead", "quorum", Map.of("x-delivery-limit", 1));
+      managed.consumer(limited).deadLetter(limited + ".dead").start(d -> d.deadLetter("invalid"));
       awaitReady(classic + ".dead", 5);
       awaitReady(quorum + ".dead", 5);
       fixture.declare(quorum + ".unused", "quorum", Map.of());
       await().pollDelay(Duration.ofSeconds(20)).until(() -> !exists(quorum + ".unused"));
       awaitReady(classic + ".dead", 5);
       awaitReady(quorum + ".dead", 5);
+      List<GetResponse> renewed = new CopyOnWriteArrayList<>();
+      await()
+          .until(
+              () -> renewed.addAll(fixture.receiveAll(limited + ".dead")) && renewed.size() >= 5);
+      assertThat(renewed)
+          .allSatisfy(
+              each -> assertThat(each.getProps().getHeaders()).containsKey(CopyProperties.REASON))
+          .map(each -> ConsumerFixture.text(each.getBody()))
+          .containsExactlyInAnyOrder("0", "1", "2", "3", "4");
     }
   }
 

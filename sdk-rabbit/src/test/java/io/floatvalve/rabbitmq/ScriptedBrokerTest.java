@@ -30,6 +30,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * A fake broker sends confirms, returned messages and errors that a real broker sends too rarely
@@ -65,6 +67,24 @@ class ScriptedBrokerTest {
 
   private static PublishOutcome outcome(CompletableFuture<PublishOutcome> future) throws Exception {
     return future.get(20, TimeUnit.SECONDS);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "404|NOT_FOUND - no queue 'q' in vhost '/'",
+        "541|INTERNAL_ERROR - failed consuming from quorum queue 'q': {shutdown,delete}"
+      })
+  void deletion_isReported_ifARefusalOvertakesTheCancel(int code, String text) throws Exception {
+    messaging.consumer("q").start(delivery -> {});
+
+    server.awaitConsumer("q", TIMEOUT).close(code, text);
+
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () -> assertThat(events).anyMatch(e -> e.text().contains("queue 'q' was deleted")));
   }
 
   @Test
