@@ -118,6 +118,24 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
     return publisher(exchange(exchange, routingKey), true, codec);
   }
 
+  @Override
+  public <T, R> Requester.Builder<T, R> requester(
+      String queue, Codec<T> codec, Codec<R> replyCodec) {
+    return requesterTo(queue(queue), codec, replyCodec);
+  }
+
+  @Override
+  public <T, R> Requester.Builder<T, R> exchangeRequester(
+      String exchange, String routingKey, Codec<T> codec, Codec<R> replyCodec) {
+    return requesterTo(exchange(exchange, routingKey), codec, replyCodec);
+  }
+
+  private <T, R> Requester.Builder<T, R> requesterTo(
+      Address address, Codec<T> codec, Codec<R> replyCodec) {
+    return new RequesterBuilder<>(
+        broker, startupWait(), address, publisher(address, false, codec), replyCodec);
+  }
+
   /** Creates the address of a queue. Throws if AMQP does not allow the name. */
   static Address queue(String queue) {
     return Address.queue(AmqpLimits.requireShortString("queue", queue));
@@ -147,7 +165,12 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
   @Override
   public <T> RabbitConsumerBuilder<T> consumer(String queue, Codec<T> codec) {
     return new QueueConsumerBuilder<>(
-        consumers(), queue(queue), codec, interceptor(), broker.declarations().find(queue));
+        consumers(),
+        queue(queue),
+        codec,
+        interceptor(),
+        broker.declarations().find(queue),
+        broadcastPublisher("", "", Codec.bytes()).name(queue + ".replies"));
   }
 
   @Override

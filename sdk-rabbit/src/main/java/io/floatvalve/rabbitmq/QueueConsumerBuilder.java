@@ -2,6 +2,8 @@ package io.floatvalve.rabbitmq;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Interceptor;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.consume.AbstractConsumerBuilder;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.spi.Address;
@@ -13,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitConsumerBuilder<T>>
     implements RabbitConsumerBuilder<T> {
   private final @Nullable RabbitQueue declared;
+  private final PublisherBuilder<byte[]> replies;
   private int priority;
   private boolean exclusive;
   private @Nullable StreamOffset streamOffset;
@@ -24,9 +27,18 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
       Address queue,
       Codec<T> codec,
       @Nullable Interceptor interceptor,
-      @Nullable RabbitQueue declared) {
+      @Nullable RabbitQueue declared,
+      PublisherBuilder<byte[]> replies) {
     super(side, queue, codec, interceptor);
     this.declared = declared;
+    this.replies = replies;
+  }
+
+  @Override
+  public <R> MessageConsumer startReplying(Codec<R> replyCodec, ReplyHandler<T, R> handler) {
+    Objects.requireNonNull(replyCodec, "replyCodec");
+    Objects.requireNonNull(handler, "handler");
+    return new Replier<>(this, replies.open(), replyCodec, handler);
   }
 
   @Override

@@ -89,6 +89,10 @@ final class RabbitBroker implements Broker {
     this.policies = policies;
   }
 
+  boolean isClosed() {
+    return closed;
+  }
+
   Declarations declarations() {
     return declarations;
   }
@@ -215,7 +219,7 @@ final class RabbitBroker implements Broker {
    * Returns the connection that all consumers share. If it was lost repeatedly, returns a separate
    * connection for this queue.
    */
-  private SharedConnection connectionFor(String queue) {
+  SharedConnection connectionFor(String queue) {
     if (!consumeConnection.isUnstable()) {
       return consumeConnection;
     }

@@ -1,7 +1,9 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Message;
+import io.floatvalve.MessageConsumer;
 import io.floatvalve.RateLimit;
 import java.time.Duration;
 import java.time.Instant;
@@ -62,6 +64,15 @@ public interface RabbitConsumerBuilder<T> extends ConsumerBuilder<T> {
    * may also receive some earlier messages.
    */
   RabbitConsumerBuilder<T> streamOffset(Instant time);
+
+  /**
+   * Like {@link #start}, and sends what the handler returns to the queue in the {@code replyTo} of
+   * the request, if it has one. The request is acknowledged afterwards, even if the reply cannot be
+   * encoded or delivered.
+   */
+  default <R> MessageConsumer startReplying(Codec<R> replyCodec, ReplyHandler<T, R> handler) {
+    throw new UnsupportedOperationException("startReplying");
+  }
 
   @Override
   RabbitConsumerBuilder<T> name(String name);

@@ -64,6 +64,18 @@ public interface RabbitMessaging extends Messaging {
   @Override
   RabbitConsumerBuilder<byte[]> consumer(String queue);
 
+  /** Returns a builder for a requester, which sends requests to a queue and waits for replies. */
+  default <T, R> Requester.Builder<T, R> requester(
+      String queue, Codec<T> codec, Codec<R> replyCodec) {
+    throw new UnsupportedOperationException("requester");
+  }
+
+  /** Like {@link #requester}, with routing as in {@link #exchangePublisher}. */
+  default <T, R> Requester.Builder<T, R> exchangeRequester(
+      String exchange, String routingKey, Codec<T> codec, Codec<R> replyCodec) {
+    throw new UnsupportedOperationException("exchangeRequester");
+  }
+
   /** Creates a queue and its bindings. Throws if it exists with other arguments. */
   void declare(RabbitQueue queue);
 

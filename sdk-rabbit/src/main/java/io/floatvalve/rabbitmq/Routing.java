@@ -19,7 +19,13 @@ final class Routing {
   }
 
   boolean isMandatory(Message message) {
-    return !broadcast && message.mandatory();
+    return !broadcast && message.mandatory() && !isDirectReply(message);
+  }
+
+  /** RabbitMQ 3.10 returns a mandatory direct reply even if it has delivered it. */
+  private boolean isDirectReply(Message message) {
+    return PublishChannel.exchange(address).isEmpty()
+        && key(message).startsWith("amq.rabbitmq.reply-to.");
   }
 
   /**

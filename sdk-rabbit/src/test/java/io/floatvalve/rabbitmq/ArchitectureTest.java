@@ -53,7 +53,8 @@ class ArchitectureTest {
             .and(describe("are public", c -> c.getModifiers().contains(JavaModifier.PUBLIC)))
             .should()
             .haveNameMatching(
-                ".*\\.(RabbitMessaging|RabbitConsumerBuilder|RabbitQueue|RabbitExchange)");
+                ".*\\.(RabbitMessaging|RabbitConsumerBuilder|RabbitQueue|RabbitExchange"
+                    + "|Requester|RequestException|ReplyHandler)");
 
     rule.allowEmptyShould(false).check(MAIN);
   }

@@ -1,0 +1,144 @@
+package io.floatvalve.rabbitmq;
+
+import io.floatvalve.Codec;
+import io.floatvalve.Message;
+import io.floatvalve.PublishException;
+import io.floatvalve.PublishOutcome;
+import io.floatvalve.Publisher;
+import io.floatvalve.internal.event.Printable;
+import io.floatvalve.rabbitmq.RequestException.Reason;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Publishes requests, and turns their replies and outcomes into results. */
+final class DefaultRequester<T, R> implements Requester<T, R> {
+  /** Keeps codecs and callbacks of the application away from reader and timer threads. */
+  private static final Executor CALLBACKS = Executors.newCachedThreadPool(Threads::daemon);
+
+  private final Publisher<T> publisher;
+  private final Codec<R> replyCodec;
+  private final OpenRequests requests;
+  private final ReplyQueue replyQueue;
+  private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
+
+  DefaultRequester(
+      Publisher<T> publisher, Codec<R> replyCodec, OpenRequests requests, ReplyQueue replyQueue) {
+    this.publisher = publisher;
+    this.replyCodec = replyCodec;
+    this.requests = requests;
+    this.replyQueue = replyQueue;
+  }
+
+  @Override
+  public R request(T value) {
+    return request(value, message -> {});
+  }
+
+  @Override
+  public R request(T value, Consumer<Message.Builder> properties) {
+    CompletableFuture<Message> reply = send(value, properties);
+    try {
+      return decode(reply.get());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      reply.cancel(false);
+      throw requests.failure(Reason.INTERRUPTED, "interrupted while waiting for the reply", e);
+    } catch (ExecutionException e) {
+      // Another thread has created the exception.
+      throw (RequestException) requests.failure(e.getCause()).fillInStackTrace();
+    }
+  }
+
+  @Override
+  public CompletableFuture<R> requestAsync(T value) {
+    return requestAsync(value, message -> {});
+  }
+
+  @Override
+  public CompletableFuture<R> requestAsync(T value, Consumer<Message.Builder> properties) {
+    CompletableFuture<Message> reply = send(value, properties);
+    CompletableFuture<R> result =
+        reply.handleAsync(
+            (message, failure) -> {
+              Thread.currentThread().setContextClassLoader(loader);
+              if (failure != null) {
+                throw requests.failure(failure);
+              }
+              return decode(message);
+            },
+            CALLBACKS);
+    var unused = result.whenComplete((decoded, failure) -> reply.cancel(false));
+    return result;
+  }
+
+  private CompletableFuture<Message> send(T value, Consumer<Message.Builder> properties) {
+    Objects.requireNonNull(value, "value");
+    Objects.requireNonNull(properties, "properties");
+    OpenRequests.Request request;
+    try {
+      request = requests.add();
+    } catch (RequestException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    try {
+      var unused =
+          publisher
+              .publishAsync(value, properties.andThen(message -> address(message, request)))
+              .thenAccept(outcome -> failIfRefused(request, outcome));
+    } catch (Throwable e) { // from the codec, the properties or an interceptor
+      request.reply().cancel(false);
+      throw e;
+    }
+    return request.reply();
+  }
+
+  private static void address(Message.Builder message, OpenRequests.Request request) {
+    Message given = message.build();
+    if (given.replyTo() != null || given.correlationId() != null) {
+      throw new IllegalArgumentException(
+          "a requester sets replyTo and correlationId itself: use messageId or a header for your own id");
+    }
+    message.replyTo(request.replyTo()).correlationId(request.correlationId());
+  }
+
+  private void failIfRefused(OpenRequests.Request request, PublishOutcome outcome) {
+    Reason reason =
+        switch (outcome.kind()) {
+          case NOT_SENT -> Reason.NOT_SENT;
+          case RETURNED -> Reason.RETURNED;
+          case NACKED -> Reason.NACKED;
+          case CONFIRMED, UNKNOWN -> null; // the reply can still come
+        };
+    if (reason != null && outcome instanceof PublishOutcome.Unconfirmed refused) {
+      PublishException cause = new PublishException(List.of(refused));
+      request
+          .reply()
+          .completeExceptionally(
+              requests.failure(reason, String.valueOf(cause.getMessage()), cause));
+    }
+  }
+
+  private R decode(Message reply) {
+    try {
+      return replyCodec.decode(reply);
+    } catch (Throwable e) { // the code of the application can throw anything
+      throw requests.failure(
+          Reason.UNREADABLE_REPLY,
+          "the codec cannot decode the reply: " + Printable.describe(e),
+          e);
+    }
+  }
+
+  @Override
+  public void close() {
+    requests.close();
+    replyQueue.close();
+    publisher.close();
+  }
+}

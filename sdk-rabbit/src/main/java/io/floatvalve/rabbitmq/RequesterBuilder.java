@@ -1,0 +1,75 @@
+package io.floatvalve.rabbitmq;
+
+import io.floatvalve.Codec;
+import io.floatvalve.PublisherBuilder;
+import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.util.Bounds;
+import java.time.Duration;
+import java.util.Objects;
+
+/** The settings of a requester. */
+final class RequesterBuilder<T, R> implements Requester.Builder<T, R> {
+  private final RabbitBroker broker;
+  private final StartupWait startup;
+  private final Address address;
+  private final PublisherBuilder<T> publisher;
+  private final Codec<R> replyCodec;
+  private Duration timeout = Duration.ofSeconds(30);
+  private int maxOpenRequests = 1_000;
+  private String prefix = "floatvalve.replies";
+
+  RequesterBuilder(
+      RabbitBroker broker,
+      StartupWait startup,
+      Address address,
+      PublisherBuilder<T> publisher,
+      Codec<R> replyCodec) {
+    this.broker = broker;
+    this.startup = startup;
+    this.address = address;
+    this.publisher = publisher;
+    this.replyCodec = Objects.requireNonNull(replyCodec, "replyCodec");
+  }
+
+  @Override
+  public Requester.Builder<T, R> name(String name) {
+    publisher.name(name);
+    return this;
+  }
+
+  @Override
+  public Requester.Builder<T, R> timeout(Duration timeout) {
+    publisher.timeout(timeout);
+    this.timeout = timeout;
+    return this;
+  }
+
+  @Override
+  public Requester.Builder<T, R> maxOpenRequests(int requests) {
+    maxOpenRequests = Bounds.within("maxOpenRequests", requests, 1, 1_000_000);
+    return this;
+  }
+
+  @Override
+  public Requester.Builder<T, R> replyQueuePrefix(String prefix) {
+    var unused = RabbitQueue.temporary(prefix); // throws if AMQP does not allow the name
+    this.prefix = prefix;
+    return this;
+  }
+
+  @Override
+  public Requester<T, R> open() {
+    OpenRequests requests = new OpenRequests(address.toString(), maxOpenRequests, timeout);
+    ReplyQueue replyQueue = new ReplyQueue(broker, prefix, requests);
+    Requester<T, R> requester =
+        new DefaultRequester<>(publisher.open(), replyCodec, requests, replyQueue);
+    try {
+      replyQueue.start(startup);
+      return requester;
+    } catch (RuntimeException e) {
+      requester.close();
+      throw e;
+    }
+  }
+}

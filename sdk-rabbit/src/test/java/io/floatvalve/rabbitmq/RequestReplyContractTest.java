@@ -1,0 +1,335 @@
+package io.floatvalve.rabbitmq;
+
+import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static io.floatvalve.rabbitmq.ConsumerFixture.text;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.AMQP;
+import io.floatvalve.Codec;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.MessagingException;
+import io.floatvalve.rabbitmq.RequestException.Reason;
+import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.NullArguments;
+import io.floatvalve.testkit.Readings;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Request and reply. Like the other contracts, this class runs on RabbitMQ 3 and 4. */
+@NeedsRabbit(ownProcess = true)
+class RequestReplyContractTest extends TopologyFixture {
+  private final AtomicInteger calls = new AtomicInteger();
+
+  @BeforeEach
+  void declareQueue() {
+    messaging.declare(RabbitQueue.classic(queue));
+  }
+
+  private Requester.Builder<String, String> requester(String destination) {
+    return messaging.requester(destination, Codec.text(), Codec.text()).timeout(TIMEOUT);
+  }
+
+  private MessageConsumer replyWith(ReplyHandler<String, String> handler) {
+    return messaging
+        .consumer(queue, Codec.text())
+        .retryDelays(Duration.ofMillis(1))
+        .startReplying(
+            Codec.text(),
+            request -> {
+              calls.incrementAndGet();
+              return handler.handle(request);
+            });
+  }
+
+  private void echo() {
+    replyWith(request -> "re " + request.value());
+  }
+
+  private static RequestException assertFails(
+      CompletableFuture<?> reply, Reason reason, boolean mayBeHandled) {
+    assertThatThrownBy(() -> reply.get(30, SECONDS)).hasCauseInstanceOf(RequestException.class);
+    var failure = (RequestException) reply.handle((value, e) -> e.getCause()).join();
+    assertThat(failure.reason()).isEqualTo(reason);
+    assertThat(failure.mayBeHandled()).isEqualTo(mayBeHandled);
+    return failure;
+  }
+
+  private void assertHandledOnce() {
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () ->
+                calls.get() > 1
+                    || Readings.count(messaging, "consumer.messages", "acknowledged") == 1);
+    assertThat(calls).hasValue(1);
+  }
+
+  private AMQP.BasicProperties nextRequest() {
+    return await()
+        .atMost(TIMEOUT)
+        .until(() -> broker.withChannel(c -> c.basicGet(queue, true)), Objects::nonNull)
+        .getProps();
+  }
+
+  private void answer(AMQP.BasicProperties request, int body) throws Exception {
+    broker.withChannel(
+        c -> {
+          c.basicPublish("", request.getReplyTo(), request, new byte[] {(byte) body});
+          return true;
+        });
+  }
+
+  @Test
+  void concurrentRequests_getTheirOwnReplies() throws Exception {
+    echo();
+    messaging.bind(queue, "amq.direct", queue);
+    var requester =
+        messaging
+            .exchangeRequester("amq.direct", queue, Codec.text(), Codec.text())
+            .maxOpenRequests(50)
+            .open();
+
+    var replies = IntStream.range(0, 500).mapToObj(i -> requester.requestAsync("" + i)).toList();
+
+    for (int i = 0; i < 500; i++) {
+      assertThat(replies.get(i).get()).isEqualTo("re " + i);
+    }
+  }
+
+  @Test
+  void refusedRequests_failBeforeTheTimeout() {
+    String full = queue + ".full";
+    messaging.declare(
+        RabbitQueue.classic(full)
+            .argument("x-max-length", 0)
+            .argument("x-overflow", "reject-publish"));
+
+    assertFails(requester(queue + ".missing").open().requestAsync("a"), Reason.RETURNED, false);
+    assertFails(requester(full).open().requestAsync("a"), Reason.NACKED, true);
+    assertFails(
+        requester(queue).open().requestAsync("a", m -> m.type("x".repeat(256))),
+        Reason.NOT_SENT,
+        false);
+  }
+
+  @Test
+  void timeout_saysThatTheRequestMayBeHandled() {
+    var requester = requester(queue).timeout(Duration.ofSeconds(2)).open();
+
+    assertThat(assertFails(requester.requestAsync("a"), Reason.TIMEOUT, true))
+        .hasMessageContainingAll(queue, "may have been handled");
+    assertThat(nextRequest().getExpiration()).isNull();
+  }
+
+  @Test
+  void requestAboveTheLimit_waitsAndIgnoresALateReply() throws Exception {
+    var requester = requester(queue).maxOpenRequests(1).open();
+    var first = requester.requestAsync("a");
+    var abandoned = nextRequest();
+    var second = new CompletableFuture<CompletableFuture<String>>();
+    Thread caller = Threads.start("caller", () -> second.complete(requester.requestAsync("b")));
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> second.isDone() || caller.getState() == Thread.State.TIMED_WAITING);
+    assertThat(second).isNotDone();
+
+    first.cancel(false);
+    var request = nextRequest();
+    answer(abandoned, 'A');
+    answer(request, 'B');
+
+    assertThat(second.get().get()).isEqualTo("B");
+    assertThat(request.getReplyTo()).isEqualTo(abandoned.getReplyTo());
+  }
+
+  @Test
+  void unreadableReply_failsItsRequest() throws Exception {
+    var reply = requester(queue).open().requestAsync("a");
+
+    answer(nextRequest(), 0xff);
+
+    assertFails(reply, Reason.UNREADABLE_REPLY, true);
+  }
+
+  @Test
+  void lossThatTheBrokerHasNotNoticed_failsOnlyOpenRequests() {
+    var requester = requester(queue).open();
+    var open = requester.requestAsync("a");
+    nextRequest();
+
+    proxy.cutClientsOnly();
+
+    assertFails(open, Reason.REPLY_QUEUE_LOST, true);
+    await().atMost(TIMEOUT).until(() -> Readings.count(messaging, "publisher.reconnects") > 0);
+    echo();
+    assertThat(requester.request("b")).isEqualTo("re b");
+  }
+
+  @Test
+  void requestDuringAnOutage_isNotSent() throws Exception {
+    var requester = requester(queue).timeout(Duration.ofMillis(100)).open();
+    proxy.refuse();
+    proxy.cut(FaultProxy.Cut.RESET);
+
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(assertFails(requester.requestAsync("a"), Reason.NOT_SENT, false))
+                    .hasMessageContaining("no reply queue"));
+  }
+
+  @Test
+  void callback_canWaitForAnotherReply() throws Exception {
+    var requester = requester(queue).maxOpenRequests(1).open();
+    var reply = requester.requestAsync("a").thenApply(requester::request);
+
+    echo();
+
+    assertThat(reply.get()).isEqualTo("re re a");
+  }
+
+  @Test
+  void handler_getsItsReplyWhileMessagingCloses() throws Exception {
+    var requester = requester(queue).open();
+    String jobs = queue + ".jobs";
+    var reply = new CompletableFuture<String>();
+    messaging.declare(RabbitQueue.classic(jobs));
+    messaging.consumer(jobs).start(job -> reply.complete(requester.request("a")));
+    messaging.publisher(jobs, Codec.text()).open().publish("job");
+    var request = nextRequest();
+    Thread closer = Threads.start("closer", messaging::close);
+    await().atMost(TIMEOUT).until(() -> broker.withChannel(c -> c.consumerCount(jobs)) == 0);
+
+    answer(request, 'A');
+
+    assertThat(reply.get(30, SECONDS)).isEqualTo("A");
+    closer.join();
+  }
+
+  @Test
+  void close_waitsForRepliesAndDeletesTheQueue() throws Exception {
+    var requester = requester(queue).open();
+    var reply = requester.requestAsync("a");
+    var request = nextRequest();
+    Thread closer = Threads.start("closer", requester::close);
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> !closer.isAlive() || closer.getState() == Thread.State.TIMED_WAITING);
+
+    assertFails(requester.requestAsync("b"), Reason.NOT_SENT, false);
+    answer(request, 'A');
+
+    assertThat(reply.get()).isEqualTo("A");
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() -> assertNotFound(c -> c.queueDeclarePassive(request.getReplyTo())));
+  }
+
+  @Test
+  void wrongUse_isRefusedAndLeavesNothingOpen() throws Exception {
+    assertThatThrownBy(() -> requester(queue).replyQueuePrefix("amq.mine").open())
+        .isInstanceOf(MessagingException.class)
+        .hasMessageContaining("amq.mine");
+    assertThatThrownBy(
+            () ->
+                messaging.consumer(queue + ".missing").startReplying(Codec.text(), request -> "a"))
+        .isInstanceOf(MessagingException.class);
+    assertThat(messaging.metrics())
+        .noneMatch(each -> each.name().startsWith("floatvalve.publisher."));
+
+    var requester = requester(queue).maxOpenRequests(1).open();
+    assertThat(messaging.metrics())
+        .anyMatch(each -> each.name().startsWith("floatvalve.publisher."));
+    NullArguments.assertRefused(requester(queue), Requester.Builder.class);
+    NullArguments.assertRefused(requester, Requester.class);
+    assertThatThrownBy(() -> requester.requestAsync("a", m -> m.correlationId("mine")))
+        .isInstanceOf(IllegalArgumentException.class);
+    echo();
+    assertThat(requester.request("b")).isEqualTo("re b");
+  }
+
+  /** RabbitMQ 3.10 delivers a mandatory message to such an address, and also returns it. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void directReplyTo_isHandledOnce(boolean ownPublisher) throws Exception {
+    if (ownPublisher) {
+      var replies = messaging.exchangePublisher("", "", Codec.text()).open();
+      messaging
+          .consumer(queue)
+          .start(
+              request -> {
+                calls.incrementAndGet();
+                replies.publish("re a", m -> m.routingKey(request.message().replyTo()));
+              });
+    } else {
+      echo();
+    }
+
+    String answer =
+        broker.withChannel(
+            c -> {
+              String direct = "amq.rabbitmq.reply-to";
+              var reply = new CompletableFuture<String>();
+              c.basicConsume(
+                  direct, true, (tag, d) -> reply.complete(text(d.getBody())), tag -> {});
+              c.basicPublish(
+                  "",
+                  queue,
+                  new AMQP.BasicProperties.Builder().replyTo(direct).build(),
+                  new byte[] {'a'});
+              return reply.orTimeout(60, SECONDS).join();
+            });
+
+    assertThat(answer).isEqualTo("re a");
+    assertHandledOnce();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, (16 << 20) + 1})
+  void replyThatIsUnroutableOrTooLarge_isHandledOnce(int bytes) {
+    replyWith(request -> "x".repeat(bytes));
+
+    messaging.publisher(queue, Codec.text()).open().publish("a", m -> m.replyTo(queue + ".left"));
+
+    assertHandledOnce();
+  }
+
+  @Test
+  void failedHandler_repliesAfterItsRetry() {
+    replyWith(
+        request -> {
+          if (request.attempt() == 1) {
+            throw new IOException("planned failure of the handler");
+          }
+          return "attempt " + request.attempt();
+        });
+
+    assertThat(requester(queue).open().request("a")).isEqualTo("attempt 2");
+  }
+
+  @Test
+  void handlerThatClosesItsConsumer_stillReplies() {
+    var consumer = new CompletableFuture<MessageConsumer>();
+    consumer.complete(
+        replyWith(
+            request -> {
+              consumer.get().close();
+              return "last";
+            }));
+
+    assertThat(requester(queue).open().request("a")).isEqualTo("last");
+  }
+}
