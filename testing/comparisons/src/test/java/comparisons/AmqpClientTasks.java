@@ -1,6 +1,7 @@
 package comparisons;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
@@ -196,8 +197,8 @@ final class AmqpClientTasks implements Tasks {
     // Task 7 of docs/comparison.md
     var config =
         RateLimiterConfig.custom()
-            .limitForPeriod(500)
-            .limitRefreshPeriod(ofSeconds(1))
+            .limitForPeriod(5)
+            .limitRefreshPeriod(ofMillis(10))
             .timeoutDuration(ofSeconds(30))
             .build();
     var limiter = RateLimiter.of("orders", config);

@@ -2,5 +2,5 @@ package comparisons;
 
 /** The business code of a service. */
 interface Bills {
-  void bill(Order order);
+  Invoice bill(Order order);
 }

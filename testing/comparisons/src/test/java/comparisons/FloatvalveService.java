@@ -20,11 +20,11 @@ final class FloatvalveService {
     }
 
     @Bean
-    MessageConsumer orders(Messaging messaging, Bills bills) {
+    MessageConsumer orders(Messaging messaging, Bills bills, Publisher<Invoice> invoices) {
       return messaging
           .consumer("orders", JsonCodec.of(Order.class))
           .deadLetter("orders.dead")
-          .start(delivery -> bills.bill(delivery.value()));
+          .start(delivery -> invoices.publish(bills.bill(delivery.value())));
     }
   }
   // End of task 11 of docs/comparison.md

@@ -52,8 +52,8 @@ final class FloatvalveTasks implements Tasks {
 
   @Override
   public void moveDeadLettersBack() throws Exception {
-    Publisher<Order> orders = messaging.publisher("orders", JsonCodec.of(Order.class)).open();
     // Task 4 of docs/comparison.md
+    Publisher<Order> orders = messaging.publisher("orders", JsonCodec.of(Order.class)).open();
     try (var dead = messaging.consumer("orders.dead").pull()) {
       for (var d = dead.poll(ofSeconds(5)); d != null; d = dead.poll(ofSeconds(5))) {
         orders.publish(d.message()); // attempts count from 1 again
@@ -65,13 +65,20 @@ final class FloatvalveTasks implements Tasks {
 
   @Override
   public String requestPrice(String item) {
-    throw new UnsupportedOperationException("Floatvalve has no request and reply yet");
+    // Task 5 of docs/comparison.md
+    messaging
+        .consumer("prices", Codec.text())
+        .startReplying(Codec.text(), request -> Tasks.priceOf(request.value()));
+    var prices = messaging.requester("prices", Codec.text(), Codec.text()).open();
+    String price = prices.request(item);
+    // End of task 5 of docs/comparison.md
+    return price;
   }
 
   @Override
   public void publishBatch(List<Order> batch, Consumer<Object> log) {
-    Publisher<Order> orders = messaging.publisher("orders", JsonCodec.of(Order.class)).open();
     // Task 6 of docs/comparison.md
+    Publisher<Order> orders = messaging.publisher("orders", JsonCodec.of(Order.class)).open();
     try {
       orders.publishAll(batch);
     } catch (PublishException e) {
@@ -94,9 +101,9 @@ final class FloatvalveTasks implements Tasks {
 
   @Override
   public void measureLatency(Order order) {
+    // Task 8 of docs/comparison.md
     Publisher<Order> orders = messaging.publisher("orders", JsonCodec.of(Order.class)).open();
     orders.publish(order);
-    // Task 8 of docs/comparison.md
     System.out.println(orders.latency()); // a table: count, p50, p99, p99.9, max of each stage
     // End of task 8 of docs/comparison.md
   }

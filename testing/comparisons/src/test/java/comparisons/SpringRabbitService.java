@@ -1,7 +1,10 @@
 package comparisons;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import org.springframework.amqp.core.Queue;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
+import org.springframework.amqp.rabbit.connection.CorrelationData;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.rabbit.retry.MessageRecoverer;
 import org.springframework.amqp.rabbit.retry.RepublishMessageRecoverer;
@@ -37,14 +40,20 @@ final class SpringRabbitService {
   @Component
   static class Listener {
     private final Bills bills;
+    private final RabbitTemplate template;
 
-    Listener(Bills bills) {
+    Listener(Bills bills, RabbitTemplate template) {
       this.bills = bills;
+      this.template = template;
     }
 
     @RabbitListener(queues = "orders")
-    void bill(Order order) {
-      bills.bill(order);
+    void bill(Order order) throws Exception {
+      var sent = new CorrelationData();
+      template.convertAndSend("", "invoices", bills.bill(order), sent);
+      if (!sent.getFuture().get(5, SECONDS).ack() || sent.getReturned() != null) {
+        throw new IllegalStateException("not confirmed");
+      }
     }
   }
   // End of task 11 of docs/comparison.md

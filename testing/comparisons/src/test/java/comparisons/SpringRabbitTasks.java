@@ -170,8 +170,8 @@ final class SpringRabbitTasks implements Tasks {
     // Task 7 of docs/comparison.md
     var config =
         RateLimiterConfig.custom()
-            .limitForPeriod(500)
-            .limitRefreshPeriod(Duration.ofSeconds(1))
+            .limitForPeriod(5)
+            .limitRefreshPeriod(Duration.ofMillis(10))
             .timeoutDuration(Duration.ofSeconds(30))
             .build();
     var limiter = RateLimiter.of("orders", config);

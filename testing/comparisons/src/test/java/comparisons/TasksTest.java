@@ -192,9 +192,7 @@ final class TasksTest {
   }
 
   @ParameterizedTest
-  @EnumSource(
-      names = "FLOATVALVE",
-      mode = EnumSource.Mode.EXCLUDE) // it does not support request and reply
+  @EnumSource
   void request_isAnswered(Library library) throws Exception {
     assertThat(start(library, 5, SpringRabbitTasks.Prices.class).requestPrice("tea"))
         .isEqualTo("3 EUR");
@@ -287,6 +285,11 @@ final class TasksTest {
     declareOrders();
     publishOrder("orders");
     List<Order> billed = new CopyOnWriteArrayList<>();
+    Bills bills =
+        order -> {
+          billed.add(order);
+          return new Invoice(order.id(), 300);
+        };
     boolean floatvalve = library == Library.FLOATVALVE;
     Class<?>[] beans =
         floatvalve
@@ -299,12 +302,12 @@ final class TasksTest {
 
     try (var service =
         new SpringApplicationBuilder(beans)
-            .initializers(c -> c.getBeanFactory().registerSingleton("bills", (Bills) billed::add))
+            .initializers(c -> c.getBeanFactory().registerSingleton("bills", bills))
             .run(
                 "--spring.config.name=" + (floatvalve ? "floatvalve11" : "task11"),
                 (floatvalve ? "--floatvalve.uri=" : "--spring.rabbitmq.addresses=") + node.uri(),
                 "--spring.main.banner-mode=off")) {
-      await().until(() -> !billed.isEmpty());
+      assertThat(nextMessage("invoices")).isEqualTo("{\"order\":1,\"cents\":300}");
       assertThat(service.isActive()).isTrue();
     }
 
