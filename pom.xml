@@ -38,6 +38,7 @@
     <module>testing/demo</module>
     <module>testing/monitoring</module>
     <module>testing/comparisons</module>
+    <module>testing/recipes</module>
     <module>examples</module>
     <module>examples/orders</module>
     <module>testing/spring-boot</module>

@@ -1,0 +1,3 @@
+package recipes;
+
+record Order(String id, String country) {}

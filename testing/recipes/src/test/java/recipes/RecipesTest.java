@@ -1,0 +1,102 @@
+package recipes;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.GetResponse;
+import io.floatvalve.Message;
+import io.floatvalve.Publisher;
+import io.floatvalve.jackson.JsonCodec;
+import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.rabbitmq.RabbitQueue;
+import io.floatvalve.test.InMemoryMessaging;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+final class RecipesTest {
+  private final Order order = new Order("1", "de");
+
+  record Checkout(Publisher<Order> orders) {
+    void place(Order order) {
+      orders.publish(order, message -> message.routingKey("orders." + order.country()));
+    }
+  }
+
+  private static GetResponse next(RabbitMessaging messaging, String queue) {
+    return await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> messaging.withChannel(c -> c.basicGet(queue, true)), Objects::nonNull);
+  }
+
+  @Test
+  @NeedsRabbit
+  void routingKey_choosesTheQueue(RabbitNode node) {
+    try (var messaging = RabbitMessaging.create(node.uri())) {
+      messaging.declare("orders.de");
+      messaging.declare("orders.fr");
+
+      var orders = messaging.exchangePublisher("", "", JsonCodec.of(Order.class)).open();
+      orders.publish(order, message -> message.routingKey("orders." + order.country()));
+      new Checkout(orders).place(new Order("2", "fr"));
+
+      assertThat(next(messaging, "orders.de").getBody()).asString(UTF_8).contains("\"de\"");
+      assertThat(next(messaging, "orders.fr").getBody()).asString(UTF_8).contains("\"fr\"");
+      assertThatThrownBy(() -> new Checkout(orders).place(new Order("3", "xx")))
+          .hasMessageContaining("RETURNED");
+    }
+  }
+
+  @Test
+  @NeedsRabbit
+  void delayedMessage_arrivesWhenItHasExpired(RabbitNode node) {
+    try (var messaging = RabbitMessaging.create(node.uri())) {
+      messaging.declare("reminders");
+      messaging.declare(
+          RabbitQueue.quorum("reminders.in-2s")
+              .argument("x-message-ttl", 2_000)
+              .argument("x-dead-letter-exchange", "")
+              .argument("x-dead-letter-routing-key", "reminders")
+              .argument("x-dead-letter-strategy", "at-least-once")
+              .argument("x-overflow", "reject-publish"));
+      var later = messaging.publisher("reminders.in-2s", JsonCodec.of(Order.class)).open();
+      later.publish(order);
+
+      assertThat(next(messaging, "reminders").getProps().getHeaders().get("x-first-death-reason"))
+          .hasToString("expired");
+    }
+  }
+
+  @Test
+  void codeForAnExchange_isTestedInMemory() {
+    try (var messaging = InMemoryMessaging.create()) {
+      messaging.declare("shop");
+      var checkout = new Checkout(messaging.publisher("shop", JsonCodec.of(Order.class)).open());
+
+      checkout.place(new Order("1", "de"));
+
+      assertThat(messaging.messages("shop")).map(Message::routingKey).containsExactly("orders.de");
+    }
+  }
+
+  @Test
+  void page_showsTheTestedCode() throws IOException {
+    String page = Files.readString(Path.of("../../docs/recipes.md"));
+    var blocks =
+        Pattern.compile("(?s)<!-- (\\S+) -->\n```\\w+\n(.*?)```").matcher(page).results().toList();
+
+    assertThat(blocks).hasSize(page.split("```\\w", -1).length - 1).isNotEmpty();
+    for (var block : blocks) {
+      assertThat(Files.readString(Path.of("src/test", block.group(1))))
+          .containsIgnoringWhitespaces(block.group(2));
+    }
+  }
+}
