@@ -150,12 +150,6 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
     return () -> new Credentials(user, secret.get());
   }
 
-  private Supplier<Credentials> credentialsOr(Credentials ofUri) {
-    String user = username == null ? ofUri.username() : username;
-    Supplier<String> secret = password == null ? ofUri::password : password;
-    return () -> new Credentials(user, secret.get());
-  }
-
   private void checkTls(List<Endpoint> endpoints) {
     if (endpoints.stream().map(Endpoint::tls).distinct().count() > 1) {
       throw new IllegalArgumentException(
