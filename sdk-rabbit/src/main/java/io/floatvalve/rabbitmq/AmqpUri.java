@@ -28,7 +28,8 @@ record AmqpUri(
   private static final Pattern NEXT_URI = Pattern.compile("(?i)[,;]\\s*+(?=amqps?://)");
   private static final Pattern HOSTS =
       Pattern.compile("(([\\w.-]++|\\[[^]]++])(:\\d{4,5})?\\s*+(,\\s*+|$))++");
-  private static final Pattern OBVIOUS_HOST = Pattern.compile("^localhost$|[.:]");
+  private static final Pattern OBVIOUS_HOST =
+      Pattern.compile("^(localhost|127\\.0\\.0\\.1)(:|$)|:567[12]$");
 
   /** Parses URIs that are separated by commas or semicolons, with or without white space. */
   static Stream<AmqpUri> parseList(String uris) {
@@ -90,13 +91,11 @@ record AmqpUri(
     }
     int at = rest.lastIndexOf('@', slash);
     String hosts = rest.substring(at + 1, slash);
-    // Without a user before it, "name:1234" can be a user and the start of a password.
-    boolean obviousHosts =
-        at < 0
-            ? !hosts.matches("(?!localhost:)[\\w-]+:(?!567[12]$)\\d+")
-            : OBVIOUS_HOST.matcher(hosts).find();
-    boolean hostFollows = OBVIOUS_HOST.matcher(rest.substring(last + 1)).find();
-    return HOSTS.matcher(hosts).matches() && (obviousHosts || !hostFollows) ? at : last;
+    // When in doubt, it is a password: a host or virtual host would appear in the log.
+    boolean noPassword = at < 0 && !hosts.contains(":");
+    return HOSTS.matcher(hosts).matches() && (noPassword || OBVIOUS_HOST.matcher(hosts).find())
+        ? at
+        : last;
   }
 
   private static Map<UriParameter, Integer> parameters(String uri, String query) {

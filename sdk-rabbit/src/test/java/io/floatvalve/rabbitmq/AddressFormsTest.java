@@ -29,7 +29,10 @@ final class AddressFormsTest {
           amqps://app:p,w@a, [::1]:1/v,w | a:5671, [::1]:1 | p,w | v,w
           amqp://a/team@prod | a:5672 | guest | team@prod
           amqp://a:5672/team@prod | a:5672 | guest | team@prod
-          amqp://app:pw@a/team@prod | a:5672 | pw | team@prod
+          amqp://app:pw@a/team%40prod | a:5672 | pw | team@prod
+          amqp://app:p@ss/w@a | a:5672 | p@ss/w | /
+          amqp://app:p@s.s/w@a | a:5672 | p@s.s/w | /
+          amqp://first.last:1234/w@a | a:5672 | 1234/w | /
           amqp://app:pw@a:5672/me@b.example | a:5672 | pw | me@b.example
           amqp://app:p/w@a | a:5672 | p/w | /
           amqp://app:12/w@a | a:5672 | 12/w | /
