@@ -164,8 +164,7 @@ final class CopySender {
       ReceiveLink.CopyDetails copy) {
     TypedMessageBuilder<byte[]> message = copyInto(producer.newMessage(), original, copy);
     // The broker delays each chunk by itself. If the delay ends while the chunks are being stored,
-    // the
-    // last one overtakes the first, and the client drops it. So such a retry waits in the consumer.
+    // the last overtakes the first, and the client drops it. So such a retry waits in the consumer.
     if (copy.delay().compareTo(target.chunks() ? timeout : Duration.ZERO) > 0) {
       message.deliverAfter(copy.delay().plus(MAX_EARLY_DELIVERY).toMillis(), TimeUnit.MILLISECONDS);
     }
