@@ -49,6 +49,9 @@ public final class BeforeUpgrade {
         }
         Orders.ids("retry").forEach(id -> publisher.publish(Orders.message(id)));
         Files.writeString(folder.resolve(DUE_FILE), failTwice(consumer).toString());
+        // If the release closes at once, it can leave the earlier copy of a retry beside the new
+        // one.
+        Thread.sleep(3_000);
       }
       Orders.ids("queued").forEach(id -> publisher.publish(Orders.message(id)));
     }
