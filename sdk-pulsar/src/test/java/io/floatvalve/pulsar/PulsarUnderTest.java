@@ -9,9 +9,7 @@ import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.contract.BrokerUnderTest;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,7 +25,6 @@ import org.apache.pulsar.client.api.Reader;
 /** Lets the contract tests run on Pulsar, with topics that have no partitions. */
 final class PulsarUnderTest implements BrokerUnderTest {
   private final PulsarNode node;
-  private boolean killed;
   private final String namespace;
   private final int keepAliveSeconds;
   // Shared by all tests, because closing a Pulsar client takes seconds.
@@ -72,29 +69,6 @@ final class PulsarUnderTest implements BrokerUnderTest {
 
   @Override
   public String createDestination() {
-    try {
-      return createTopic();
-    } catch (IllegalStateException e) {
-      if (!killed || !String.valueOf(e.getMessage()).contains("non-faulty bookies")) {
-        throw e;
-      }
-      // After a kill, a 3.0 broker can fail to create ledgers. The next test needs a sound broker.
-      printBrokerLog();
-      node.kill();
-      node.restart();
-      return createTopic();
-    }
-  }
-
-  private void printBrokerLog() {
-    try {
-      Files.copy(node.folder().resolve("broker.log"), System.err);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private String createTopic() {
     String topic = "persistent://" + namespace + "/" + BrokerFixture.topic("contract");
     node.rest().createTopic(topic);
     return topic;
@@ -168,7 +142,6 @@ final class PulsarUnderTest implements BrokerUnderTest {
 
   @Override
   public void kill() {
-    killed = true;
     node.kill();
   }
 

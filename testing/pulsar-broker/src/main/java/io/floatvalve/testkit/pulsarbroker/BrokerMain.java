@@ -26,6 +26,9 @@ import org.apache.pulsar.common.policies.data.ClusterData;
 import org.apache.pulsar.common.policies.data.Policies;
 import org.apache.pulsar.common.policies.data.TenantInfo;
 import org.apache.pulsar.common.util.FieldParser;
+import org.apache.pulsar.metadata.api.MetadataStore;
+import org.apache.pulsar.metadata.api.MetadataStoreConfig;
+import org.apache.pulsar.metadata.api.MetadataStoreFactory;
 import org.apache.pulsar.metadata.bookkeeper.BKCluster;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
@@ -101,7 +104,9 @@ public final class BrokerMain {
 
   private static BKCluster startStorage(Path folder, String metadata, int bookiePort)
       throws Exception {
-    if (!STANDALONE) {
+    if (STANDALONE) {
+      forgetKilledBookie(metadata, bookiePort);
+    } else {
       startZooKeeper(folder.resolve("metadata").toFile());
     }
     return BKCluster.builder()
@@ -112,6 +117,21 @@ public final class BrokerMain {
         .dataDir(folder.resolve("bookie").toString())
         .clearOldData(false)
         .build();
+  }
+
+  /**
+   * RocksDB keeps the registration of a killed bookie. If it is left there, the bookie of Pulsar
+   * 3.0 can register again and again, and the broker often finds no bookie.
+   */
+  @SuppressWarnings("try") // an interrupt ends this process
+  private static void forgetKilledBookie(String metadata, int port) throws Exception {
+    String registration = "/ledgers/available/" + LOOPBACK + ":" + port;
+    try (MetadataStore store =
+        MetadataStoreFactory.create(metadata, MetadataStoreConfig.builder().build())) {
+      if (store.exists(registration).get()) {
+        store.delete(registration, Optional.empty()).get();
+      }
+    }
   }
 
   private static void startZooKeeper(File data) throws IOException, InterruptedException {
