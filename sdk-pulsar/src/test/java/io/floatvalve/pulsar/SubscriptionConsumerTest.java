@@ -17,7 +17,9 @@ import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -400,7 +402,7 @@ final class SubscriptionConsumerTest {
       // The old partitions have granted 40 permits, and the new ones grant 20 to 24.
       await()
           .atMost(TIMEOUT)
-          .untilAsserted(() -> assertThat(fixture.tap.permitsGranted()).isBetween(60L, 64L));
+          .untilAsserted(() -> assertThat(validPermits(fixture)).isBetween(60, 64));
 
       fixture.send(topic, 0, 400);
       Set<Integer> received = new TreeSet<>();
@@ -411,6 +413,22 @@ final class SubscriptionConsumerTest {
       assertThat(received).hasSize(400);
       await().atMost(TIMEOUT).until(() -> link.observe().prefetch() == 40);
     }
+  }
+
+  /**
+   * Counts the permits that each consumer has granted since it last subscribed. The broker resets
+   * the cursor of a new partition, which disconnects an early consumer and discards its permits.
+   */
+  private static int validPermits(BrokerFixture fixture) {
+    Map<Long, Integer> byConsumer = new HashMap<>();
+    for (PulsarFrame frame : fixture.tap.frames()) {
+      if (frame instanceof PulsarFrame.Subscribe subscribe) {
+        byConsumer.remove(subscribe.consumer());
+      } else if (frame instanceof PulsarFrame.Flow flow) {
+        byConsumer.merge(flow.consumer(), flow.permits(), Integer::sum);
+      }
+    }
+    return byConsumer.values().stream().mapToInt(Integer::intValue).sum();
   }
 
   @Test
