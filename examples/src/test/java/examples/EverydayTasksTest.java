@@ -25,6 +25,7 @@ import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.Test;
 final class EverydayTasksTest {
   record Order(int id, String customer) {}
 
+  private static final Duration LIMIT = ofSeconds(90);
   private static final JsonCodec<Order> JSON = JsonCodec.of(Order.class);
 
   @Nested
@@ -110,14 +112,14 @@ final class EverydayTasksTest {
                   });
       Publisher<Order> orders = messaging.publisher("tasks", JSON).open();
       orders.publish(new Order(1, "Ada"));
-      await().until(() -> channel.messageCount("tasks.dead") == 1);
+      await().atMost(LIMIT).until(() -> channel.messageCount("tasks.dead") == 1);
       consumer.close();
       assertThat(attempts).containsExactly(1, 2, 3, 4, 5);
       assertThat(channel.messageCount("tasks")).isZero();
       assertThat(channel.messageCount("tasks.retry")).isZero();
 
       try (var dead = messaging.consumer("tasks.dead").pull()) {
-        for (var d = dead.poll(ofSeconds(1)); d != null; d = dead.poll(ofSeconds(1))) {
+        for (var d = dead.poll(LIMIT); d != null; d = dead.poll(ofSeconds(1))) {
           assertThat(d.message().headers().get("x-floatvalve-reason"))
               .asString()
               .contains("billing");
@@ -129,7 +131,7 @@ final class EverydayTasksTest {
 
       List<Integer> again = new CopyOnWriteArrayList<>();
       messaging.consumer("tasks", JSON).start(delivery -> again.add(delivery.attempt()));
-      await().until(() -> !again.isEmpty());
+      await().atMost(LIMIT).until(() -> !again.isEmpty());
       assertThat(again).containsExactly(1);
     }
 
@@ -164,7 +166,7 @@ final class EverydayTasksTest {
       for (int id = 0; id < 100; id++) {
         orders.publishAsync(new Order(id, "Ada"));
       }
-      assertThat(orders.flush(ofSeconds(10))).isTrue();
+      assertThat(orders.flush(LIMIT)).isTrue();
       assertThat(System.nanoTime() - start).isGreaterThan(ofMillis(900).toNanos());
       assertThat(channel.messageCount("tasks")).isEqualTo(100);
     }
@@ -201,6 +203,7 @@ final class EverydayTasksTest {
       messaging.close();
 
       assertThat(finished).containsExactlyInAnyOrderElementsOf(started);
+      await().atMost(LIMIT).until(() -> channel.messageCount("tasks") == 50 - finished.size());
       List<Integer> remaining = new ArrayList<>(finished);
       for (GetResponse m; (m = channel.basicGet("tasks", true)) != null; ) {
         remaining.add(JSON.decode(io.floatvalve.Message.of(m.getBody())).id());
@@ -232,7 +235,7 @@ final class EverydayTasksTest {
               });
       orders.publish(new Order(2, ""));
       await()
-          .atMost(ofSeconds(30))
+          .atMost(LIMIT)
           .ignoreExceptions() // the topic does not exist yet
           .until(
               () ->

@@ -1,16 +1,21 @@
 package examples;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.testkit.PulsarLimits.Rate;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
+import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Runs an example in a separate process. Used by {@code examples/run} and by tests. */
 final class RunExample {
+  private static final int LIMIT_SECONDS = 120;
+
   private RunExample() {}
 
   /**
@@ -41,7 +46,7 @@ final class RunExample {
     return run(name, node.serviceUrl(), output);
   }
 
-  /** Returns the exit code, or -1 if the example was still running after 30 seconds. */
+  /** Returns the exit code, or -1 if the example was still running after two minutes. */
   static int run(String name, String uri, Redirect output)
       throws IOException, InterruptedException {
     Process process =
@@ -58,10 +63,16 @@ final class RunExample {
             .start();
     try {
       if (name.equals("ShutdownOnSigterm") && !process.waitFor(5, SECONDS)) {
+        File file = output.file();
+        if (file != null) { // a busy machine needs longer to start the first handler
+          await()
+              .atMost(LIMIT_SECONDS, SECONDS)
+              .until(() -> Files.readString(file.toPath()).contains("Begin"));
+        }
         process.destroy(); // sends SIGTERM
-        return process.waitFor(30, SECONDS) && process.exitValue() == 128 + 15 ? 0 : -1;
+        return process.waitFor(LIMIT_SECONDS, SECONDS) && process.exitValue() == 128 + 15 ? 0 : -1;
       }
-      return process.waitFor(30, SECONDS) ? process.exitValue() : -1;
+      return process.waitFor(LIMIT_SECONDS, SECONDS) ? process.exitValue() : -1;
     } finally {
       process.destroyForcibly();
     }

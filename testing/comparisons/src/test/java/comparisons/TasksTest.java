@@ -35,6 +35,7 @@ import org.springframework.context.annotation.Configuration;
 @Tag("slow")
 @NeedsRabbit
 final class TasksTest {
+  private static final Duration LIMIT = Duration.ofSeconds(90);
   private static final int RETRY_MILLIS = 10;
   private static final Order ORDER = new Order(1, "Ada");
 
@@ -102,7 +103,10 @@ final class TasksTest {
 
   private String nextMessage(String queue) {
     return new String(
-        await().until(() -> channel.basicGet(queue, true), message -> message != null).getBody(),
+        await()
+            .atMost(LIMIT)
+            .until(() -> channel.basicGet(queue, true), message -> message != null)
+            .getBody(),
         UTF_8);
   }
 
@@ -144,7 +148,7 @@ final class TasksTest {
         .consume(bill);
     publishOrder("orders");
 
-    await().until(() -> attempts.size() == 2);
+    await().atMost(LIMIT).until(() -> attempts.size() == 2);
     assertThat(attempts).containsOnly(ORDER);
   }
 
@@ -183,7 +187,7 @@ final class TasksTest {
     declareOrders();
     channel.queueDeclare("orders.dead", true, false, false, null);
     publishOrder("orders.dead");
-    await().until(() -> channel.messageCount("orders.dead") == 1);
+    await().atMost(LIMIT).until(() -> channel.messageCount("orders.dead") == 1);
 
     start(library, 4).moveDeadLettersBack();
 
@@ -269,7 +273,7 @@ final class TasksTest {
     start(library, 9, bill, SpringRabbitTasks.Json.class, SpringRabbitTasks.Consuming.class)
         .consume(bill);
     publishOrder("orders");
-    await().until(() -> steps.contains("began"));
+    await().atMost(LIMIT).until(() -> steps.contains("began"));
 
     tasks.shutDown(handlers);
 
@@ -319,12 +323,19 @@ final class TasksTest {
   void ordersOnPulsar_areHandledByBothLibraries(PulsarNode pulsar) throws Exception {
     List<Order> billed = new CopyOnWriteArrayList<>();
     var client = PulsarClientTasks.run(pulsar.serviceUrl(), RETRY_MILLIS, ORDER, billed::add);
-    await().atMost(Duration.ofSeconds(30)).until(() -> billed.size() == 1);
+    await().atMost(LIMIT).until(() -> billed.size() == 1);
+    // Without its acknowledgement, the first order would be billed again.
+    await()
+        .atMost(LIMIT)
+        .until(
+            () ->
+                pulsar.rest().topicStats("orders").number("subscriptions", "billing", "msgBacklog")
+                    == 0);
     client.close();
 
     var messaging =
         FloatvalvePulsarTasks.run(pulsar.serviceUrl(), new Order(2, "Grace"), billed::add);
-    await().atMost(Duration.ofSeconds(30)).until(() -> billed.size() == 2);
+    await().atMost(LIMIT).until(() -> billed.size() == 2);
     messaging.close();
 
     assertThat(billed).containsExactly(ORDER, new Order(2, "Grace"));

@@ -196,12 +196,16 @@ class AcknowledgementTest {
         await().atMost(TIMEOUT).until(() -> count.get() == 2);
       }
 
-      assertThat(events)
-          .as("events that report the locked queue")
-          .anyMatch(
-              event ->
-                  event.type() == Event.Type.REFUSED_BY_BROKER
-                      && event.source().contains(queues.get(2)));
+      await()
+          .atMost(TIMEOUT)
+          .untilAsserted(
+              () ->
+                  assertThat(events)
+                      .as("events that report the locked queue")
+                      .anyMatch(
+                          event ->
+                              event.type() == Event.Type.REFUSED_BY_BROKER
+                                  && event.source().contains(queues.get(2))));
       await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.disconnected") == 0);
       publishMessages(queues.get(2), 1);
       AtomicInteger count = Objects.requireNonNull(handled.get(queues.get(2)));

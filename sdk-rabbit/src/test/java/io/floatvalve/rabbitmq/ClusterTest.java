@@ -1,6 +1,7 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -79,6 +80,10 @@ class ClusterTest {
                 retried.merge(d.value(), 1, Integer::sum);
               });
       await().atMost(TIMEOUT).until(() -> failed.size() == MESSAGES);
+      // A copy that is not confirmed yet may be stored twice.
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> count(messaging, "consumer.messages", "retried") == MESSAGES);
       stopped.stop();
       stopped.restart();
       await().atMost(TIMEOUT).until(() -> retried.size() == MESSAGES);

@@ -31,8 +31,8 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterEach;
@@ -134,9 +134,13 @@ class ConsumeTest {
     }
 
     assertThat(fixture.ready(queue)).isZero();
-    assertThat(fixture.events)
-        .filteredOn(event -> event.type() == Event.Type.DEAD_LETTERED)
-        .hasSize(5);
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(fixture.events)
+                    .filteredOn(event -> event.type() == Event.Type.DEAD_LETTERED)
+                    .hasSize(5));
   }
 
   @ParameterizedTest
@@ -344,6 +348,7 @@ class ConsumeTest {
       await().atMost(TIMEOUT).until(() -> count(fixture.messaging, "consumer.waiting") > 20);
     }
 
+    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 190);
     assertThat(fixture.broker.stored(queue))
         .isEqualTo(IntStream.range(10, 200).mapToObj(Integer::toString).toList());
   }
@@ -383,13 +388,16 @@ class ConsumeTest {
                     .as(fixture.messaging::explain)
                     .isLessThanOrEqualTo(22);
               });
-      TimeUnit.SECONDS.sleep(1); // the prefetch may still be changing
-      long before = count(fixture.messaging, "consumer.messages", "requeued");
-
-      TimeUnit.SECONDS.sleep(2);
+      // The prefetch may still be changing, but then the requeuing must end.
+      AtomicLong before = new AtomicLong(-1);
+      await()
+          .atMost(Duration.ofSeconds(20))
+          .during(Duration.ofSeconds(3))
+          .until(
+              () -> count(fixture.messaging, "consumer.messages", "requeued"),
+              requeued -> before.getAndSet(requeued) == requeued);
 
       assertThat(count(fixture.messaging, "consumer.waiting")).isLessThanOrEqualTo(22);
-      assertThat(count(fixture.messaging, "consumer.messages", "requeued")).isEqualTo(before);
       handlersMayContinue.countDown();
       await()
           .atMost(TIMEOUT)

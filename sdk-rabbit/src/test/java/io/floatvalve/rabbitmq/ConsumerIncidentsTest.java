@@ -53,10 +53,7 @@ class ConsumerIncidentsTest {
   void connectThroughProxy() throws Exception {
     proxy = FaultProxy.to(node.host(), node.port());
     tap = AmqpTap.on(proxy);
-    fixture =
-        new ConsumerFixture(
-            node,
-            through(node, proxy).connectionFactory(factory -> factory.setRequestedHeartbeat(2)));
+    fixture = new ConsumerFixture(node, through(node, proxy));
   }
 
   @AfterEach
@@ -398,6 +395,11 @@ class ConsumerIncidentsTest {
   @Test
   @Tag("slow")
   void slowHandler_doesNotCauseMissedHeartbeats() throws Exception {
+    fixture.close();
+    fixture =
+        new ConsumerFixture(
+            node,
+            through(node, proxy).connectionFactory(factory -> factory.setRequestedHeartbeat(2)));
     String queue = fixture.queue("classic");
     fixture.publish(queue, 0, 1);
     Map<Integer, Integer> times = new ConcurrentHashMap<>();

@@ -421,12 +421,12 @@ class PrefetchChangeTest {
   @Test
   void smallMessages_raiseThePrefetch_andLargeMessagesLowerIt() throws Exception {
     String queue = fixture.queue("classic");
-    for (int i = 0; i < 4; i++) {
-      fixture.publish(queue, null, new byte[100]);
-    }
     ReceiveLink link = subscriptions.open(queue, 4, 500_000, RabbitConsumerSettings.defaults());
     link.setPrefetch(8, 0);
     assertThat(link.observe().prefetch()).isEqualTo(1);
+    for (int i = 0; i < 4; i++) {
+      fixture.publish(queue, null, new byte[100]);
+    }
     await().atMost(TIMEOUT).until(() -> link.observe().prefetch() >= 8 && link.waiting() == 4);
     for (int i = 0; i < 60; i++) {
       fixture.publish(queue, null, new byte[100_000]);

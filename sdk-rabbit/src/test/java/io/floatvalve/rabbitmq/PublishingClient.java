@@ -34,9 +34,11 @@ final class PublishingClient {
                     outcome -> {
                       long millis = (System.nanoTime() - start) / 1_000_000;
                       System.out.println(outcome.kind() + " " + millis + " " + text);
-                      if (outcome.kind() == Kind.CONFIRMED
-                          && confirmed.incrementAndGet() % 500 == 0) {
-                        System.out.println("confirmed " + confirmed);
+                      if (outcome.kind() == Kind.CONFIRMED) {
+                        int count = confirmed.incrementAndGet();
+                        if (count % 500 == 0) {
+                          System.out.println("confirmed " + count);
+                        }
                       }
                     });
         LockSupport.parkNanos(500_000);

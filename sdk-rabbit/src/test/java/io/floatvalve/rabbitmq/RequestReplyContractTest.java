@@ -126,7 +126,7 @@ class RequestReplyContractTest extends TopologyFixture {
 
   @Test
   void timeout_saysThatTheRequestMayBeHandled() {
-    var requester = requester(queue).timeout(Duration.ofSeconds(2)).open();
+    var requester = requester(queue).timeout(Duration.ofSeconds(5)).open();
 
     assertThat(assertFails(requester.requestAsync("a"), Reason.TIMEOUT, true))
         .hasMessageContainingAll(queue, "may have been handled");

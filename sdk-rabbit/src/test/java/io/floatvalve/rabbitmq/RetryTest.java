@@ -1,6 +1,7 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -232,6 +233,7 @@ class RetryTest {
               done.add(d.value());
             });
     await().atMost(TIMEOUT).until(() -> failed.get() == 20 && done.size() == 20);
+    await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.messages", "retried") == 20);
     // Waits until Floatvalve has received all messages of the retry queue.
     await().atMost(TIMEOUT).until(() -> fixture.ready(queue + ".retry") == 0);
 
@@ -293,6 +295,7 @@ class RetryTest {
               throw new IllegalStateException("fails");
             });
     await().atMost(TIMEOUT).until(() -> failed.get() == 20 && fixture.ready(queue) == 0);
+    await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.messages", "retried") == 20);
     // Waits until Floatvalve has received all messages of the retry queue.
     await().atMost(TIMEOUT).until(() -> fixture.ready(queue + ".retry") == 0);
 
@@ -323,6 +326,9 @@ class RetryTest {
               throw new IllegalStateException("always fails");
             });
     fixture.publish(queue, 0, 20);
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> count(messaging, "consumer.messages", "dead_lettered") == 20);
     await().atMost(TIMEOUT).until(() -> fixture.ready(dead) == 20);
 
     fixture.delete(dead);

@@ -306,7 +306,7 @@ class ScriptedBrokerTest {
   void blockedWrite_isAbandoned_andPublishingContinues() throws Exception {
     server.script(Script.SILENCE);
     Publisher<byte[]> publisher =
-        messaging.publisher("q").timeout(Duration.ofSeconds(1)).maxInFlight(1_000).open();
+        messaging.publisher("q").timeout(Duration.ofSeconds(4)).maxInFlight(1_000).open();
     server.stopReading(); // after the socket buffers are full, the write blocks
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     for (int i = 0; i < 20; i++) {

@@ -139,10 +139,13 @@ final class ConsumerExplainTest extends ConsumerFixture {
                     : CompletableFuture.completedFuture(null));
     broker.publish(100, 10, id -> "key-" + id);
 
-    await().atMost(LIMIT).until(() -> !findings().isEmpty());
-
-    assertThat(findings()).extracting(Finding::code).contains("not-acknowledged");
-    assertThat(messaging.explain()).contains("key-50");
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(
+            () -> {
+              assertThat(findings()).extracting(Finding::code).contains("not-acknowledged");
+              assertThat(messaging.explain()).contains("key-50");
+            });
   }
 
   @Test

@@ -311,6 +311,7 @@ final class ConsumerRobustnessTest extends ConsumerFixture {
             delivery -> {
               int attempt = handlers.start();
               if (attempt == 2) {
+                release.await();
                 Thread.sleep(300); // longer than the delay of the retry
               }
               handlers.running.decrementAndGet();
@@ -319,9 +320,11 @@ final class ConsumerRobustnessTest extends ConsumerFixture {
               }
             });
     broker.publish(1);
-    await().atMost(LIMIT).until(() -> handlers.started.get() == 1 && handlers.running.get() == 0);
+    await().atMost(LIMIT).until(() -> messages("retried") == 1);
 
     broker.channel().reconnect();
+    await().atMost(LIMIT).until(() -> metric("received") == 2);
+    release.countDown();
 
     await().atMost(LIMIT).until(() -> handlers.started.get() == 3 && handlers.running.get() == 0);
     assertThat(handlers.maxRunning).hasValue(1);

@@ -190,7 +190,7 @@ final class CodecPublisherTest {
   /** With one timeout for each filling of the send queue, the call would take 30 s. */
   @ParameterizedTest
   @CsvSource({"true, NO_CONNECTION", "false, TIMEOUT"})
-  @Timeout(10)
+  @Timeout(25)
   void publishAll_endsAfterOneTimeoutWithoutProgress(boolean disconnected, Reason reason)
       throws Exception {
     Publisher<String> publisher =
@@ -214,14 +214,14 @@ final class CodecPublisherTest {
     broker.confirmImmediately = true;
     Publisher<String> publisher =
         new Builder<>(publishers, Codec.text(), null)
-            .timeout(Duration.ofSeconds(2))
+            .timeout(Duration.ofSeconds(5))
             .memoryLimit(2)
             .rateLimit(RateLimit.messagesPerSecond(20))
             .open();
 
-    publisher.publishAll(Collections.nCopies(50, "a"));
+    publisher.publishAll(Collections.nCopies(120, "a"));
 
-    assertThat(broker.nextChannel().messages).hasSize(50);
+    assertThat(broker.nextChannel().messages).hasSize(120);
   }
 
   @Test

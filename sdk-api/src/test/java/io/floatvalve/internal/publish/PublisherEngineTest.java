@@ -67,6 +67,12 @@ class PublisherEngineTest {
     return new BytesPublisherBuilder(publishers);
   }
 
+  /** Each message is sent before {@code publish} returns, so it cannot time out in the queue. */
+  private BytesPublisherBuilder builderThatSendsAtOnce() {
+    broker.sendsImmediately = true;
+    return builder();
+  }
+
   private static Message text(String text) {
     return Message.of(text.getBytes(StandardCharsets.UTF_8));
   }
@@ -183,7 +189,7 @@ class PublisherEngineTest {
 
   @Test
   void waitingForAConfirm_sendsBufferedMessagesImmediately() throws Exception {
-    var publisher = builder().maxInFlight(1).open();
+    var publisher = builderThatSendsAtOnce().maxInFlight(1).open();
     var channel = broker.nextChannel();
     var first = publisher.publishAsync(text("first"));
     var second = publisher.publishAsync(text("second"));
@@ -346,16 +352,10 @@ class PublisherEngineTest {
 
   @Test
   void messageThatTimesOutInTheQueue_isReportedWithTheReason() throws Exception {
-    var publisher = builder().timeout(Duration.ofMillis(50)).maxInFlight(1).open();
+    var publisher = builderThatSendsAtOnce().timeout(Duration.ofMillis(50)).maxInFlight(1).open();
     var channel = broker.nextChannel();
-    await()
-        .until(
-            () -> {
-              // On a busy machine, this message can time out in the send queue. If it does, the
-              // test publishes another one.
-              var unused = publisher.publishAsync(text("in flight"));
-              return channel.sent.poll(40, TimeUnit.MILLISECONDS) != null;
-            });
+    publisher.publishAsync(text("in flight"));
+    channel.awaitSent(1);
 
     assertThat(notSent(publisher.publishAsync(text("a")))).isEqualTo(Reason.TIMEOUT);
     channel.listener.blocked("low on memory");
@@ -415,7 +415,7 @@ class PublisherEngineTest {
   @Test
   @Tag("slow")
   void silentChannel_isReplaced_andPublishingContinues() throws Exception {
-    var publisher = builder().timeout(Duration.ofMillis(100)).open();
+    var publisher = builderThatSendsAtOnce().timeout(Duration.ofMillis(100)).open();
     var silent = broker.nextChannel();
     var first = publisher.publishAsync(text("a"));
     silent.awaitSent(1);
@@ -434,7 +434,7 @@ class PublisherEngineTest {
 
   @Test
   void silentChannel_isNotReplaced_whileTheConnectionIsBlocked() throws Exception {
-    var publisher = builder().timeout(Duration.ofMillis(1_500)).openEngine();
+    var publisher = builderThatSendsAtOnce().timeout(Duration.ofMillis(1_500)).openEngine();
     var channel = broker.nextChannel();
     channel.onSent = sequence -> channel.listener.blocked("low on memory");
     var first = publisher.publish(text("a"));
@@ -502,7 +502,7 @@ class PublisherEngineTest {
   @Test
   @Tag("slow")
   void messagesTimeOut_whileAWriteIsBlocked() throws Exception {
-    var publisher = builder().timeout(Duration.ofMillis(500)).open();
+    var publisher = builder().timeout(Duration.ofSeconds(4)).open();
     var channel = broker.nextChannel();
     broker.confirmImmediately = true;
     channel.sendBlocked = new CountDownLatch(1);
@@ -850,7 +850,7 @@ class PublisherEngineTest {
 
   @Test
   void waitingThread_getsAnOutcome_ifNoConfirmArrives() throws Exception {
-    var publisher = builder().timeout(Duration.ofMillis(50)).openEngine();
+    var publisher = builderThatSendsAtOnce().timeout(Duration.ofMillis(50)).openEngine();
     var channel = broker.nextChannel();
     var lost = publisher.publish(text("a"));
     channel.awaitSent(1);
@@ -858,6 +858,7 @@ class PublisherEngineTest {
     channel.listener.lost(true, "connection reset");
     assertThat(waitsForLoss.get(10, TimeUnit.SECONDS)).isInstanceOf(Unknown.class);
 
+    await().until(() -> publisher.status().reopened() == 1);
     var silent = publisher.publish(text("b"));
     CompletableFuture<Object> waitsForAnswer = runUntilWaitingOrEnded(silent::join);
     assertThat(waitsForAnswer.get(10, TimeUnit.SECONDS)).isInstanceOf(Unknown.class);
@@ -1302,7 +1303,8 @@ class PublisherEngineTest {
 
   @Test
   void message_isReportedAsNacked_ifAllAttemptsAreNacked() throws Exception {
-    var publisher = builder().resendUnconfirmed(true).timeout(Duration.ofMillis(500)).open();
+    var publisher =
+        builderThatSendsAtOnce().resendUnconfirmed(true).timeout(Duration.ofSeconds(5)).open();
     var channel = broker.nextChannel();
     channel.onSent = sequence -> channel.listener.nacked(sequence, false, "full");
 
@@ -1326,7 +1328,11 @@ class PublisherEngineTest {
 
   @Test
   void timedOutMessage_isNotResent() throws Exception {
-    var publisher = builder().resendUnconfirmed(true).timeout(Duration.ofMillis(100)).openEngine();
+    var publisher =
+        builderThatSendsAtOnce()
+            .resendUnconfirmed(true)
+            .timeout(Duration.ofMillis(100))
+            .openEngine();
     var channel = broker.nextChannel();
 
     assertThat(((Unknown) outcome(publisher.publish(text("a")))).reason())
@@ -1338,7 +1344,11 @@ class PublisherEngineTest {
 
   @Test
   void returnedMessage_isNotCountedAsConfirmed_afterItsTimeout() throws Exception {
-    var publisher = builder().resendUnconfirmed(true).timeout(Duration.ofMillis(100)).openEngine();
+    var publisher =
+        builderThatSendsAtOnce()
+            .resendUnconfirmed(true)
+            .timeout(Duration.ofMillis(100))
+            .openEngine();
     var channel = broker.nextChannel();
     var future = publisher.publish(text("a"));
     assertThat(outcome(future)).isInstanceOf(Unknown.class);

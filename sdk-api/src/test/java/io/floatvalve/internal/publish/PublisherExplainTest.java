@@ -98,11 +98,20 @@ final class PublisherExplainTest {
       channel.listener.confirmed(i, false, null);
     }
 
-    await().atMost(LIMIT).until(() -> !silent.explain().isHealthy());
-    await().atMost(LIMIT).until(() -> !waiting.explain().isHealthy());
-
-    assertThat(silent.explain().findings().get(0)).returns("broker-silent", Finding::code);
-    assertThat(waiting.explain().findings().get(0)).returns("one-confirm-missing", Finding::code);
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(
+            () ->
+                assertThat(silent.explain().findings())
+                    .first()
+                    .returns("broker-silent", Finding::code));
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(
+            () ->
+                assertThat(waiting.explain().findings())
+                    .first()
+                    .returns("one-confirm-missing", Finding::code));
   }
 
   @Test

@@ -74,6 +74,7 @@ final class RateLimitedPublisherTest {
   @Test
   void messageDelayedByARateLimit_isNotSentAfterItsTimeout() throws Exception {
     broker.confirmImmediately = true;
+    broker.sendsImmediately = true; // a late sender thread would be another reason
     var publisher = builder(RateLimit.messagesPerSecond(1)).timeout(Duration.ofMillis(300)).open();
     List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
     for (int i = 0; i < 3; i++) {

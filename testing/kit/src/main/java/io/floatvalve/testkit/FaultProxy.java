@@ -326,14 +326,15 @@ public final class FaultProxy implements AutoCloseable {
         return; // the listener was closed
       }
       int number = accepted.incrementAndGet();
-      startThread("connect-" + number, () -> connectToBroker(number, client));
+      ProxiedConnection connection = new ProxiedConnection(number, client, new Socket());
+      connections.add(connection); // on this thread, so that a cut after refuse() finds it
+      startThread("connect-" + number, () -> connectToBroker(connection));
     }
   }
 
-  private void connectToBroker(int number, Socket client) {
-    Socket broker = new Socket();
-    ProxiedConnection connection = new ProxiedConnection(number, client, broker);
-    connections.add(connection);
+  private void connectToBroker(ProxiedConnection connection) {
+    Socket client = connection.client;
+    Socket broker = connection.broker;
     try {
       client.setTcpNoDelay(true);
       client.setSendBufferSize(SOCKET_BUFFER_BYTES);

@@ -260,9 +260,11 @@ class FaultProxyTest {
   void clientConnection_isReset_ifTheBrokerIsUnreachable() throws Exception {
     server.close();
 
-    Socket late = closeLater(new Socket(proxy.host(), proxy.port()));
-
-    assertThatThrownBy(() -> late.getInputStream().read()).isInstanceOf(SocketException.class);
+    // The reset can arrive before the constructor returns.
+    assertThatThrownBy(
+            () -> closeLater(new Socket(proxy.host(), proxy.port())).getInputStream().read())
+        .isInstanceOf(SocketException.class)
+        .hasMessageContaining("reset");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.floatvalve.testkit.contract;
 
 import static io.floatvalve.testkit.Readings.findings;
+import static io.floatvalve.testkit.contract.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Event;
@@ -33,10 +34,13 @@ interface BackOffContract {
     MessageConsumer consumer = kind.start(Database.consumer(fixture), database::insert);
 
     fixture.waitUntil(() -> !fixture.events(Event.Type.BACKING_OFF).isEmpty());
-    assertThat(fixture.consumerMetrics().handlerLimit()).isOne();
-    assertThat(findings(fixture.messaging())).containsExactly("backing-off");
-    assertThat(fixture.messaging().health().status()).isEqualTo(Health.Status.DEGRADED);
-    assertThat(fixture.messaging().explain()).contains("is down, so 1 of");
+    eventually(
+        () -> {
+          assertThat(fixture.consumerMetrics().handlerLimit()).isOne();
+          assertThat(findings(fixture.messaging())).containsExactly("backing-off");
+          assertThat(fixture.messaging().health().status()).isEqualTo(Health.Status.DEGRADED);
+          assertThat(fixture.messaging().explain()).contains("is down, so 1 of");
+        });
     database.down = false;
     fixture.awaitAcknowledged(400);
     assertThat(database.refusals).hasValueLessThan(60);

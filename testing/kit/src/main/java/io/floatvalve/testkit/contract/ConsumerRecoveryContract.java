@@ -39,6 +39,7 @@ interface ConsumerRecoveryContract {
     fixture.publish(messages);
     HandlerRecorder handlers = new HandlerRecorder();
     CountDownLatch faultStarted = fixture.latch();
+    CountDownLatch faultEnded = fixture.latch();
     MessageConsumer consumer =
         fixture
             .consumer(ordering)
@@ -51,12 +52,16 @@ interface ConsumerRecoveryContract {
                         // started.
                         awaitOpen(faultStarted);
                       }
+                      if (handlers.started() > messages.size() * 3 / 4) {
+                        faultEnded.await(); // leaves work for the last connection
+                      }
                       handleSlowly(delivery);
                     }));
     fixture.waitUntil(() -> handlers.returned() >= 300);
 
     faultStarted.countDown();
     fault.run();
+    faultEnded.countDown();
 
     eventually(
         () ->
@@ -220,13 +225,14 @@ interface ConsumerRecoveryContract {
   @Test
   default void pausedConsumer_staysPausedAfterReconnect(Fixture fixture) throws Exception {
     List<Message> messages = TestMessages.messages("m", 500);
-    fixture.publish(messages);
+    fixture.publish(messages.subList(0, 400));
     HandlerRecorder handlers = new HandlerRecorder();
     MessageConsumer consumer =
         fixture.consumer().start(handlers.record(ConsumerRecoveryContract::handleSlowly));
     fixture.waitUntil(() -> handlers.returned() >= 50);
     assertThat(consumer.pause(LIMIT)).isTrue();
     int begun = handlers.started();
+    fixture.publish(messages.subList(400, 500)); // the others may all be handled already
 
     fixture.proxy.cut(Cut.RESET);
     fixture.waitUntil(

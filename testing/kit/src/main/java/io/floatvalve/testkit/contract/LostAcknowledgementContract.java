@@ -74,7 +74,8 @@ interface LostAcknowledgementContract {
     for (String each : channelLost) {
       assertThat(handlers.calls(each)).as("deliveries of %s", each).hasSizeGreaterThan(1);
     }
-    assertThat(fixture.consumerMetrics().acknowledged()).isEqualTo(acknowledged.size());
+    eventually(
+        () -> assertThat(fixture.consumerMetrics().acknowledged()).isEqualTo(acknowledged.size()));
     consumer.close();
     fixture.awaitUnacknowledged(0);
   }

@@ -15,7 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -86,23 +85,22 @@ interface OrderContract {
     HandlerRecorder handlers = new HandlerRecorder();
     Map<String, Queue<String>> acknowledged = new ConcurrentHashMap<>();
     AtomicInteger othersDone = new AtomicInteger();
-    AtomicBoolean othersContinued = new AtomicBoolean();
     MessageConsumer consumer =
         fixture
             .consumer()
             .orderedBy(Message::key)
+            .maxAttempts(1_000)
             .retryDelays(Duration.ofMillis(1_500))
             .start(
                 handlers.record(
                     delivery -> {
                       String text = delivery.value();
                       String key = String.valueOf(delivery.message().key());
-                      if (text.equals("k0-3")) {
-                        if (delivery.attempt() == 1) {
-                          delivery.retry();
-                          return;
-                        }
-                        othersContinued.set(othersDone.get() > 15);
+                      // This message succeeds only after the other keys have passed it.
+                      if (text.equals("k0-3")
+                          && (delivery.attempt() == 1 || othersDone.get() <= 15)) {
+                        delivery.retry();
+                        return;
                       }
                       if (!key.equals("k0")) {
                         othersDone.incrementAndGet();
@@ -119,7 +117,6 @@ interface OrderContract {
         (key, texts) -> assertThat(texts).containsExactlyElementsOf(TestMessages.texts(key, 20)));
     handlers.assertOneHandlerPerKey();
     assertThat(handlers.texts("k0").subList(3, 5)).containsExactly("k0-3", "k0-3");
-    assertThat(othersContinued).isTrue();
     fixture.closeAndAssertAllAcknowledged(consumer);
   }
 

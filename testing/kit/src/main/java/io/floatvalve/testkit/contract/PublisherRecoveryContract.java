@@ -51,7 +51,7 @@ interface PublisherRecoveryContract {
     assertThat(publisher.flush(OUTCOME_LIMIT)).isTrue();
     load.awaitOutcomes();
     assertThat(load.longestTime()).as("longest time to an outcome").isLessThan(OUTCOME_LIMIT);
-    assertThat(fixture.publisherMetric("in.flight")).isZero();
+    eventually(() -> assertThat(fixture.publisherMetric("in.flight")).isZero());
     return load;
   }
 
@@ -194,7 +194,9 @@ interface PublisherRecoveryContract {
 
   @Test
   default void callbackOfALostMessage_canPublishItAgain(Fixture fixture) throws Exception {
-    Publisher<byte[]> publisher = fixture.publisher().timeout(TIMEOUT).open();
+    // The timeout of the second messages includes the reconnect.
+    Duration timeout = fixture.broker.resendsByItself() ? Waits.GRACE : LIMIT;
+    Publisher<byte[]> publisher = fixture.publisher().timeout(timeout).open();
     fixture.proxy.stall(Direction.FROM_BROKER);
     Load load = new Load();
     List<CompletableFuture<Kind>> second =

@@ -84,17 +84,18 @@ interface PullContract {
   default void receivedMessage_canBeRetriedAndRejected(Fixture fixture) throws Exception {
     fixture.publish("m", 2);
     PullConsumer<String> consumer = fixture.consumer().retryDelays(Duration.ofMillis(300)).pull();
-    int acknowledged = 0;
-    while (acknowledged < 1) {
+    int finished = 0;
+    while (finished < 2) {
       Delivery<String> next = poll(consumer);
       if (next.value().equals("m-1")) {
         assertThat(next.deadLetter("no")).isTrue();
+        finished++;
       } else if (next.attempt() == 1) {
         assertThat(next.retry()).isTrue();
       } else {
         assertThat(next.attempt()).isEqualTo(2);
         assertThat(next.ack()).isTrue();
-        acknowledged++;
+        finished++;
       }
     }
 

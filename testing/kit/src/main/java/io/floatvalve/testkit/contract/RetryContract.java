@@ -1,6 +1,7 @@
 package io.floatvalve.testkit.contract;
 
 import static io.floatvalve.testkit.contract.Waits.LIMIT;
+import static io.floatvalve.testkit.contract.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Event;
@@ -81,7 +82,7 @@ interface RetryContract {
     Call second = handlers.calls().get(1);
     assertThat(second.redelivered()).isTrue();
     assertThat(Duration.ofNanos(second.startedNanos() - settled.get())).isBetween(delay, LIMIT);
-    assertThat(fixture.consumerMetrics().retried()).isEqualTo(1);
+    eventually(() -> assertThat(fixture.consumerMetrics().retried()).isEqualTo(1));
     fixture.closeAndAssertAllAcknowledged(consumer);
   }
 
@@ -116,25 +117,23 @@ interface RetryContract {
   default void retry_doesNotDelayOtherMessages(Fixture fixture) throws Exception {
     fixture.publish("m", 50);
     HandlerRecorder handlers = new HandlerRecorder();
-    MessageConsumer consumer =
-        fixture
-            .consumer()
-            .concurrency(1)
-            .retryDelays(Duration.ofSeconds(2))
-            .start(
-                handlers.record(
-                    delivery -> {
-                      if (delivery.attempt() == 1 && delivery.value().equals("m-0")) {
-                        delivery.retry();
-                      }
-                    }));
 
-    fixture.awaitAcknowledged(50);
+    fixture
+        .consumer()
+        .concurrency(1)
+        .retryDelays(BatchContract.NEVER)
+        .start(
+            handlers.record(
+                delivery -> {
+                  if (delivery.attempt() == 1 && delivery.value().equals("m-0")) {
+                    delivery.retry();
+                  }
+                }));
 
-    List<String> texts = handlers.texts();
-    assertThat(texts).hasSize(51);
-    assertThat(texts.get(50)).as("last handled message").isEqualTo("m-0");
-    fixture.closeAndAssertAllAcknowledged(consumer);
+    fixture.awaitAcknowledged(49);
+
+    fixture.waitUntil(() -> fixture.consumerMetrics().retried() == 1);
+    handlers.assertHandledOnce(TestMessages.messages("m", 50));
   }
 
   @ParameterizedTest
