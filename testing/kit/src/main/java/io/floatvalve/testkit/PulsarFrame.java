@@ -1,6 +1,8 @@
 package io.floatvalve.testkit;
 
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 
 /**
  * A command of Pulsar's binary protocol that a client or a broker has sent.
@@ -51,12 +53,24 @@ public sealed interface PulsarFrame {
    * A consumer acknowledged entries.
    *
    * @param cumulative whether all earlier entries are acknowledged too
+   * @param remaining the indexes that stay unacknowledged in partly acknowledged batches
    */
-  record Ack(Seen seen, long consumer, boolean cumulative, List<Entry> entries)
+  record Ack(
+      Seen seen,
+      long consumer,
+      boolean cumulative,
+      List<Entry> entries,
+      Map<Entry, Set<Integer>> remaining)
       implements PulsarFrame {
     /** Copies the list of entries, so that it cannot change. */
     public Ack {
       entries = List.copyOf(entries);
+      remaining = Map.copyOf(remaining);
+    }
+
+    /** Returns whether this command names the message with this index in an entry. */
+    public boolean includes(Entry entry, int index) {
+      return entries.contains(entry) && !remaining.getOrDefault(entry, Set.of()).contains(index);
     }
   }
 

@@ -5,7 +5,11 @@ import io.floatvalve.testkit.PulsarFrame.Seen;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.pulsar.common.api.proto.BaseCommand;
 import org.apache.pulsar.common.api.proto.CommandAck;
@@ -117,11 +121,16 @@ final class PulsarFrameDecoder {
 
   private static PulsarFrame ack(CommandAck ack, Seen seen) {
     List<Entry> entries = new ArrayList<>();
+    Map<Entry, Set<Integer>> remaining = new HashMap<>();
     for (int i = 0; i < ack.getMessageIdsCount(); i++) {
-      entries.add(entry(ack.getMessageIdAt(i)));
+      MessageIdData id = ack.getMessageIdAt(i);
+      entries.add(entry(id));
+      long[] words = new long[id.getAckSetsCount()];
+      Arrays.setAll(words, id::getAckSetAt);
+      remaining.put(entry(id), Set.copyOf(BitSet.valueOf(words).stream().boxed().toList()));
     }
     boolean cumulative = ack.getAckType() == CommandAck.AckType.Cumulative;
-    return new PulsarFrame.Ack(seen, ack.getConsumerId(), cumulative, entries);
+    return new PulsarFrame.Ack(seen, ack.getConsumerId(), cumulative, entries, remaining);
   }
 
   private static PulsarFrame redeliver(CommandRedeliverUnacknowledgedMessages command, Seen seen) {

@@ -116,6 +116,18 @@ public final class PulsarRest {
             ""));
   }
 
+  /** Returns the ledgers and cursors of a topic or a partition. */
+  public PulsarStats internalStats(String topic) {
+    return new PulsarStats(send("GET", topicPath(topic) + "/internalStats", ""));
+  }
+
+  /** Returns the broker's metrics in the text format of Prometheus. */
+  public String metrics() {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create(root).resolve("/metrics/")).timeout(LIMIT).build();
+    return body(request, exchange(request));
+  }
+
   /** Creates a namespace. The tenant must exist. */
   public void createNamespace(String namespace) {
     send("PUT", namespacePath(namespace), "");

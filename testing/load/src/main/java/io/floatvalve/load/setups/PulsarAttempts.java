@@ -3,7 +3,6 @@ package io.floatvalve.load.setups;
 import io.floatvalve.Delivery;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pulsar.client.api.Message;
@@ -11,23 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Compares each delivery with the plan, and decides whether its attempt fails. Thread-safe. */
 final class PulsarAttempts {
-  /** What Floatvalve had to do with a message after its last failed attempt. */
-  enum Stage {
-    NOT_ATTEMPTED("message that Floatvalve never attempted"),
-    RETRY("retry"),
-    DEAD_LETTER("dead letter");
-
-    final String text;
-
-    Stage(String text) {
-      this.text = text;
-    }
-  }
-
   private final List<PulsarOrder> orders;
   private final int maxAttempts;
   private final Ledger ledger;
-  private final Map<Integer, Stage> stages = new ConcurrentHashMap<>();
+  private final Set<Integer> failedFinally = ConcurrentHashMap.newKeySet();
   private final Set<Integer> failedInPlainConsumer = ConcurrentHashMap.newKeySet();
   private volatile long lastAttemptNanos = System.nanoTime();
 
@@ -48,9 +34,7 @@ final class PulsarAttempts {
     }
     ledger.count("failed attempts");
     if (attempt >= maxAttempts) {
-      stages.put(order.number(), Stage.DEAD_LETTER);
-    } else {
-      stages.putIfAbsent(order.number(), Stage.RETRY);
+      failedFinally.add(order.number());
     }
     return false;
   }
@@ -69,7 +53,7 @@ final class PulsarAttempts {
   void recordDeadLetter(Message<?> message) {
     int number = compare(message.getValue(), message, "the dead letters").number();
     ledger.account("found in dead letters", number);
-    if (stage(number) != Stage.DEAD_LETTER) {
+    if (!hasFailedFinally(number)) {
       ledger.violation("message " + number + " is a dead letter before its last attempt");
     }
   }
@@ -90,8 +74,8 @@ final class PulsarAttempts {
     return order;
   }
 
-  Stage stage(int number) {
-    return stages.getOrDefault(number, Stage.NOT_ATTEMPTED);
+  boolean hasFailedFinally(int number) {
+    return failedFinally.contains(number);
   }
 
   Duration sinceLastAttempt() {

@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 final class PulsarConsumers implements AutoCloseable {
   private static final int WORK_MILLIS = 15;
   private static final int POLL_MILLIS = 200;
-  private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(4);
+  static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   /** With an order, the delays of all failed messages add up. */
-  private static final Duration ORDERED_DELAY = Duration.ofMillis(50);
+  static final Duration ORDERED_DELAY = Duration.ofMillis(50);
 
   private final PulsarMessaging messaging;
   private final PulsarNamespace namespace;
@@ -102,8 +102,7 @@ final class PulsarConsumers implements AutoCloseable {
 
   private void handle(Delivery<?> delivery) {
     try {
-      TimeUnit.NANOSECONDS.sleep(busyUntilNanos - System.nanoTime());
-      Thread.sleep(WORK_MILLIS);
+      work(busyUntilNanos);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -142,17 +141,26 @@ final class PulsarConsumers implements AutoCloseable {
       // The broker delivers the message again if this fails for a lost connection.
       var unused = consumer.acknowledgeAsync(message);
     } else if (setup.neighbour == PulsarSetup.Neighbour.RETRIES) {
-      var unused =
-          consumer
-              .reconsumeLaterAsync(message, setup.retryDelay.toMillis(), TimeUnit.MILLISECONDS)
-              .exceptionally(
-                  failure -> {
-                    consumer.negativeAcknowledge(message);
-                    return null;
-                  });
+      reconsumeLater(consumer, message, setup.retryDelay);
     } else {
       consumer.negativeAcknowledge(message);
     }
+  }
+
+  static void reconsumeLater(Consumer<Object> consumer, Message<Object> message, Duration delay) {
+    var unused =
+        consumer
+            .reconsumeLaterAsync(message, delay.toMillis(), TimeUnit.MILLISECONDS)
+            .exceptionally(
+                failure -> {
+                  consumer.negativeAcknowledge(message);
+                  return null;
+                });
+  }
+
+  static void work(long busyUntilNanos) throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(busyUntilNanos - System.nanoTime());
+    Thread.sleep(WORK_MILLIS);
   }
 
   private interface Step {

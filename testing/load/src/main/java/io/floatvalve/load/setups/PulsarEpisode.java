@@ -3,11 +3,13 @@ package io.floatvalve.load.setups;
 import io.floatvalve.Health;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarRest;
+import io.floatvalve.testkit.PulsarTap;
 import io.floatvalve.testkit.PulsarTokens;
 import io.floatvalve.testkit.PulsarWithProxies;
+import java.io.IOException;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -25,13 +27,14 @@ import org.apache.pulsar.client.api.SubscriptionType;
  * empty the subscription, and a plain client reads what is left.
  */
 final class PulsarEpisode {
-  private static final int WAVES = PulsarSetup.Fault.values().length;
+  static final int WAVES = PulsarSetup.Fault.values().length;
   private static final Duration STRANDED_AFTER = Duration.ofSeconds(45);
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final int EMPTY_RECEIVES = 100;
 
   private final PulsarSetup setup;
   private final PulsarNamespace namespace;
+  private final PulsarNamespace controlNamespace;
   private final PulsarClient plain;
   private final FaultProxy proxy;
   private final Ledger ledger;
@@ -52,6 +55,7 @@ final class PulsarEpisode {
     this.proxy = proxy;
     setup = new PulsarSetup(draw);
     namespace = new PulsarNamespace(name, rest, setup);
+    controlNamespace = new PulsarNamespace(name + "-control", rest, setup);
     orders =
         IntStream.range(0, setup.messages)
             .mapToObj(number -> PulsarOrder.draw(number, setup, draw.random()))
@@ -59,9 +63,14 @@ final class PulsarEpisode {
     attempts = new PulsarAttempts(orders, setup.maxAttempts, ledger);
   }
 
-  void run(String adminUrl) throws PulsarClientException, InterruptedException {
+  void run(String adminUrl) throws IOException, InterruptedException {
+    PulsarTap tap = new PulsarTap();
+    if (setup.deletesMessages()) {
+      proxy.tap(tap);
+    }
     namespace.create();
-    try (PulsarMessaging messaging = connect(adminUrl);
+    List<PulsarFrame> frames;
+    try (PulsarMessaging messaging = connect(namespace.role, adminUrl);
         var producers = new PulsarProducers(plain, messaging, namespace.source, setup, ledger);
         var consumers = new PulsarConsumers(messaging, namespace, setup, attempts, ledger)) {
       if (setup.neighbour != null) {
@@ -75,26 +84,34 @@ final class PulsarEpisode {
         runWave(wave, producers, consumers);
         operateForASecond(messaging);
       }
-      if (setup.quota != null) {
-        namespace.removeQuota();
-      }
+      namespace.removeQuota();
       awaitEnd(messaging, producers);
+      frames = tap.frames(); // closing returns the messages that the consumer still holds
     }
     for (String topic : namespace.topics(true)) {
       read(topic, attempts::recordDeadLetter);
     }
+    if (setup.deletesMessages()) {
+      namespace.recordPositions();
+      namespace.recordEvictions();
+    }
     for (String topic : namespace.topics(false)) {
       read(topic, attempts::recordStranded);
     }
-    excuseDeletedMessages();
+    if (setup.deletesMessages()) {
+      new PulsarExcuses(
+              namespace.readEverything(plain), namespace.deletions, frames, deletedRetriesReported)
+          .judge(ledger);
+      runControl(adminUrl);
+    }
   }
 
-  private PulsarMessaging connect(String adminUrl) {
+  private PulsarMessaging connect(String role, String adminUrl) {
     PulsarMessaging.Builder builder =
         PulsarMessaging.builder()
             .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
             .client(client -> client.listenerName(PulsarWithProxies.listenerName(proxy.port())))
-            .token(() -> PulsarTokens.issue(namespace.role, Duration.ofDays(1)));
+            .token(() -> PulsarTokens.issue(role, Duration.ofDays(1)));
     return (setup.adminUrl ? builder.adminUrl(adminUrl) : builder).build();
   }
 
@@ -103,10 +120,7 @@ final class PulsarEpisode {
     if (setup.slowHandlers && wave == 1) {
       consumers.slowDown();
     }
-    orders
-        .subList(wave * orders.size() / WAVES, (wave + 1) * orders.size() / WAVES)
-        .forEach(producers::publish);
-    Thread.sleep(120);
+    publishWave(wave, orders, producers);
     if (wave < setup.faults.size()) {
       switch (setup.faults.get(wave)) {
         case RESTART ->
@@ -118,12 +132,18 @@ final class PulsarEpisode {
     }
   }
 
+  /** Returns while the consumer is still busy with the wave. */
+  static void publishWave(int wave, List<PulsarOrder> orders, PulsarProducers producers)
+      throws InterruptedException {
+    orders
+        .subList(wave * orders.size() / WAVES, (wave + 1) * orders.size() / WAVES)
+        .forEach(producers::publish);
+    Thread.sleep(120);
+  }
+
   /** The operator repairs only the dead-letter topic, and only if a finding asks for it. */
   private void operateForASecond(PulsarMessaging messaging) throws InterruptedException {
-    Thread.sleep(1_000);
-    if (setup.ttlSeconds == PulsarSetup.SHORT_TTL_SECONDS) {
-      namespace.expireMessages();
-    }
+    namespace.waitASecond();
     for (Health.Finding finding : messaging.health().findings()) {
       String code = finding.code();
       deletedRetriesReported |=
@@ -140,30 +160,27 @@ final class PulsarEpisode {
   private void awaitEnd(PulsarMessaging messaging, PulsarProducers producers)
       throws InterruptedException {
     long deadline = System.nanoTime() + LIMIT.toNanos();
-    while (!producers.haveAllOutcomes() || expectsAttempts() || !topicsWithBacklog().isEmpty()) {
+    while (!producers.haveAllOutcomes()
+        || expectsAttempts()
+        || !namespace.topicsWithBacklog().isEmpty()) {
       if (attempts.sinceLastAttempt().compareTo(STRANDED_AFTER) > 0
           || System.nanoTime() - deadline > 0) {
         ledger.violation(
-            "no end, with a backlog in " + topicsWithBacklog() + ": " + messaging.health());
+            "no end, with a backlog in "
+                + namespace.topicsWithBacklog()
+                + ": "
+                + messaging.health());
         return;
       }
       operateForASecond(messaging);
     }
   }
 
-  /** A retry can wait in the process although the broker has deleted its original. */
+  /** A failed message can wait in the process although the broker has deleted its original. */
   private boolean expectsAttempts() {
     return attempts.sinceLastAttempt().compareTo(setup.retryDelay.plusSeconds(5)) < 0
         && ledger.missing().stream()
-            .anyMatch(number -> attempts.stage(number) != PulsarAttempts.Stage.DEAD_LETTER);
-  }
-
-  /** The source comes first, because messages move from there to the retry topic. */
-  private List<String> topicsWithBacklog() {
-    return namespace.topics(false).stream()
-        .sorted(Comparator.comparing(topic -> topic.contains("-RETRY")))
-        .filter(topic -> namespace.backlog(topic) > 0)
-        .toList();
+            .anyMatch(number -> setup.deletesMessages() || !attempts.hasFailedFinally(number));
   }
 
   private void read(String topic, Consumer<Message<?>> record) throws PulsarClientException {
@@ -186,19 +203,10 @@ final class PulsarEpisode {
     }
   }
 
-  /** Two policies delete the messages of any client. The report says what they have deleted. */
-  private void excuseDeletedMessages() {
-    boolean expires = setup.ttlSeconds == PulsarSetup.SHORT_TTL_SECONDS;
-    if (!expires && !PulsarSetup.EVICTION.equals(setup.quota)) {
-      return;
-    }
-    for (int number : ledger.missing()) {
-      PulsarAttempts.Stage stage = attempts.stage(number);
-      String excuse = (expires ? "TTL: " : "eviction: ") + stage.text;
-      if (stage == PulsarAttempts.Stage.RETRY) {
-        excuse += deletedRetriesReported ? ", reported" : ", not reported";
-      }
-      ledger.excuse(number, excuse);
+  private void runControl(String adminUrl) throws PulsarClientException, InterruptedException {
+    controlNamespace.create();
+    try (PulsarMessaging messaging = connect(controlNamespace.role, adminUrl)) {
+      new PulsarControl(plain, controlNamespace, setup, orders).run(messaging, ledger);
     }
   }
 }

@@ -1,21 +1,34 @@
 package io.floatvalve.load.setups;
 
+import static java.util.Objects.requireNonNull;
+
+import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarRest;
 import io.floatvalve.testkit.PulsarStats;
 import io.floatvalve.testkit.PulsarTokens;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.apache.pulsar.client.api.MessageId;
+import org.apache.pulsar.client.api.PulsarClient;
 
 /** What an operator does to the namespace of an episode. */
 final class PulsarNamespace {
   static final String SUBSCRIPTION = "billing";
   private static final Pattern TOPIC = Pattern.compile("persistent://[^\"]+/orders[^\"]*");
+  private static final Pattern EVICTIONS =
+      Pattern.compile(
+          "pulsar_storage_backlog_quota_exceeded_evictions_total\\{.*topic=\"([^\"]+)\".*} [1-9]");
   private static final String PRODUCE = "[\"produce\"]";
   private static final String PRODUCE_AND_CONSUME = "[\"produce\",\"consume\"]";
 
   final String source;
   final String deadLetters;
   final String role;
+  final PulsarDeletions deletions;
   private final String name;
   private final PulsarRest rest;
   private final PulsarSetup setup;
@@ -24,6 +37,7 @@ final class PulsarNamespace {
     this.name = "public/" + episode;
     this.rest = rest;
     this.setup = setup;
+    deletions = new PulsarDeletions(setup.ttlSeconds);
     source = "persistent://" + name + "/orders";
     deadLetters = source + "-dead";
     role = setup.access == PulsarSetup.Access.SUPERUSER ? PulsarTokens.ROOT : episode;
@@ -49,6 +63,10 @@ final class PulsarNamespace {
   }
 
   private void setPolicies() {
+    if (setup.deletesMessages()) {
+      // For `readEverything`. Subscriptions lose their messages all the same.
+      set("retention", "{\"retentionTimeInMinutes\":-1,\"retentionSizeInMB\":-1}");
+    }
     if (setup.ttlSeconds > 0) {
       set("messageTTL", Integer.toString(setup.ttlSeconds));
     }
@@ -82,7 +100,9 @@ final class PulsarNamespace {
   }
 
   void removeQuota() {
-    rest.send("DELETE", "namespaces/" + name + "/backlogQuota", "");
+    if (setup.quota != null) {
+      rest.send("DELETE", "namespaces/" + name + "/backlogQuota", "");
+    }
   }
 
   /** Follows the manual's advice for refused dead letters. */
@@ -96,15 +116,73 @@ final class PulsarNamespace {
   }
 
   void unload() {
-    topics().forEach(rest::unloadTopic);
+    for (String topic : topics()) {
+      recordEvictions(); // unloading resets the counter
+      rest.unloadTopic(topic);
+    }
   }
 
   void resetCursor() {
     rest.send("POST", path(source) + "/subscription/" + SUBSCRIPTION + "/resetcursor/0", "");
   }
 
+  /** Lets the policies work for a second. */
+  void waitASecond() throws InterruptedException {
+    Thread.sleep(1_000);
+    if (setup.expires()) {
+      expireMessages();
+      recordPositions();
+    }
+  }
+
+  void recordPositions() {
+    for (String topic : topics()) {
+      PulsarStats stats = rest.internalStats(topic);
+      if (stats.has("cursors", SUBSCRIPTION)) {
+        String[] id = stats.text("cursors", SUBSCRIPTION, "markDeletePosition").split(":", 2);
+        var position = new PulsarFrame.Entry(Long.parseLong(id[0]), Long.parseLong(id[1]));
+        deletions.recordPosition(topic, position, System.currentTimeMillis());
+      }
+    }
+  }
+
+  void recordEvictions() {
+    if (setup.evicts()) {
+      EVICTIONS
+          .matcher(rest.metrics())
+          .results()
+          .forEach(found -> deletions.recordEviction(found.group(1)));
+    }
+  }
+
+  /** Returns all messages of all topics, including acknowledged and deleted ones. */
+  List<PulsarStored> readEverything(PulsarClient client) throws IOException, InterruptedException {
+    if (setup.oneSubscriptionType) {
+      set("subscriptionTypesEnabled", "[\"Exclusive\"]"); // the type of a reader
+      Thread.sleep(2_000); // topics learn of a policy in the background
+    }
+    List<PulsarStored> all = new ArrayList<>();
+    for (String topic : topics()) {
+      try (var reader =
+          client.newReader().topic(topic).startMessageId(MessageId.earliest).create()) {
+        while (reader.hasMessageAvailable()) {
+          all.add(PulsarStored.of(topic, requireNonNull(reader.readNext(1, TimeUnit.MINUTES))));
+        }
+      }
+    }
+    return all;
+  }
+
+  /** The source comes first, because messages move from there to the retry topic. */
+  List<String> topicsWithBacklog() {
+    return topics(false).stream()
+        .sorted(Comparator.comparing(topic -> topic.contains("-RETRY")))
+        .filter(topic -> backlog(topic) > 0)
+        .toList();
+  }
+
   /** Runs the broker's check of the TTL, which is otherwise due once a minute at most. */
-  void expireMessages() {
+  private void expireMessages() {
     for (String topic : topics()) {
       try {
         rest.send(

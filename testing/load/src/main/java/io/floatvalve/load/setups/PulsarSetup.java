@@ -142,6 +142,18 @@ final class PulsarSetup {
         typeMayChange && faults.contains(Fault.RESTART) && draw.chance("restart adds order", 0.4);
   }
 
+  boolean expires() {
+    return ttlSeconds == SHORT_TTL_SECONDS;
+  }
+
+  boolean evicts() {
+    return EVICTION.equals(quota);
+  }
+
+  boolean deletesMessages() {
+    return expires() || evicts();
+  }
+
   private static @Nullable Neighbour drawNeighbour(
       Draw draw, SubscriptionType type, @Nullable Creation creation) {
     if (type == SubscriptionType.Exclusive) {
