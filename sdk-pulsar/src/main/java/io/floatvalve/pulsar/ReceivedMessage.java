@@ -100,11 +100,6 @@ final class ReceivedMessage implements ReceiveLink.Received {
   }
 
   @Override
-  public @Nullable String key() {
-    return MessageMapper.key(message);
-  }
-
-  @Override
   public int addressIndex() {
     return partition.addressIndex();
   }

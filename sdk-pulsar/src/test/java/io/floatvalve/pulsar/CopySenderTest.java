@@ -52,7 +52,7 @@ final class CopySenderTest {
       link.ack(first);
       Received again = fixture.receive(link, 1).get(0);
       assertThat(BrokerFixture.number(again)).isEqualTo(7);
-      assertThat(again.key()).isEqualTo("k7");
+      assertThat(again.message().key()).isEqualTo("k7");
       assertThat(again.attempts()).isEqualTo(1);
       assertThat(again.message().headers()).isEmpty();
 

@@ -88,12 +88,6 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
   }
 
   @Override
-  public @Nullable String key() {
-    String key = MessageMapper.text(header(MessageMapper.KEY));
-    return key == null || key.isEmpty() ? null : key;
-  }
-
-  @Override
   public int size() {
     return body.length;
   }

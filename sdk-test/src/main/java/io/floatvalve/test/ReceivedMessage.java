@@ -2,7 +2,6 @@ package io.floatvalve.test;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.ReceiveLink;
-import org.jspecify.annotations.Nullable;
 
 /** A message that was delivered to a consumer. */
 final class ReceivedMessage implements ReceiveLink.Received {
@@ -30,12 +29,6 @@ final class ReceivedMessage implements ReceiveLink.Received {
   @Override
   public Object nativeMessage() {
     return stored.message;
-  }
-
-  @Override
-  public @Nullable String key() {
-    String key = stored.message.key();
-    return key == null || key.isEmpty() ? null : key;
   }
 
   @Override

@@ -334,9 +334,6 @@ public interface ReceiveLink {
     /** Returns the message object of the client library. */
     Object nativeMessage();
 
-    /** Returns the key of the message, or null. The key is never empty. */
-    @Nullable String key();
-
     /** Returns which of the consumer's addresses the message was published to, from 0. */
     default int addressIndex() {
       return 0;

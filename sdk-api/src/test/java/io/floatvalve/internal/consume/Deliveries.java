@@ -16,7 +16,7 @@ final class Deliveries {
   private record TestReceived(int id, @Nullable String key, int size) implements Received {
     @Override
     public Message message() {
-      return Message.of(new byte[size]);
+      return Message.builder(new byte[size]).key(key).build();
     }
 
     @Override

@@ -516,11 +516,6 @@ public final class FakeConsumeBroker implements Broker {
     }
 
     @Override
-    public @Nullable String key() {
-      return stored.key;
-    }
-
-    @Override
     public int size() {
       return stored.payload.length;
     }

@@ -36,7 +36,8 @@ final class KeyOrderTest {
       } else if (!running.isEmpty()) {
         InboundDelivery done = running.remove(random.nextInt(running.size()));
         List<Integer> queue =
-            Objects.requireNonNull(messagesByKey.get(String.valueOf(done.received.key())));
+            Objects.requireNonNull(
+                messagesByKey.get(String.valueOf(done.received.message().key())));
         assertThat(queue.remove(0)).isEqualTo(done.received.nativeMessage());
         InboundDelivery next = keys.release(done);
         assertThat(keys.release(done)).isNull();
