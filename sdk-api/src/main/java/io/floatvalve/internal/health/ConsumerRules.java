@@ -72,7 +72,7 @@ final class ConsumerRules {
     }
     found.addAll(s.reported());
     if (found.isEmpty()) {
-      stalledForUnknownReason(s).ifPresent(found::add);
+      stalled(s).ifPresent(found::add);
     }
     return found;
   }
@@ -123,7 +123,7 @@ final class ConsumerRules {
             "remove the cause, then restart the consumer"));
   }
 
-  private static Optional<Finding> stalledForUnknownReason(ConsumerSnapshot s) {
+  private static Optional<Finding> stalled(ConsumerSnapshot s) {
     Current current = s.current();
     long waiting = current.waiting() + (current.inHandlers() == 0 ? (long) current.copying() : 0);
     BrokerStatistics view = s.view();
@@ -134,9 +134,15 @@ final class ConsumerRules {
         && s.hasLasted(s.since().settled(), MAX_STATISTICS_AGE)) {
       waiting = s.undelivered();
     }
-    return waiting > 0 && state(s) == Explanation.State.STALLED
-        ? Optional.of(CommonFindings.stalledForUnknownReason(waiting, s.since().settled()))
-        : Optional.empty();
+    if (waiting == 0 || state(s) != Explanation.State.STALLED) {
+      return Optional.empty();
+    }
+    boolean awaitsApplication =
+        s.limits().pulls() && (current.inHandlers() > 0 || current.waiting() > 0);
+    return Optional.of(
+        awaitsApplication
+            ? HandlerRules.slowPolling(s, waiting)
+            : CommonFindings.stalledForUnknownReason(waiting, s.since().settled()));
   }
 
   static double perSecond(long count, Duration length) {

@@ -101,6 +101,18 @@ final class HandlerRules {
                 + " service"));
   }
 
+  /** The handler of a pull consumer is the code between two polls. */
+  static Finding slowPolling(ConsumerSnapshot s, long waiting) {
+    return new Finding(
+        "handler-slow",
+        "the application has finished no message of this pull consumer for "
+            + time(s.since().settled()),
+        List.of(
+            count(waiting, "message") + " waiting",
+            s.current().inHandlers() + " polled and not acknowledged"),
+        "take a thread dump to see what the thread that calls poll waits for");
+  }
+
   static Optional<Finding> handlersBusy(ConsumerSnapshot s) {
     if (!isSaturated(s) || isSlow(s) || s.recent().busyShare() < BUSY_SHARE) {
       return Optional.empty();

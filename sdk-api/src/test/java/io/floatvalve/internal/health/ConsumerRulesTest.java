@@ -183,6 +183,15 @@ final class ConsumerRulesTest {
             },
             "unacknowledged-limit"),
         situation(
+            "a pull consumer is busy with one message while others wait",
+            consumer -> {
+              consumer.idle(FOUR_SECONDS);
+              consumer.pulls = true;
+              consumer.inHandlers = 1;
+              consumer.waiting = 5;
+            },
+            "handler-slow"),
+        situation(
             "a pull consumer is at its limit, but nobody polls",
             consumer -> {
               consumer.pulls = true;
