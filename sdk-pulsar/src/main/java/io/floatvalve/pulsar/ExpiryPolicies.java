@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
@@ -25,6 +26,8 @@ final class ExpiryPolicies {
   private volatile long deadLetterTtlSeconds;
   private volatile long subscriptionMinutes;
 
+  private final Set<String> evictingTopics = ConcurrentHashMap.newKeySet();
+
   ExpiryPolicies(@Nullable AdminHttp admin, Subscription subscription) {
     this.admin = admin;
     this.subscription = subscription;
@@ -37,10 +40,12 @@ final class ExpiryPolicies {
       for (String topic : subscription.retryTopics()) {
         reading.add(
             ttl(topic).thenAccept(n -> n.ifPresent(ttl -> retryTtlSeconds.put(topic, ttl))));
+        reading.add(readEviction(topic));
       }
     }
     if (subscription.hasDeadLetterTopic()) {
       String topic = subscription.deadLetterTopic();
+      reading.add(readEviction(topic));
       reading.add(
           ttl(topic).thenAccept(n -> deadLetterTtlSeconds = n.orElse(deadLetterTtlSeconds)));
       reading.add(
@@ -58,6 +63,30 @@ final class ExpiryPolicies {
                 own.isPresent()
                     ? CompletableFuture.completedFuture(own)
                     : number(namespacePath(topic), json -> json.at("message_ttl_in_seconds")));
+  }
+
+  private CompletableFuture<Void> readEviction(String topic) {
+    AdminHttp http = admin;
+    if (http == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return http.get(AdminReader.adminPath(topic) + "/backlogQuotaMap?applied=true")
+        .exceptionallyCompose(failure -> http.get(namespacePath(topic) + "/backlogQuotaMap"))
+        .thenAccept(
+            quotas -> {
+              if (evicts(quotas.at("destination_storage"), "limitSize")
+                  || evicts(quotas.at("message_age"), "limitTime")) {
+                evictingTopics.add(topic);
+              } else {
+                evictingTopics.remove(topic);
+              }
+            })
+        .exceptionally(failure -> null);
+  }
+
+  private static boolean evicts(Json quota, String limit) {
+    return quota.at("policy").text().equals("consumer_backlog_eviction")
+        && quota.at(limit).number().orElse(0) > 0;
   }
 
   private static String namespacePath(String topic) {
@@ -98,6 +127,13 @@ final class ExpiryPolicies {
               subscription.deadLetterTopic(),
               "a message TTL of " + deadLetterTtlSeconds + " s deletes dead letters",
               removeTtl));
+    }
+    for (String topic : evictingTopics) {
+      all.add(
+          finding(
+              topic,
+              "a backlog quota with consumer_backlog_eviction can delete failed messages",
+              "give this topic a backlog quota with the policy producer_exception"));
     }
     if (subscriptionMinutes > 0) {
       all.add(

@@ -277,6 +277,7 @@ final class FailureTopicsTest {
   @Test
   void policiesThatDeleteCopies_areReported() throws Exception {
     setPolicy("messageTTL", "600");
+    setPolicy("backlogQuota", "{\"limitSize\":100000,\"policy\":\"consumer_backlog_eviction\"}");
     setPolicy("subscriptionExpirationTime", "5");
     try (PulsarMessaging admin =
         BrokerFixture.builder(node.serviceUrl())
@@ -293,6 +294,8 @@ final class FailureTopicsTest {
       BrokerFixture.awaitFinding(admin, "harmful-policy", retries, "TTL of 600 s");
       BrokerFixture.awaitFinding(admin, "harmful-policy", dead, "TTL of 600 s");
       BrokerFixture.awaitFinding(admin, "harmful-policy", dead, "5 min");
+      BrokerFixture.awaitFinding(admin, "harmful-policy", retries, "eviction");
+      BrokerFixture.awaitFinding(admin, "harmful-policy", dead, "eviction");
 
       sendAndReceive(consumer).retry();
 
