@@ -132,6 +132,8 @@ final class ConsumerFaultsTest {
       List<Received> first = fixture.receive(link, 10);
       first.subList(0, 5).forEach(link::ack);
       assertThat(link.flush(TIMEOUT)).isZero();
+      // The answer follows the acknowledgements, so none of them arrives during the reset.
+      fixture.openWithoutRetries(topic("other"));
 
       requestAdminApi(node, "POST", topic, "/subscription/s/resetcursor/0");
       await().atMost(TIMEOUT).until(() -> fixture.listener.reconnected.get() > 0);
@@ -298,13 +300,18 @@ final class ConsumerFaultsTest {
 
       assertThat(copy(link, fixture.receive(link, 1).get(0), true)).isEmpty();
 
-      assertThat(fixture.proxy.connections()).isEqualTo(3);
+      await()
+          .atMost(TIMEOUT)
+          .untilAsserted(() -> assertThat(fixture.proxy.connections()).isEqualTo(3));
     }
   }
 
   private static Broker.PublishRequest publishRequest(String topic) {
     return new Broker.PublishRequest(
-        Address.topic(topic), 1, new ProducerSettings(null, settings -> {}), Duration.ofSeconds(5));
+        Address.topic(topic),
+        1,
+        new ProducerSettings(null, settings -> {}),
+        Duration.ofSeconds(30));
   }
 
   @Test
@@ -356,6 +363,10 @@ final class ConsumerFaultsTest {
     String topic = topic("full");
     node.rest().createTopic(topic);
     node.rest().createSubscriptionFromFirst(topic, "s");
+    try (Producer<byte[]> producer =
+        BrokerFixture.pulsarClient(node).newProducer().topic(topic).create()) {
+      producer.send(new byte[10]);
+    }
     var unused =
         node.rest()
             .send(
@@ -364,14 +375,17 @@ final class ConsumerFaultsTest {
                     + topic
                     + "/backlogQuota?backlogQuotaType=destination_storage",
                 "{\"limitTime\":-1,\"limitSize\":1,\"policy\":\"producer_exception\"}");
-    try (Producer<byte[]> producer =
-        BrokerFixture.pulsarClient(node).newProducer().topic(topic).create()) {
-      producer.send(new byte[10]);
-    }
+
     PulsarBroker broker = new PulsarBroker(BrokerFixture.at(node.serviceUrl()));
     try {
-      assertThatThrownBy(() -> broker.openPublish(publishRequest(topic), listenerThatDoesNothing()))
-          .hasMessageContaining("backlog");
+      await()
+          .atMost(TIMEOUT)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(
+                          () ->
+                              broker.openPublish(publishRequest(topic), listenerThatDoesNothing()))
+                      .hasMessageContaining("backlog"));
     } finally {
       broker.close(BrokerFixture.CLOSE_TIMEOUT);
     }

@@ -34,7 +34,7 @@ final class DelayedBacklogTest {
       await().atMost(TIMEOUT).until(() -> messaging.explain().contains("messages, unacknowledged"));
 
       await()
-          .atMost(Duration.ofSeconds(30))
+          .atMost(TIMEOUT)
           .during(Duration.ofSeconds(7))
           .untilAsserted(() -> assertThat(findings(messaging)).isEmpty());
       assertThat(BrokerFixture.backlog(node, topic)).isEqualTo(20);

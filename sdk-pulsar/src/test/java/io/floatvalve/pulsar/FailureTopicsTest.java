@@ -243,7 +243,12 @@ final class FailureTopicsTest {
             .pull();
 
     sendAndReceive(consumer).ack();
-    node.rest().send("DELETE", path(dead) + "/subscription/s?force=true", "");
+    // The broker can refuse this during a renewal.
+    await()
+        .atMost(TIMEOUT)
+        .ignoreExceptions()
+        .untilAsserted(
+            () -> node.rest().send("DELETE", path(dead) + "/subscription/s?force=true", ""));
 
     await()
         .atMost(TIMEOUT)

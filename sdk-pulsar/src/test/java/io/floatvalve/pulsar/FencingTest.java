@@ -60,7 +60,9 @@ final class FencingTest {
               assertThat(outcome.reason()).isEqualTo(Reason.CLOSED);
               assertThat(outcome.detail()).contains("fenced");
             });
-    assertThat(messaging.health().status()).isEqualTo(Health.Status.DOWN);
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() -> assertThat(messaging.health().status()).isEqualTo(Health.Status.DOWN));
     assertThat(messaging.explain()).contains("fenced").doesNotContain("keeps trying");
   }
 

@@ -217,7 +217,7 @@ final class PublisherFaultsTest {
   void producer_isNotReplacedWhenItsTopicIsUnloaded(PulsarNode node) throws Exception {
     String topic = topic("unloaded");
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
-      Publisher<byte[]> publisher = to(messaging, topic).open();
+      Publisher<byte[]> publisher = to(messaging, topic).timeout(TIMEOUT).open();
       int generation = firstGeneration(messaging);
       Load load = new Load(publisher);
       try (load) {

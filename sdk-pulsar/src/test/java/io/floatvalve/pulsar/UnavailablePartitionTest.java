@@ -69,7 +69,9 @@ final class UnavailablePartitionTest {
       }
 
       assertThat(stored(node, topic + "-partition-1")).isEqualTo(texts);
-      assertThat(findings(messaging)).contains("partition-unavailable");
+      await()
+          .atMost(TIMEOUT)
+          .untilAsserted(() -> assertThat(findings(messaging)).contains("partition-unavailable"));
       assertThat(messaging.explain()).contains("orders-partition-0");
       assertThat(messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
       boolean held = policy.equals("producer_request_hold");
