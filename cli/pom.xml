@@ -12,6 +12,7 @@
   <properties>
     <module.name>io.floatvalve.cli</module.name>
     <test.forks>2</test.forks>
+    <licenses.folder>${project.build.outputDirectory}/META-INF/licenses</licenses.folder>
   </properties>
   <dependencies>
     <dependency>
@@ -59,6 +60,42 @@
         <artifactId>cyclonedx-maven-plugin</artifactId>
       </plugin>
       <plugin>
+        <!-- Gives the license files of each library a folder. In one jar, they would replace each other. -->
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>licenses</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>unpack-dependencies</goal>
+              <goal>unpack</goal>
+            </goals>
+            <configuration>
+              <includes>LICENSE*,COPYRIGHT*,META-INF/LICENSE*,META-INF/NOTICE*</includes>
+              <includeScope>runtime</includeScope>
+              <excludeGroupIds>io.floatvalve</excludeGroupIds>
+              <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
+              <outputDirectory>${licenses.folder}</outputDirectory>
+              <!-- The jar of Pulsar's client contains these libraries without their licenses. -->
+              <artifactItems>
+                <artifactItem>
+                  <groupId>com.sun.activation</groupId>
+                  <artifactId>jakarta.activation</artifactId>
+                  <version>1.2.2</version>
+                  <outputDirectory>${licenses.folder}/jakarta.activation-1.2.2-jar</outputDirectory>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>jakarta.ws.rs</groupId>
+                  <artifactId>jakarta.ws.rs-api</artifactId>
+                  <version>2.1.6</version>
+                  <outputDirectory>${licenses.folder}/jakarta.ws.rs-api-2.1.6-jar</outputDirectory>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- Creates the runnable jar, which is published with the classifier "all". -->
         <artifactId>maven-shade-plugin</artifactId>
         <version>3.6.2</version>
@@ -80,6 +117,14 @@
                     <exclude>META-INF/*.SF</exclude>
                     <exclude>META-INF/*.DSA</exclude>
                     <exclude>META-INF/*.RSA</exclude>
+                    <exclude>LICENSE*</exclude>
+                    <exclude>COPYRIGHT*</exclude>
+                    <exclude>META-INF/LICENSE*</exclude>
+                    <exclude>META-INF/NOTICE*</exclude>
+                    <exclude>META-INF/DEPENDENCIES</exclude>
+                    <!-- A second copy of Bouncy Castle, and its launcher. -->
+                    <exclude>lib/*.jar</exclude>
+                    <exclude>de/ntcomputer/**</exclude>
                   </excludes>
                 </filter>
               </filters>
@@ -93,6 +138,14 @@
                     <Add-Opens>java.base/sun.net java.base/java.util.zip</Add-Opens>
                     <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                   </manifestEntries>
+                </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/LICENSE</resource>
+                  <file>${project.basedir}/../LICENSE</file>
+                </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/licenses/dependencies.md</resource>
+                  <file>${project.basedir}/../docs/dependencies.md</file>
                 </transformer>
               </transformers>
             </configuration>

@@ -22,6 +22,10 @@
   <dependencies>
     <dependency>
       <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-cli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-rabbitmq</artifactId>
     </dependency>
     <dependency>

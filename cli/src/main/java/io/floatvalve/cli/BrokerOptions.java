@@ -7,6 +7,10 @@ import io.floatvalve.rabbitmq.RabbitMessaging;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.apache.pulsar.client.api.AuthenticationFactory;
+import org.apache.pulsar.client.api.ClientBuilder;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.PulsarClientException;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
@@ -51,6 +55,15 @@ final class BrokerOptions {
     } catch (IllegalArgumentException e) {
       throw new ParameterException(command.commandLine(), String.valueOf(e.getMessage()), e);
     }
+  }
+
+  PulsarClient pulsarClient() throws PulsarClientException {
+    ClientBuilder builder =
+        PulsarClient.builder().serviceUrl(uri).enableTlsHostnameVerification(true);
+    if (!token().isEmpty()) {
+      builder.authentication(AuthenticationFactory.token(token()));
+    }
+    return builder.build();
   }
 
   /** Returns the token for Pulsar, or an empty string. */

@@ -20,6 +20,8 @@ import picocli.CommandLine.ScopeType;
     versionProvider = Main.Version.class,
     scope = ScopeType.INHERIT,
     subcommands = {
+      ReportCommand.class,
+      LatencyCommand.class,
       CommandLine.HelpCommand.class,
     })
 public final class Main {

@@ -1,19 +1,19 @@
 package io.floatvalve.load;
 
-import io.floatvalve.Messaging;
-import io.floatvalve.pulsar.PulsarMessaging;
-import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command that starts a {@link LatencyRun}. */
+/** Runs {@code floatvalve latency} on a private broker. */
 @Command(
     name = "latency",
     description =
@@ -39,26 +39,38 @@ final class LatencyCommand implements Callable<Integer> {
     Files.createDirectories(out);
     return switch (broker) {
       case RABBIT -> {
-        try (RabbitNode node = RabbitNode.start();
-            Messaging messaging = RabbitMessaging.create(node.uri())) {
-          yield measure("RabbitMQ " + node.version(), messaging);
+        try (RabbitNode node = RabbitNode.start()) {
+          yield measure("RabbitMQ " + node.version(), node.uri());
         }
       }
       case PULSAR -> {
-        try (PulsarNode node = PulsarNode.start(List.of(PulsarNode.DEFAULT_DISPATCH));
-            Messaging messaging = PulsarMessaging.create(node.serviceUrl())) {
-          yield measure("Pulsar", messaging);
+        try (PulsarNode node = PulsarNode.start(List.of(PulsarNode.DEFAULT_DISPATCH))) {
+          yield measure("Pulsar", node.serviceUrl());
         }
       }
     };
   }
 
-  private int measure(String name, Messaging messaging) throws Exception {
-    LatencyResult result =
-        new LatencyRun(messaging, rate, Duration.ofSeconds(seconds)).run(out, System.out);
-    Path page = out.resolve("report.html");
-    Files.writeString(page, new ReportPage(name, rate, result).toHtml());
-    System.out.println("The results are in " + page);
-    return result.isComplete() ? 0 : 1;
+  private int measure(String name, String uri) throws Exception {
+    String time =
+        DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss-SSS")
+            .format(LocalDateTime.now(ZoneId.systemDefault()));
+    int code =
+        io.floatvalve.cli.Main.run(
+            Map.of(),
+            "latency",
+            uri,
+            "--title=" + name,
+            "--rate=" + rate,
+            "--seconds=" + seconds,
+            "--warmup=" + seconds / 10,
+            "--drain=60",
+            "--out=" + out.resolve("report.html"));
+    // With the time in its name, the next run does not replace the log.
+    Path log = out.resolve("report-" + rate + ".hlog");
+    if (Files.exists(log)) {
+      Files.move(log, out.resolve("latency-" + time + ".hlog"));
+    }
+    return code;
   }
 }

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -41,7 +43,9 @@ final class DependenciesTest {
           "MPL-2.0");
 
   static Iterable<Path> modules() throws IOException {
-    return PublishedModules.all();
+    List<Path> modules = new ArrayList<>(PublishedModules.all());
+    modules.add(PublishedModules.ROOT.resolve("cli"));
+    return modules;
   }
 
   @Test

@@ -1,0 +1,6 @@
+package io.floatvalve.cli;
+
+import org.HdrHistogram.Histogram;
+
+/** One line of a latency log. The start and the end are in seconds. */
+record Interval(String tag, double start, double end, Histogram values, double nanosPerValue) {}

@@ -1,0 +1,72 @@
+package io.floatvalve.cli;
+
+import io.floatvalve.Event;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** The measurement at one rate. The problems are what the publisher and the consumer reported. */
+record LatencyResult(
+    int rate,
+    Schedule.Counts counts,
+    Recording recording,
+    Map<Event.Type, String> problems,
+    double cpuLoad) {
+  /** The tag of the time from the planned send time of a message until the call of its handler. */
+  static final String PLANNED_TAG = "planned.end_to_end";
+
+  static final SeriesName PLANNED = SeriesName.of(PLANNED_TAG);
+
+  private static final double KEPT_UP_SHARE = 0.95;
+  private static final double BUSY_CPU = 0.9;
+
+  Series latency() {
+    return recording.get(PLANNED);
+  }
+
+  boolean keptUp() {
+    return counts.isComplete()
+        && Math.min(counts.confirmedRate(), counts.handledRate()) >= KEPT_UP_SHARE * rate;
+  }
+
+  String verdict() {
+    if (keptUp()) {
+      return "kept up";
+    }
+    if (problems.containsKey(Event.Type.THROTTLED)
+        || problems.containsKey(Event.Type.CONNECTION_BLOCKED)) {
+      return "throttled";
+    }
+    return problems.containsKey(Event.Type.CONNECTION_LOST)
+            || problems.containsKey(Event.Type.NOT_CONFIRMED)
+        ? "failed"
+        : "saturated";
+  }
+
+  /** Returns what a reader must know to judge the numbers. */
+  List<String> notes() {
+    List<String> notes = new ArrayList<>();
+    if (!keptUp()) {
+      notes.add(
+          String.format(
+              Locale.ROOT,
+              "%,.0f messages per second were confirmed, and %,.0f handled.",
+              counts.confirmedRate(),
+              counts.handledRate()));
+    }
+    if (counts.handled() < counts.planned()) {
+      notes.add(
+          Html.count(counts.planned() - counts.handled())
+              + " messages were not handled. They count with the time that they had waited, so the true latencies are higher.");
+    }
+    if (cpuLoad > BUSY_CPU) {
+      notes.add(
+          "The processors of the measuring machine were "
+              + Math.round(100 * cpuLoad)
+              + " % busy, which adds latency.");
+    }
+    notes.addAll(problems.values());
+    return notes;
+  }
+}

@@ -1,0 +1,70 @@
+package io.floatvalve.cli;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+
+/** An HTML page that needs no other files and runs no scripts. */
+final class Page {
+  private final StringBuilder html = new StringBuilder();
+
+  Page(String title) throws IOException {
+    html.append(
+        """
+        <!DOCTYPE html>
+        <html lang="en">
+        <head>
+        <meta charset="utf-8">
+        <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
+        <meta name="viewport" content="width=device-width, initial-scale=1">
+        <meta name="color-scheme" content="light dark">
+        <style>
+        """);
+    try (InputStream style = Objects.requireNonNull(Page.class.getResourceAsStream("report.css"))) {
+      html.append(new String(style.readAllBytes(), StandardCharsets.UTF_8));
+    }
+    html.append(
+        Html.format("</style>\n<title>%s</title>\n</head>\n<body>\n<h1>%s</h1>\n", title, title));
+  }
+
+  /**
+   * Creates the folder of a page. Fails early if the page cannot be written or would replace a log.
+   */
+  static void prepare(Path file) throws IOException {
+    if (Files.isDirectory(file) || !file.toString().matches("(?is).*\\.html?")) {
+      throw new IOException("--out must name a file that ends in .html, was " + file);
+    }
+    Path folder = Objects.requireNonNull(file.toAbsolutePath().getParent());
+    if (!Files.exists(folder)) {
+      Files.createDirectories(folder);
+    }
+    if (!Files.isDirectory(folder) || !Files.isWritable(Files.exists(file) ? file : folder)) {
+      throw new IOException("Cannot write " + file + ". Choose another place with --out");
+    }
+  }
+
+  void heading(String text) {
+    html.append(Html.format("<h2>%s</h2>\n", text));
+  }
+
+  void paragraph(String style, String text) {
+    html.append(Html.format("<p class=\"%s\">%s</p>\n", style, text));
+  }
+
+  void addHtml(String part) {
+    html.append(part);
+  }
+
+  /** Adds figures in two columns, if the page is wide enough. */
+  void addCharts(List<String> figures) {
+    html.append("<div class=\"charts\">\n").append(String.join("", figures)).append("</div>\n");
+  }
+
+  void write(Path file, String footer) throws IOException {
+    Files.writeString(file, html + Html.format("<footer>%s</footer>\n</body>\n</html>\n", footer));
+  }
+}

@@ -1,0 +1,107 @@
+package io.floatvalve.cli;
+
+import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.concurrent.TimeUnit;
+import org.HdrHistogram.Histogram;
+
+/** The messages of one rate: when each is due, and which were confirmed and handled. */
+final class Schedule {
+  /** A payload starts with the start time of its schedule and its own number. */
+  static final int MIN_BYTES = Long.BYTES + Integer.BYTES;
+
+  /** The rates count from the start until the last message, or the planned end if that is later. */
+  record Counts(int planned, int confirmed, int handled, double confirmedRate, double handledRate) {
+    boolean isComplete() {
+      return confirmed == planned && handled == planned;
+    }
+  }
+
+  private final int rate;
+  private final int planned;
+  private final long start;
+
+  // This object's lock guards the following fields.
+  private final BitSet arrived = new BitSet();
+  private final Histogram latencies = new Histogram(1_000, TimeUnit.DAYS.toNanos(7), 3);
+  private int unanswered;
+  private int confirmed;
+  private int handled;
+  private long lastConfirmed;
+  private long lastHandled;
+  private boolean ended;
+
+  Schedule(int rate, int seconds, long start) {
+    this.rate = rate;
+    this.planned = rate * seconds;
+    this.start = start;
+    lastConfirmed = start;
+    lastHandled = start;
+  }
+
+  int planned() {
+    return planned;
+  }
+
+  long dueTime(int number) {
+    return start + number * 1_000_000_000L / rate;
+  }
+
+  /** Counts a message as sent, and returns its payload. */
+  synchronized byte[] send(int number, int bytes) {
+    unanswered++;
+    return ByteBuffer.allocate(bytes).putLong(start).putInt(number).array();
+  }
+
+  synchronized void answered(boolean isConfirmed, long now) {
+    unanswered--;
+    if (isConfirmed) {
+      confirmed++;
+      lastConfirmed = now;
+    }
+  }
+
+  /** Ignores duplicates and the messages of earlier schedules. */
+  synchronized void handled(byte[] payload, long now) {
+    ByteBuffer bytes = ByteBuffer.wrap(payload);
+    if (ended || payload.length < MIN_BYTES || bytes.getLong() != start) {
+      return;
+    }
+    int number = bytes.getInt();
+    if (!arrived.get(number)) {
+      arrived.set(number);
+      latencies.recordValue(Math.max(0, now - dueTime(number)));
+      handled++;
+      lastHandled = now;
+    }
+  }
+
+  synchronized boolean hasMessagesInFlight() {
+    return unanswered > 0 || handled < confirmed;
+  }
+
+  /** Records each missing message with the time that it has waited, so that it keeps its weight. */
+  synchronized Counts end(long now) {
+    ended = true;
+    for (int i = arrived.nextClearBit(0); i < planned; i = arrived.nextClearBit(i + 1)) {
+      latencies.recordValue(Math.max(0, now - dueTime(i)));
+    }
+    return new Counts(
+        planned,
+        confirmed,
+        handled,
+        perSecond(confirmed, lastConfirmed),
+        perSecond(handled, lastHandled));
+  }
+
+  private double perSecond(int messages, long last) {
+    return messages * 1e9 / Math.max(last - start, dueTime(planned) - start);
+  }
+
+  /** Returns the latencies since the previous call. */
+  synchronized Histogram nextInterval() {
+    Histogram interval = latencies.copy();
+    latencies.reset();
+    return interval;
+  }
+}
