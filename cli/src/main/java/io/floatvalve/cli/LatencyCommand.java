@@ -198,7 +198,8 @@ final class LatencyCommand implements Callable<Integer> {
     new RatesPage(results).addTo(page);
     page.write(
         out,
-        "The latency of a message starts at its planned send time. So a stall counts for each message that was due during it.");
+        "The latency of a message starts at its planned send time. So a stall counts for each message that was due during it."
+            + " Transit starts at a timestamp in whole milliseconds, so it is up to 1 ms too long.");
   }
 
   private void printResult(LatencyResult result) {

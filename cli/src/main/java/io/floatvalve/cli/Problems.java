@@ -31,7 +31,7 @@ final class Problems implements Consumer<Event> {
   synchronized void check(Health health) {
     for (Health.Finding finding : health.findings()) {
       if (finding.code().endsWith("-throttled")) {
-        texts.putIfAbsent(Event.Type.THROTTLED, finding.source() + ": " + finding.problem());
+        texts.putIfAbsent(Event.Type.THROTTLED, finding.problem());
       }
     }
   }

@@ -74,7 +74,7 @@ record RatesPage(List<LatencyResult> results) {
             counts.planned(),
             counts.confirmed(),
             counts.handled()));
-    result.notes().forEach(note -> page.paragraph("bad", note));
+    result.notes().forEach(note -> page.paragraph("note", note));
 
     Recording recording = result.recording();
     // The consumer's own end-to-end time does not start at the planned time.

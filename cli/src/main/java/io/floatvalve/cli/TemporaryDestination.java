@@ -80,8 +80,8 @@ final class TemporaryDestination implements AutoCloseable {
     if (health.status() == Health.Status.DOWN) {
       throw new IllegalStateException(
           health.findings().stream()
-              .map(each -> each.problem() + " " + each.advice())
-              .collect(Collectors.joining(" ")));
+              .map(Health.Finding::problem)
+              .collect(Collectors.joining("; ")));
     }
   }
 
