@@ -1,7 +1,5 @@
 package examples;
 
-import static java.time.Duration.ofSeconds;
-
 import io.floatvalve.Codec;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import java.util.List;
@@ -17,21 +15,8 @@ public final class MoveDeadLettersBack {
           .open()
           .publishAll(List.of("invoice 1", "invoice 2", "invoice 3"));
 
-      var invoices = messaging.publisher("invoices").open();
-      // Without this limit, messages that fail again at once would be moved for ever.
-      long count = messaging.readyMessages("invoices.dead");
-      int moved = 0;
-      try (var dead = messaging.consumer("invoices.dead").ordered().pull()) {
-        while (moved < count) {
-          var d = dead.poll(ofSeconds(2));
-          if (d == null) {
-            break;
-          }
-          invoices.publish(d.message()); // waits until the broker has stored the message
-          d.ack();
-          moved++;
-        }
-      }
+      // The dead letters of a consumer name their origin. These were published directly.
+      long moved = messaging.deadLetters("invoices.dead").defaultOrigin("invoices").replay();
       System.out.println("Moved " + moved + " messages back to 'invoices'");
     }
   }

@@ -15,6 +15,13 @@ public interface Messaging extends AutoCloseable {
 
   ConsumerBuilder<byte[]> consumer(String source);
 
+  /**
+   * Selects all messages of a dead-letter queue or topic, to list or replay them. Does not wait.
+   */
+  default DeadLetters deadLetters(String name) {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot read dead letters");
+  }
+
   /** Creates a queue or topic if it does not exist. An existing one is not changed. */
   void declare(String name);
 

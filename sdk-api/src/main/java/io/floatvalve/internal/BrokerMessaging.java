@@ -1,6 +1,7 @@
 package io.floatvalve.internal;
 
 import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.DeadLetters;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.Interceptor;
@@ -14,6 +15,7 @@ import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.publish.Publishers;
 import io.floatvalve.internal.spi.Broker;
+import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.util.Bounds;
 import java.time.Duration;
@@ -84,6 +86,11 @@ public abstract class BrokerMessaging implements Messaging {
   /** Returns all interceptors combined into one, or null if there are none. */
   protected final @Nullable Interceptor interceptor() {
     return interceptor;
+  }
+
+  /** Returns the selection of all dead letters that an adapter reads under this name. */
+  protected static DeadLetters allDeadLetters(String name, DeadLetterReader.Source source) {
+    return DeadLetterSelection.all(source, name);
   }
 
   /** Adds the broker's own statistics to {@link #health} and {@link #explain}. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.pulsar.client.api.Message;
+import org.jspecify.annotations.Nullable;
 
 /** Writes and reads the properties of retries and dead letters. */
 final class CopyProperties {
@@ -38,18 +39,26 @@ final class CopyProperties {
   /** A property of messages in the retry topic: the delay in milliseconds from the publish time. */
   private static final String RETRY_DELAY = HeaderProperties.PREFIX + "retry-delay";
 
+  /**
+   * A property of dead letters: the subscription that failed. Several can share a dead-letter
+   * topic.
+   */
+  private static final String SUBSCRIPTION = HeaderProperties.PREFIX + "origin-subscription";
+
   // The properties that Pulsar's client writes for the same purposes.
   private static final String PLAIN_ATTEMPTS = "RECONSUMETIMES";
   private static final String PLAIN_DELAY = "DELAY_TIME";
   private static final String PLAIN_ORIGIN_TOPIC = "REAL_TOPIC";
   private static final String PLAIN_ORIGIN_ID = "ORIGIN_MESSAGE_ID";
+  private static final String PLAIN_SUBSCRIPTION = "REAL_SUBSCRIPTION";
 
   private static final int MAX_REASON_LENGTH = 1_000;
 
   private CopyProperties() {}
 
   /** Returns the properties of the original, with those that describe this copy. */
-  static Map<String, String> of(ReceivedMessage received, ReceiveLink.CopyDetails copy) {
+  static Map<String, String> of(
+      ReceivedMessage received, ReceiveLink.CopyDetails copy, String subscription) {
     Message<byte[]> original = received.nativeMessage();
     Map<String, String> properties = new HashMap<>(original.getProperties());
     String originTopic = original.getTopicName();
@@ -64,14 +73,7 @@ final class CopyProperties {
           properties.getOrDefault(
               RETRY_ORIGIN_ID, properties.getOrDefault(PLAIN_ORIGIN_ID, originId));
     }
-    properties
-        .keySet()
-        .removeAll(
-            Set.of(MessageMapper.ATTEMPTS, RETRY_ORIGIN_TOPIC, RETRY_ORIGIN_ID, RETRY_DELAY));
-    // A dead letter that was moved back to its topic still has these headers.
-    for (String name : List.of(REASON, ATTEMPTS, FAILED_AT, ORIGIN_TOPIC, ORIGIN_ID)) {
-      HeaderProperties.remove(properties, name);
-    }
+    removeHistory(properties);
     if (!copy.deadLetter()) {
       properties.put(MessageMapper.ATTEMPTS, Integer.toString(copy.attempts()));
       properties.put(RETRY_DELAY, Long.toString(copy.delay().toMillis()));
@@ -83,8 +85,50 @@ final class CopyProperties {
       HeaderProperties.put(properties, FAILED_AT, copy.at());
       HeaderProperties.put(properties, ORIGIN_TOPIC, originTopic);
       HeaderProperties.put(properties, ORIGIN_ID, originId);
+      properties.put(SUBSCRIPTION, subscription);
     }
     return properties;
+  }
+
+  /** Returns the properties with which a dead letter starts again in the retry topic. */
+  static Map<String, String> forReplay(Message<byte[]> letter, String origin) {
+    Map<String, String> properties = new HashMap<>(letter.getProperties());
+    String originId = properties.get(ORIGIN_ID);
+    removeHistory(properties);
+    properties.put(MessageMapper.ATTEMPTS, "0");
+    properties.put(RETRY_ORIGIN_TOPIC, origin);
+    if (originId != null) {
+      properties.put(RETRY_ORIGIN_ID, originId);
+    }
+    return properties;
+  }
+
+  private static void removeHistory(Map<String, String> properties) {
+    properties
+        .keySet()
+        .removeAll(
+            Set.of(
+                MessageMapper.ATTEMPTS,
+                RETRY_ORIGIN_TOPIC,
+                RETRY_ORIGIN_ID,
+                RETRY_DELAY,
+                SUBSCRIPTION));
+    // A dead letter that was moved back to its topic still has these headers.
+    for (String name : List.of(REASON, ATTEMPTS, FAILED_AT, ORIGIN_TOPIC, ORIGIN_ID)) {
+      HeaderProperties.remove(properties, name);
+    }
+  }
+
+  /** Returns the topic in which a dead letter failed, or null. */
+  static @Nullable String origin(Message<byte[]> letter) {
+    return letter.getProperty(letter.hasProperty(ORIGIN_TOPIC) ? ORIGIN_TOPIC : PLAIN_ORIGIN_TOPIC);
+  }
+
+  /** Returns false if a dead letter names another subscription. */
+  static boolean belongsTo(Message<byte[]> letter, String subscription) {
+    String named =
+        letter.getProperty(letter.hasProperty(ORIGIN_TOPIC) ? SUBSCRIPTION : PLAIN_SUBSCRIPTION);
+    return named == null || named.equals(subscription);
   }
 
   private static String shorten(String reason) {

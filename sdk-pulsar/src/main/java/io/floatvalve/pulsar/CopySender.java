@@ -162,7 +162,9 @@ final class CopySender {
       Target target,
       ReceivedMessage original,
       ReceiveLink.CopyDetails copy) {
-    TypedMessageBuilder<byte[]> message = copyInto(producer.newMessage(), original, copy);
+    TypedMessageBuilder<byte[]> message =
+        newCopy(producer, original.nativeMessage(), original.data())
+            .properties(CopyProperties.of(original, copy, subscription.name()));
     // The broker delays each chunk by itself. If the delay ends while the chunks are being stored,
     // the last overtakes the first, and the client drops it. So such a retry waits in the consumer.
     if (copy.delay().compareTo(target.chunks() ? timeout : Duration.ZERO) > 0) {
@@ -227,19 +229,13 @@ final class CopySender {
                   + ". Keep schemas as long as their messages"));
     }
     ProducerBuilder<byte[]> b =
-        client
-            .newProducer(info == null ? EncodedSchema.of((Schema<?>) null) : EncodedSchema.of(info))
+        newProducer(client, info, timeout)
             .loadConf(
                 target.maySubscribe()
                     ? Map.of(INITIAL_SUBSCRIPTION_SETTING, subscription.name())
                     : Map.of())
             .topic(target.topic())
-            .enableBatching(false)
-            .enableChunking(target.chunks())
-            .compressionType(CompressionType.LZ4)
-            .maxPendingMessages(0)
-            .sendTimeout(
-                (int) Math.min(Integer.MAX_VALUE, timeout.toMillis()), TimeUnit.MILLISECONDS);
+            .enableChunking(target.chunks());
     if (!target.keys().isEmpty()) {
       var reader = subscription.cryptoKeyReader();
       if (reader == null) {
@@ -254,10 +250,21 @@ final class CopySender {
     return b.createAsync();
   }
 
-  private static TypedMessageBuilder<byte[]> copyInto(
-      TypedMessageBuilder<byte[]> b, ReceivedMessage received, ReceiveLink.CopyDetails copy) {
-    Message<byte[]> original = received.nativeMessage();
-    b.value(received.data()).properties(CopyProperties.of(received, copy));
+  /** Returns the builder of a producer for copies of messages that have this schema, or none. */
+  static ProducerBuilder<byte[]> newProducer(
+      PulsarClient client, @Nullable SchemaInfo info, Duration timeout) {
+    return client
+        .newProducer(info == null ? EncodedSchema.of((Schema<?>) null) : EncodedSchema.of(info))
+        .enableBatching(false)
+        .compressionType(CompressionType.LZ4)
+        .maxPendingMessages(0)
+        .sendTimeout((int) Math.min(Integer.MAX_VALUE, timeout.toMillis()), TimeUnit.MILLISECONDS);
+  }
+
+  /** Returns a message with the payload, the keys and the event time of the original. */
+  static TypedMessageBuilder<byte[]> newCopy(
+      Producer<byte[]> producer, Message<byte[]> original, byte @Nullable [] data) {
+    TypedMessageBuilder<byte[]> b = producer.newMessage().value(data);
     new NativeFields(original).copyKeysTo(b);
     if (original.getEventTime() > 0) {
       b.eventTime(original.getEventTime());

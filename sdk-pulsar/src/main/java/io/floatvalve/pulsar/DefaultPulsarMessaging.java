@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar;
 
 import io.floatvalve.Codec;
+import io.floatvalve.DeadLetters;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.internal.BrokerMessaging;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import org.apache.pulsar.client.api.CryptoKeyReader;
 import org.apache.pulsar.client.api.Schema;
 import org.jspecify.annotations.Nullable;
 
@@ -98,6 +100,23 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
   @Override
   public <T> PulsarConsumerBuilder<T> consumer(String topic, Schema<T> schema) {
     return consumer(topic, new SchemaCodec<>(schema));
+  }
+
+  @Override
+  public DeadLetters deadLetters(String topic) {
+    return deadLettersWithKeys(topic, null);
+  }
+
+  @Override
+  public DeadLetters deadLetters(String topic, CryptoKeyReader keys) {
+    return deadLettersWithKeys(topic, Objects.requireNonNull(keys, "keys"));
+  }
+
+  private DeadLetters deadLettersWithKeys(String topic, @Nullable CryptoKeyReader keys) {
+    return allDeadLetters(
+        Objects.requireNonNull(topic, "topic"),
+        (from, subscription, listener) ->
+            new DeadLetterTopicReader(broker, from, subscription, keys, listener));
   }
 
   @Override

@@ -265,7 +265,7 @@ final class PulsarBroker implements Broker {
     }
   }
 
-  private static BrokerException failure(String what, Duration timeout, Exception e) {
+  static BrokerException failure(String what, Duration timeout, Exception e) {
     if (e instanceof InterruptedException) {
       Thread.currentThread().interrupt();
       return new BrokerException(Kind.UNREACHABLE, what + "interrupted while waiting", e);

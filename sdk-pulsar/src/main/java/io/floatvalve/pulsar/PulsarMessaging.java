@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar;
 
 import io.floatvalve.Codec;
+import io.floatvalve.DeadLetters;
 import io.floatvalve.Event;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Messaging;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pulsar.client.api.ClientBuilder;
+import org.apache.pulsar.client.api.CryptoKeyReader;
 import org.apache.pulsar.client.api.Schema;
 
 /**
@@ -71,6 +73,14 @@ public interface PulsarMessaging extends Messaging {
   /** Like {@link #consumer(List, Codec)}, with a schema of Pulsar's client. */
   default <T> PulsarConsumerBuilder<T> consumer(List<String> topics, Schema<T> schema) {
     return consumer(topics, new SchemaCodec<>(schema));
+  }
+
+  /**
+   * Like {@link #deadLetters(String)}, for encrypted messages. A replay needs their private and
+   * public keys.
+   */
+  default DeadLetters deadLetters(String topic, CryptoKeyReader keys) {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot read dead letters");
   }
 
   /**

@@ -29,10 +29,8 @@ record Seek(String topic, String subscription, Instant time, @Nullable AdminHttp
           SubscriptionType.Exclusive);
 
   CompletableFuture<Void> run(PulsarClient client) {
-    return client
-        .getPartitionsForTopic(topic, false)
-        .thenCompose(partitions -> requireSubscription(client, partitions.get(0)))
-        .thenCompose(nothing -> subscribe(consumer(client, topic), 0))
+    return requireSubscription(client, topic, subscription)
+        .thenCompose(nothing -> subscribe(consumer(client, topic, subscription), 0))
         .thenCompose(this::seekAndClose)
         .exceptionallyCompose(
             failure ->
@@ -43,8 +41,12 @@ record Seek(String topic, String subscription, Instant time, @Nullable AdminHttp
    * Fails if the subscription does not exist. The protocol has no such request, but the broker
    * refuses a non-durable subscription that has the name of a durable one.
    */
-  private CompletableFuture<Void> requireSubscription(PulsarClient client, String partition) {
-    return subscribe(consumer(client, partition).subscriptionMode(SubscriptionMode.NonDurable), 0)
+  static CompletableFuture<Void> requireSubscription(
+      PulsarClient client, String topic, String subscription) {
+    return client
+        .getPartitionsForTopic(topic, false)
+        .thenApply(partitions -> consumer(client, partitions.get(0), subscription))
+        .thenCompose(builder -> subscribe(builder.subscriptionMode(SubscriptionMode.NonDurable), 0))
         .thenCompose(Consumer::closeAsync)
         .thenCompose(
             nothing ->
@@ -58,7 +60,8 @@ record Seek(String topic, String subscription, Instant time, @Nullable AdminHttp
                     : CompletableFuture.failedFuture(failure));
   }
 
-  private ConsumerBuilder<byte[]> consumer(PulsarClient client, String from) {
+  private static ConsumerBuilder<byte[]> consumer(
+      PulsarClient client, String from, String subscription) {
     return client
         .newConsumer()
         .topic(from)

@@ -4,6 +4,7 @@ import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Delivery;
@@ -147,6 +148,45 @@ final class EqualCopiesTest {
         }
         assertThat(contents(source)).as("moved back").containsExactlyEntriesOf(originals);
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void replayedDeadLetters_stayEqual(boolean encrypted, PulsarNode node) throws Exception {
+    String topic = topicWith(node, "ALWAYS_COMPATIBLE");
+    CryptoKeyReader keys = new ConsumerFaultsTest.Keys();
+    var client = BrokerFixture.pulsarClient(node);
+    SubscriptionKeeper.create(client, topic, "s").get();
+    SubscriptionKeeper.create(client, topic + "-dead", "s").get();
+    var producing = client.newProducer().topic(topic + "-dead").enableBatching(false);
+    if (encrypted) {
+      producing.cryptoKeyReader(keys).addEncryptionKey("key");
+    }
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node);
+        var letters =
+            plain(node, Schema.AUTO_CONSUME(), topic + "-dead").cryptoKeyReader(keys).subscribe();
+        var replayed =
+            plain(node, Schema.AUTO_CONSUME(), topic + "-s-RETRY")
+                .cryptoKeyReader(keys)
+                .subscribe();
+        Producer<byte[]> producer = producing.create()) {
+      Random random = new Random(1);
+      for (int i = 0; i < MESSAGES; i++) {
+        randomMessage(producer, random, false)
+            .property("n", "" + i)
+            .property("x-floatvalve-origin-topic", topic)
+            .send();
+      }
+      if (encrypted) {
+        assertThatThrownBy(messaging.deadLetters(topic + "-dead").subscription("s")::replay)
+            .hasMessageContainingAll("Replayed 0", "encrypted");
+      }
+
+      assertThat(messaging.deadLetters(topic + "-dead", keys).subscription("s").replay())
+          .isEqualTo(MESSAGES);
+
+      assertThat(contents(replayed)).containsExactlyEntriesOf(contents(letters));
     }
   }
 

@@ -49,6 +49,14 @@ final class CopyProperties {
   /** A header of a retry that has returned to the consumed queue: the name of that queue. */
   static final String RETURNED_TO = MessageMapper.PREFIX + "returned-to";
 
+  /** A header of a replayed dead letter: the name of the queue to which it was sent. */
+  static final String REPLAYED_TO = MessageMapper.PREFIX + "replayed-to";
+
+  /**
+   * The header by which a reader of dead letters recognizes a message that it has already moved.
+   */
+  static final String MOVED_BY = MessageMapper.PREFIX + "moved-by";
+
   /**
    * The headers that explain why a message is a dead letter. Applications can read only these
    * headers of Floatvalve.
@@ -121,7 +129,7 @@ final class CopyProperties {
    * Returns the application's headers for a copy, and the header that identifies a returned copy.
    * Leaves out headers to which the broker reacts, such as {@code CC} and {@code x-death}.
    */
-  private static Map<String, Object> headersOf(BasicProperties original) {
+  static Map<String, Object> headersOf(BasicProperties original) {
     Map<String, Object> headers = new HashMap<>();
     if (original.getHeaders() != null) {
       original
@@ -140,7 +148,7 @@ final class CopyProperties {
   private static boolean isRemoved(String name) {
     return switch (name) {
       case "CC", "BCC", "x-stream-offset", "x-delay" -> true;
-      case MessageMapper.KEY -> false;
+      case MessageMapper.KEY, MOVED_BY -> false;
       default ->
           (name.startsWith(MessageMapper.PREFIX) && !EXPLANATIONS.contains(name))
               || MessageMapper.isDeathHeader(name)

@@ -1,6 +1,7 @@
 package io.floatvalve.rabbitmq;
 
 import io.floatvalve.Codec;
+import io.floatvalve.DeadLetters;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.PublisherBuilder;
@@ -220,6 +221,13 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
     broker
         .declarations()
         .deleteExchange(AmqpLimits.requireName("exchange", exchange), startupWait());
+  }
+
+  @Override
+  public DeadLetters deadLetters(String queue) {
+    return allDeadLetters(
+        AmqpLimits.requireName("queue", queue),
+        (from, subscription, listener) -> broker.openDeadLetters(from, listener));
   }
 
   @Override

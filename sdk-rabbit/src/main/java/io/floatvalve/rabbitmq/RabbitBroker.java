@@ -6,6 +6,7 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.rabbitmq.RabbitMessaging.ChannelFunction;
@@ -36,6 +37,7 @@ final class RabbitBroker implements Broker {
   private final SharedConnection consumeConnection;
   private final SharedConnection retryConnection;
   private final SharedConnection commandConnection;
+  private final SharedConnection deadLetterConnection;
   private final Map<String, SharedConnection> connectionsByQueue = new ConcurrentHashMap<>();
   private final Declarations declarations;
   private final ConnectionSettings settings;
@@ -52,6 +54,7 @@ final class RabbitBroker implements Broker {
     this.retryConnection = new SharedConnection(settings, name + " (retries)", PUBLISH_FRAME_MAX);
     this.commandConnection =
         new SharedConnection(settings, name + " (commands)", PUBLISH_FRAME_MAX);
+    this.deadLetterConnection = new SharedConnection(settings, name + " (dead letters)", 0);
     this.declarations = new Declarations(consumeConnection);
   }
 
@@ -103,6 +106,10 @@ final class RabbitBroker implements Broker {
         "count the messages of queue '" + queue + "'",
         consumeConnection,
         channel -> channel.messageCount(queue));
+  }
+
+  DeadLetterReader openDeadLetters(String queue, DeadLetterReader.Listener listener) {
+    return DeadLetterQueueReader.open(deadLetterConnection, queue, listener);
   }
 
   /** Uses a separate connection, because a wrong command can close or block it. */
@@ -236,7 +243,12 @@ final class RabbitBroker implements Broker {
     List<Thread> closing = new ArrayList<>();
     List<SharedConnection> all =
         new ArrayList<>(
-            List.of(consumeConnection, publishConnection, retryConnection, commandConnection));
+            List.of(
+                consumeConnection,
+                publishConnection,
+                retryConnection,
+                commandConnection,
+                deadLetterConnection));
     all.addAll(connectionsByQueue.values());
     for (SharedConnection each : all) {
       closing.add(Threads.start("floatvalve-rabbit-close", () -> each.close(timeout)));

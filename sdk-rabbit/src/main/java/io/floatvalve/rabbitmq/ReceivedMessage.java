@@ -77,8 +77,11 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
   String routingKey() {
     String origin = MessageMapper.text(header(CopyProperties.ORIGIN_QUEUE));
     boolean deadLetter = origin != null && !origin.equals(queue);
+    boolean replayed = queue.equals(MessageMapper.text(header(CopyProperties.REPLAYED_TO)));
     String key =
-        deadLetter || isRetry() ? MessageMapper.text(header(CopyProperties.ORIGIN_KEY)) : null;
+        deadLetter || replayed || isRetry()
+            ? MessageMapper.text(header(CopyProperties.ORIGIN_KEY))
+            : null;
     return key == null ? envelope.getRoutingKey() : key;
   }
 

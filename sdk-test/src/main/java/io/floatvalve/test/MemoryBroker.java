@@ -86,7 +86,7 @@ class MemoryBroker implements Broker {
    */
   synchronized void store(String name, Message message, int attempts, Duration delay) {
     MemoryQueue queue = queue(name);
-    StoredMessage stored = new StoredMessage(++lastId, message, attempts);
+    StoredMessage stored = new StoredMessage(++lastId, message, message, attempts);
     if (delay.isZero()) {
       queue.add(stored);
     } else {
@@ -97,6 +97,23 @@ class MemoryBroker implements Broker {
               TimeUnit.NANOSECONDS.convert(delay),
               TimeUnit.NANOSECONDS);
     }
+  }
+
+  synchronized void storeDeadLetter(String name, Message letter, Message original) {
+    queue(name).add(new StoredMessage(++lastId, letter, original, 0));
+  }
+
+  synchronized List<StoredMessage> ready(String name) {
+    return queue(name).ready();
+  }
+
+  /** Moves a dead letter to its origin. Returns false if somebody else has received it. */
+  synchronized boolean replay(String name, StoredMessage letter, String origin) {
+    boolean removed = queue(name).removeIfReady(letter);
+    if (removed) {
+      store(origin, letter.original, 0, Duration.ZERO);
+    }
+    return removed;
   }
 
   private synchronized void endDelay(MemoryQueue queue, StoredMessage message) {

@@ -147,7 +147,7 @@ final class MemoryConsumer implements ReceiveLink {
     Message message = original.message();
     if (copy.deadLetter()) {
       String name = Objects.requireNonNull(deadLetter).name();
-      broker.store(name, withReason(message, copy), 0, Duration.ZERO);
+      broker.storeDeadLetter(name, withReason(message, copy), message);
     } else {
       broker.store(queue.name, message, copy.attempts(), copy.delay());
     }

@@ -2,6 +2,7 @@ package io.floatvalve.test;
 
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.DeadLetters;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublisherBuilder;
@@ -58,6 +59,12 @@ final class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging
   @Override
   public ConsumerBuilder<byte[]> consumer(String source) {
     return consumer(source, Codec.bytes());
+  }
+
+  @Override
+  public DeadLetters deadLetters(String name) {
+    return allDeadLetters(
+        name, (queue, subscription, listener) -> new MemoryDeadLetters(broker, queue, listener));
   }
 
   /** Does nothing, because a queue is created when it is first used. */

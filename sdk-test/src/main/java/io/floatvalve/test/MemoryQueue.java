@@ -58,6 +58,14 @@ final class MemoryQueue {
     deliver();
   }
 
+  List<StoredMessage> ready() {
+    return List.copyOf(ready.values());
+  }
+
+  boolean removeIfReady(StoredMessage message) {
+    return ready.remove(message.id) != null && messages.remove(message.id) != null;
+  }
+
   List<Message> messages() {
     List<Message> all = new ArrayList<>();
     messages.values().forEach(each -> all.add(each.message));

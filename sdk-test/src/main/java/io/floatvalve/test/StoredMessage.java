@@ -10,10 +10,14 @@ final class StoredMessage {
   /** How often a handler has already received the message. Higher than 0 only for a retry. */
   final int attempts;
 
+  /** The message without the headers that were added when it became a dead letter. */
+  final Message original;
+
   int deliveries;
 
-  StoredMessage(long id, Message message, int attempts) {
+  StoredMessage(long id, Message message, Message original, int attempts) {
     this.id = id;
+    this.original = original;
     this.message = message;
     this.attempts = attempts;
   }

@@ -5,6 +5,7 @@ public abstract class ConsumerContract extends Contract
     implements HandlerContract,
         ContentContract,
         RetryContract,
+        ReplayContract,
         OrderContract,
         PrefetchContract,
         FlowContract,

@@ -103,7 +103,7 @@ final class Fixture {
     };
   }
 
-  private String deadLetterDestination() throws Exception {
+  String deadLetterDestination() throws Exception {
     if (deadLetters == null) {
       deadLetters = broker.createDestination();
     }
