@@ -22,6 +22,7 @@ import picocli.CommandLine.ScopeType;
     subcommands = {
       ReportCommand.class,
       LatencyCommand.class,
+      DeadLettersCommand.class,
       CommandLine.HelpCommand.class,
     })
 public final class Main {
