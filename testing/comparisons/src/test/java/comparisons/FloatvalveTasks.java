@@ -1,7 +1,5 @@
 package comparisons;
 
-import static java.time.Duration.ofSeconds;
-
 import io.floatvalve.Codec;
 import io.floatvalve.PublishException;
 import io.floatvalve.Publisher;
@@ -51,15 +49,9 @@ final class FloatvalveTasks implements Tasks {
   }
 
   @Override
-  public void moveDeadLettersBack() throws Exception {
+  public void moveDeadLettersBack() {
     // Task 4 of docs/comparison.md
-    Publisher<Order> orders = messaging.publisher("orders", JsonCodec.of(Order.class)).open();
-    try (var dead = messaging.consumer("orders.dead").pull()) {
-      for (var d = dead.poll(ofSeconds(5)); d != null; d = dead.poll(ofSeconds(5))) {
-        orders.publish(d.message()); // attempts count from 1 again
-        d.ack();
-      }
-    }
+    messaging.deadLetters("orders.dead").defaultOrigin("orders").replay();
     // End of task 4 of docs/comparison.md
   }
 
