@@ -8,6 +8,7 @@ import io.floatvalve.Messaging;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -18,6 +19,8 @@ import picocli.CommandLine.Spec;
 final class DeadLetterOptions {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
+
+  @Mixin private BrokerOptions broker = new BrokerOptions();
 
   @Parameters(index = "1", paramLabel = "NAME", description = "The dead-letter queue or topic.")
   private String name = "";
@@ -59,7 +62,7 @@ final class DeadLetterOptions {
   private @Nullable String defaultOrigin;
 
   /** Checks the options, and connects in the background. */
-  Messaging open(BrokerOptions broker) {
+  Messaging open() {
     require(limit > 0, "--limit must be at least 1");
     require(!name.isBlank(), "NAME must not be empty");
     // An unset shell variable must not select everything.

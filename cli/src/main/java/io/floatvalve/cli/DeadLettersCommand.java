@@ -16,24 +16,22 @@ final class DeadLettersCommand {
 
   @Command(name = "list", description = "Counts dead letters by reason. All of them stay.")
   void list(
-      @Mixin BrokerOptions broker,
       @Mixin DeadLetterOptions options,
       @Option(
               names = "--messages",
               description = "Also prints each message, with the start of its payload.")
           boolean messages) {
-    try (Messaging messaging = options.open(broker)) {
+    try (Messaging messaging = options.open()) {
       out().println("Found " + counted(summarize(options.select(messaging), messages)) + ".");
     }
   }
 
   @Command(name = "replay", description = "Sends dead letters back to the consumer that failed.")
   void replay(
-      @Mixin BrokerOptions broker,
       @Mixin DeadLetterOptions options,
       @Option(names = "--dry-run", description = "Only shows which dead letters are selected.")
           boolean dryRun) {
-    try (Messaging messaging = options.open(broker)) {
+    try (Messaging messaging = options.open()) {
       DeadLetters letters = options.select(messaging);
       out()
           .println(

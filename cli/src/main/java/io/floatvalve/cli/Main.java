@@ -75,7 +75,8 @@ public final class Main {
   }
 
   static Map<String, String> environment(CommandSpec subcommand) {
-    return ((Main) subcommand.root().userObject()).environment;
+    // A nested mixin receives the spec of the outer mixin, which has no parent.
+    return ((Main) subcommand.commandLine().getCommandSpec().root().userObject()).environment;
   }
 
   private static String errorLine(Exception e, Map<String, String> environment) {

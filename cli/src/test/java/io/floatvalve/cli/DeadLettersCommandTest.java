@@ -1,11 +1,13 @@
 package io.floatvalve.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Codec;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -47,8 +49,13 @@ final class DeadLettersCommandTest {
           .contains("Selected 1 ");
       assertThat(run("replay", node, dead, "--reason=order", "--limit=2").out())
           .contains("Replayed 2 ");
-      assertThat(messaging.readyMessages(origin)).isEqualTo(2);
-      assertThat(messaging.readyMessages(dead)).isEqualTo(2);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(
+              () ->
+                  assertThat(List.of(origin, dead))
+                      .map(messaging::readyMessages)
+                      .containsExactly(2L, 2L));
 
       Run missing = run("list", node, dead + "x");
       assertThat(missing.code()).isEqualTo(1);
