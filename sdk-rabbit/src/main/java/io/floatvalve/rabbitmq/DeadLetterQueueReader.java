@@ -48,7 +48,7 @@ final class DeadLetterQueueReader implements DeadLetterReader {
   private final List<StoredDeadLetter> batch = new ArrayList<>();
   private final List<Copy> replays = new ArrayList<>();
   private final Map<String, Boolean> streams = new HashMap<>();
-  private long remaining;
+  private long remaining = Long.MAX_VALUE; // until the first message tells the number
   private boolean reordered;
   private boolean failed;
 
@@ -57,13 +57,14 @@ final class DeadLetterQueueReader implements DeadLetterReader {
     this.connection = connection;
     this.queue = queue;
     this.listener = listener;
-    remaining = connection.onNewChannel(c -> c.messageCount(queue));
+    // The count in this answer is of no use: it is 0 if a quorum queue answers slowly.
+    connection.onNewChannel(c -> c.queueDeclarePassive(queue));
     QueueType type = QueueType.of(connection, queue);
     if (type == QueueType.STREAM) {
       throw new BrokerException(Kind.INVALID, "it is a stream. Read it with a consumer", null);
     }
     countsDeliveries = type != QueueType.CLASSIC;
-    if (countsDeliveries && remaining > 0) {
+    if (countsDeliveries) {
       // No queue receives this message. It reveals an alarm or a missing permission before any
       // delivery counts.
       ConfirmedBatch.send(connection, List.of(new Copy(0, "", new BasicProperties(), new byte[0])));
@@ -99,7 +100,7 @@ final class DeadLetterQueueReader implements DeadLetterReader {
       GetResponse response = channel.basicGet(queue, false);
       StoredDeadLetter letter = response == null ? null : new StoredDeadLetter(response);
       if (letter != null && !letter.wasMovedBy(id)) {
-        remaining--;
+        remaining = Math.min(remaining - 1, letter.messagesBehind());
         batch.add(letter);
         return letter;
       }

@@ -32,6 +32,10 @@ final class StoredDeadLetter {
     return stored.getBody();
   }
 
+  long messagesBehind() {
+    return Integer.toUnsignedLong(stored.getMessageCount());
+  }
+
   boolean hasPriority() {
     return message.priority() > 0;
   }
