@@ -118,15 +118,8 @@ final class EverydayTasksTest {
       assertThat(channel.messageCount("tasks")).isZero();
       assertThat(channel.messageCount("tasks.retry")).isZero();
 
-      try (var dead = messaging.consumer("tasks.dead").pull()) {
-        for (var d = dead.poll(LIMIT); d != null; d = dead.poll(ofSeconds(1))) {
-          assertThat(d.message().headers().get("x-floatvalve-reason"))
-              .asString()
-              .contains("billing");
-          orders.publish(d.message());
-          assertThat(d.ack()).isTrue();
-        }
-      }
+      var dead = messaging.deadLetters("tasks.dead");
+      assertThat(dead.filter(letter -> letter.reason().contains("billing")).replay()).isEqualTo(1);
       assertThat(channel.messageCount("tasks.dead")).isZero();
 
       List<Integer> again = new CopyOnWriteArrayList<>();

@@ -42,7 +42,10 @@ final class DeadLettersTest {
       next(theirs).ack();
       next(ours).ack();
       next(ours).deadLetter("ours");
-      await().atMost(BrokerFixture.TIMEOUT).until(() -> BrokerFixture.backlog(node, dead) == 2);
+      await()
+          .atMost(BrokerFixture.TIMEOUT)
+          .ignoreExceptions()
+          .until(() -> BrokerFixture.backlog(node, dead) == 2);
 
       assertThat(messaging.deadLetters(dead).subscription("s").replay()).isEqualTo(1);
 
