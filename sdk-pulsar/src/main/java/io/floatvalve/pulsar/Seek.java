@@ -45,6 +45,8 @@ record Seek(String topic, String subscription, Instant time, @Nullable AdminHttp
       PulsarClient client, String topic, String subscription) {
     return client
         .getPartitionsForTopic(topic, false)
+        .exceptionallyCompose(
+            failure -> CompletableFuture.failedFuture(explainMissingTopic(failure)))
         .thenApply(partitions -> consumer(client, partitions.get(0), subscription))
         .thenCompose(builder -> subscribe(builder.subscriptionMode(SubscriptionMode.NonDurable), 0))
         .thenCompose(Consumer::closeAsync)
@@ -58,6 +60,13 @@ record Seek(String topic, String subscription, Instant time, @Nullable AdminHttp
                 isNameTaken(failure)
                     ? CompletableFuture.completedFuture(null)
                     : CompletableFuture.failedFuture(failure));
+  }
+
+  /** The broker's own error has no text. */
+  private static Throwable explainMissingTopic(Throwable failure) {
+    return Failures.cause(failure) instanceof PulsarClientException.TopicDoesNotExistException
+        ? new BrokerException(Kind.NOT_FOUND, "the topic does not exist. Correct its name", null)
+        : failure;
   }
 
   private static ConsumerBuilder<byte[]> consumer(

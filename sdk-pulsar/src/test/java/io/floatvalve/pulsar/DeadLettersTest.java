@@ -80,6 +80,8 @@ final class DeadLettersTest {
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       assertThatThrownBy(messaging.deadLetters(dead)::replay)
           .hasMessageContaining("set the subscription");
+      assertThatThrownBy(messaging.deadLetters(dead + "-typo").subscription("s")::replay)
+          .hasMessageContaining("the topic does not exist");
       assertThatThrownBy(messaging.deadLetters(dead).subscription("typo")::replay)
           .hasMessageContaining("does not exist");
       await()
