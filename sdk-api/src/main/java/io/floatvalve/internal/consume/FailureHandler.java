@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  */
 final class FailureHandler {
-  private static final int REPORTED_TRIES = 5;
+  private static final int LASTING_FAILURE_TRIES = 5;
   private static final long REPORT_EVERY_NANOS = 10_000_000_000L;
   private static final long REFUSAL_NANOS = 10_000_000_000L;
   private static final long RETRY_NANOS = 1_000_000_000L;
@@ -255,7 +255,11 @@ final class FailureHandler {
 
   private void publishCopyLater(InboundDelivery d, CopyDetails copy, int tries, String failure) {
     engine.statistics().countFailedCopy();
-    if (tries == REPORTED_TRIES && System.nanoTime() - reportedNanos >= REPORT_EVERY_NANOS) {
+    if (tries >= LASTING_FAILURE_TRIES && engine.isClosing()) {
+      retryLocally(d, 0); // requeues the message, so that close() need not wait for its timeout
+      return;
+    }
+    if (tries == LASTING_FAILURE_TRIES && System.nanoTime() - reportedNanos >= REPORT_EVERY_NANOS) {
       reportedNanos = System.nanoTime();
       engine.report(
           Event.Type.STALLED,

@@ -113,6 +113,19 @@ final class ConsumerStopTest extends ConsumerFixture {
   }
 
   @Test
+  void close_requeuesAMessageWhoseDeadLetterIsRefused() {
+    broker.copyFailure = "the dead letters are full";
+    consumer().deadLetter("dead").start(delivery -> delivery.deadLetter("bad"));
+    broker.publish(1);
+    await().atMost(LIMIT).until(() -> !broker.copies().isEmpty());
+
+    assertThat(messaging.close(LIMIT)).isTrue();
+
+    assertThat(broker.acked()).isEmpty();
+    assertThat(broker.backlog()).isOne();
+  }
+
+  @Test
   void close_requeuesMessagesOfABusyKey() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
     consumer()
