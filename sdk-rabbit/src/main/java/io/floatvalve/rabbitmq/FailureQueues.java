@@ -61,6 +61,17 @@ final class FailureQueues {
     return properties.type() == QueueType.CLASSIC ? QueueType.CLASSIC : QueueType.QUORUM;
   }
 
+  /**
+   * A stream keeps its messages. A retry queue would outlive a queue that deletes itself, and with
+   * an expiry of its own it could vanish first. An expiring quorum queue needs one all the same,
+   * because long waits in the process use up its delivery limit.
+   */
+  boolean needsRetryQueue() {
+    return properties.type() != QueueType.STREAM
+        && properties.autoDelete() != QueueProperties.Answer.YES
+        && !(type() == QueueType.CLASSIC && properties.arguments().containsKey(EXPIRES));
+  }
+
   /** Returns the consumed queue if retries may return to it, otherwise null. */
   @Nullable String sourceForRetries() {
     boolean queue = properties.type() == QueueType.CLASSIC || properties.type() == QueueType.QUORUM;
@@ -70,7 +81,7 @@ final class FailureQueues {
   /** Never creates the consumed queue, which belongs to the application. */
   void createIfMissing(AmqpConnection connection, String queue) throws IOException {
     if (!queue.equals(source) && !Declarations.exists(connection, queue)) {
-      connection.onNewChannel(c -> c.queueDeclare(queue, true, false, false, arguments(queue)));
+      connection.onNewChannel(c -> c.queueDeclare(queue, true, false, false, arguments()));
     }
   }
 
@@ -83,7 +94,7 @@ final class FailureQueues {
     createIfMissing(connection, queue);
   }
 
-  private Map<String, Object> arguments(String queue) {
+  private Map<String, Object> arguments() {
     Map<String, Object> arguments = new HashMap<>();
     // By default, a full queue drops its oldest messages. With this argument, it refuses new
     // messages instead.
@@ -94,10 +105,6 @@ final class FailureQueues {
       arguments.put("x-queue-type", "quorum");
       arguments.put("x-delivery-limit", DELIVERY_LIMIT);
     }
-    Object expires = properties.arguments().get(EXPIRES);
-    if (expires != null && queue.equals(settings.retryQueueOf(source))) {
-      arguments.put(EXPIRES, expires);
-    }
     return arguments;
   }
 
@@ -105,10 +112,9 @@ final class FailureQueues {
   RetryQueue inspectRetryQueue(AmqpConnection connection) throws IOException {
     String name = settings.retryQueueOf(source);
     if (connection
-        .refusalOf(c -> c.queueDeclare(name, true, false, false, arguments(name)))
+        .refusalOf(c -> c.queueDeclare(name, true, false, false, arguments()))
         .isEmpty()) {
-      return new RetryQueue(
-          name, type(), RetryQueue.Owner.FLOATVALVE, arguments(name).containsKey(EXPIRES));
+      return new RetryQueue(name, type(), RetryQueue.Owner.FLOATVALVE, false);
     }
     QueueProperties found = QueueProperties.ask(connection, name);
     return new RetryQueue(

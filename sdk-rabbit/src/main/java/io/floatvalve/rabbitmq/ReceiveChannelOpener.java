@@ -99,7 +99,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               consumed, DeliveryLimit.ask(openConnection, queue, properties), policies);
       FailureQueues queues = new FailureQueues(queue, properties, settings);
       CopySender deadLetters = deadLetters(openConnection, queues);
-      boolean usesRetryQueue = usesRetryQueue(openConnection, properties);
+      boolean usesRetryQueue = usesRetryQueue(openConnection, queues);
       WritePermissions permissions =
           new WritePermissions(openConnection, queue, usesRetryQueue, request.deadLetter());
       QueueSubscription source =
@@ -175,10 +175,9 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
 
   /**
    * Returns whether failed messages wait in a retry queue. An ordered consumer has none, because it
-   * would break the order. A stream needs none, because it keeps its messages. The retry queue of
-   * an exclusive or auto-delete queue would outlive it. But one that exists may hold retries.
+   * would break the order. One that is not needed but exists may hold retries.
    */
-  private boolean usesRetryQueue(AmqpConnection openConnection, QueueProperties properties)
+  private boolean usesRetryQueue(AmqpConnection openConnection, FailureQueues queues)
       throws IOException {
     if (request.ordering() != Ordering.NONE || !settings.retryQueues()) {
       return false;
@@ -186,11 +185,8 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     if (settings.retryQueue() != null) {
       return true;
     }
-    boolean needed =
-        properties.type() != QueueType.STREAM
-            && properties.autoDelete() != QueueProperties.Answer.YES;
     return (declared == null || !declared.isAutoDelete())
-        && (needed || isVisible(openConnection, settings.retryQueueOf(queue)));
+        && (queues.needsRetryQueue() || isVisible(openConnection, settings.retryQueueOf(queue)));
   }
 
   /** From 4.2.6 on, the broker refuses the question if the user has no permission on the queue. */

@@ -137,9 +137,6 @@ class RabbitMessagingTest {
         QueueProperties.of(source).type() == QueueType.CLASSIC
             ? RabbitQueue.classic(retryQueue)
             : RabbitQueue.quorum(retryQueue).argument("x-delivery-limit", 1_000_000);
-    if (source.arguments().get("x-expires") instanceof Number expires) {
-      expected = expected.argument("x-expires", expires);
-    }
     try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
       messaging.consumer(source.name()).start(delivery -> {});
       // The broker refuses this declaration if the existing queue has other arguments.

@@ -200,14 +200,15 @@ class RetryPoliciesTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"classic", "quorum"})
-  void retryQueue_expiresLikeItsSource(String type) throws Exception {
-    String queue = fixture.queue(type, Map.of("x-expires", 600_000));
+  @Test
+  void expiringClassicQueue_retriesWithoutARetryQueue() throws Exception {
+    String queue = fixture.queue("classic", Map.of("x-expires", 600_000));
+    fixture.publish(queue, 0, 10);
     failOnce(consumer(queue), SHORT);
-    assertThatThrownBy(() -> fixture.declare(queue + ".retry", type, Map.of()))
+    awaitRetried(10);
+    assertThatThrownBy(() -> fixture.ready(queue + ".retry"))
         .rootCause()
-        .hasMessageContainingAll("x-expires", "600000");
+        .hasMessageContaining("NOT_FOUND");
   }
 
   @Test
@@ -420,8 +421,9 @@ class RetryPoliciesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "quorum"})
-  void retriesOfAnExpiringQueue_returnToItAtClose_andKeepTheirDelay(String type) throws Exception {
-    String queue = fixture.queue(type, Map.of("x-expires", 600_000));
+  void retriesInAnExpiringQueue_returnAtClose_andKeepTheirDelay(String type) throws Exception {
+    String queue = fixture.queue(type);
+    fixture.declare(queue + ".retry", type, Map.of("x-expires", 600_000));
     fixture.publish(queue, 0, 20);
     MessageConsumer first = failOnce(consumer(queue), LONG);
     awaitCopies(20);
