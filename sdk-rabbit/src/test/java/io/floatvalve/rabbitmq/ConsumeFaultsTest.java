@@ -26,6 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consumers recover from failures of the broker, the network and the queue. */
@@ -146,17 +147,19 @@ class ConsumeFaultsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"classic", "quorum"})
-  void consumer_resumesWhenItsDeletedQueueIsCreatedAgain(String type) throws Exception {
+  @CsvSource({"classic,true", "classic,false", "quorum,true", "quorum,false"})
+  void consumer_resumesWhenItsDeletedQueueIsCreatedAgain(String type, boolean adaptive)
+      throws Exception {
     String queue = fixture.queue(type);
     fixture.publish(queue, 0, 10);
     Set<Integer> seen = ConcurrentHashMap.newKeySet();
 
+    var builder = fixture.messaging.consumer(queue);
+    // If a change of the prefetch meets the deletion, RabbitMQ 4 can answer with a bare 541.
+    String reason = adaptive ? "" : "was deleted";
+
     try (MessageConsumer consumer =
-        fixture
-            .messaging
-            .consumer(queue)
-            .prefetch(1) // a change of the prefetch would race with the deletion
+        (adaptive ? builder : builder.prefetch(1))
             .start(
                 delivery -> {
                   seen.add(number(delivery));
@@ -167,7 +170,7 @@ class ConsumeFaultsTest {
           .atMost(TIMEOUT)
           .untilAsserted(
               () ->
-                  assertThat(fixture.reported(Event.Type.CONNECTION_LOST, "was deleted"))
+                  assertThat(fixture.reported(Event.Type.CONNECTION_LOST, reason))
                       .as(() -> fixture.events + "\n" + fixture.messaging.explain())
                       .isTrue());
       await().atMost(TIMEOUT).until(() -> fixture.reported(Event.Type.REFUSED_BY_BROKER, "404"));
