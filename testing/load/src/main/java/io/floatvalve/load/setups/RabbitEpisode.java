@@ -17,6 +17,7 @@ import io.floatvalve.rabbitmq.RabbitQueue;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -51,6 +52,7 @@ final class RabbitEpisode {
   private final List<Step> steps = new ArrayList<>();
   private final Interruptions interruptions = new Interruptions();
 
+  private @Nullable RabbitControl control;
   private @Nullable Messaging application;
   private ExecutorService poller = Executors.newSingleThreadExecutor();
 
@@ -87,6 +89,10 @@ final class RabbitEpisode {
       require("subscribe", () -> !tap.methods("basic.consume-ok").isEmpty());
       if (plainConsumer) {
         plain.consumeBeside();
+      } else if (workload.keys() > 0
+          && setup.deliveryLimit() != null
+          && setup.consumerTimeout() != null) {
+        control = plain.startControl(workload, setup);
       }
       play(consumer, producer.publisher(SOURCE).open());
       long closing = System.nanoTime();
@@ -99,7 +105,7 @@ final class RabbitEpisode {
       if (plain.hasLostItsDeadLetters()) {
         excuseDeadLetters(numbers(plain.drops()));
       }
-      judge(plain.drops());
+      judge(plain);
     } finally {
       stop();
     }
@@ -119,17 +125,23 @@ final class RabbitEpisode {
         long from = System.nanoTime();
         consumer = interrupt(consumer, steps.get(i));
         interruptions.add(steps.get(i).kind(), from, System.nanoTime());
+        if (control != null && steps.get(i).kind() != PAUSE) {
+          control.restart();
+        }
       }
     }
   }
 
-  private void publish(Publisher<byte[]> publisher, int from, int to) {
+  private void publish(Publisher<byte[]> publisher, int from, int to) throws IOException {
     Map<Integer, CompletableFuture<PublishOutcome>> outcomes = new TreeMap<>();
     for (int number = from; number < to; number++) {
       Message.Builder message =
           Message.builder(Ledger.payload(number))
               .messageId(Integer.toString(number))
               .headers(Ledger.headers(number));
+      if (control != null) {
+        control.publish(number);
+      }
       outcomes.put(number, publisher.publishAsync(message.build()));
     }
     outcomes.forEach(
@@ -184,7 +196,10 @@ final class RabbitEpisode {
     return workload.start(started, poller);
   }
 
-  private void stop() throws InterruptedException {
+  private void stop() throws IOException, InterruptedException {
+    if (control != null) {
+      control.stop();
+    }
     poller.shutdown();
     require("return from poll", poller::isTerminated);
     if (application != null) {
@@ -200,15 +215,21 @@ final class RabbitEpisode {
         .forEach(number -> ledger.excuse(number, DEAD + " expired like that of a plain client"));
   }
 
-  private void judge(List<RabbitDrop> drops) {
+  private void judge(RabbitPlainClient plain) {
     tap.events(RabbitDeliveries::isConsumerTimeout)
         .forEach(frame -> ledger.count("consumer timeouts"));
     RabbitDeliveries deliveries = new RabbitDeliveries(tap.events(), interruptions);
     Map<Integer, String> causes = new HashMap<>();
-    for (RabbitDrop drop : drops) {
+    for (RabbitDrop drop : plain.drops()) {
       List<RabbitDeliveries.End> ends = deliveries.ends(drop.queue(), drop.number(), drop.nanos());
       String what = drop.reason() + " in " + drop.queue();
       String excuse = drop.excuse(ends, setup, interruptions);
+      if (excuse == null
+          && !ends.contains(RabbitDeliveries.End.REQUEUED)
+          && drop.queue().equals(SOURCE)
+          && plain.hasLostToo(drop)) {
+        excuse = "like the same message of a plain client";
+      }
       if (excuse == null) {
         causes.put(drop.number(), what + " after the deliveries " + ends);
       } else {

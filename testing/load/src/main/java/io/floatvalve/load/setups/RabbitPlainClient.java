@@ -98,7 +98,21 @@ final class RabbitPlainClient implements AutoCloseable {
   }
 
   List<RabbitDrop> drops() {
-    return List.copyOf(drops);
+    return drops.stream().filter(drop -> !drop.queue().equals(RabbitControl.QUEUE)).toList();
+  }
+
+  RabbitControl startControl(RabbitWorkload workload, RabbitSetup setup) throws IOException {
+    return new RabbitControl(connection, workload, setup, ledger);
+  }
+
+  /** Returns whether the control has lost the same message for the same reason. */
+  boolean hasLostToo(RabbitDrop ours) {
+    return drops.stream()
+        .anyMatch(
+            drop ->
+                drop.queue().equals(RabbitControl.QUEUE)
+                    && drop.number() == ours.number()
+                    && drop.reason().equals(ours.reason()));
   }
 
   /** Starts a consumer of the source that never fails. */

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -73,6 +74,43 @@ final class RabbitWorkload {
     return failures.length;
   }
 
+  /** Returns 0 for a consumer without an order. */
+  int keys() {
+    return switch (kind) {
+      case ORDERED -> 1;
+      case ORDERED_BY -> 7;
+      default -> 0;
+    };
+  }
+
+  /**
+   * To look behind blocked keys, a plain client keeps amqp-client's default: 0, without a limit.
+   */
+  int plainPrefetch() {
+    return Objects.requireNonNullElse(prefetch, keys() > 1 ? 0 : 1);
+  }
+
+  /**
+   * Makes all attempts, with a separate count of {@code calls}. Returns false for a dead letter.
+   */
+  boolean handlePlainly(int number, AtomicIntegerArray calls) throws InterruptedException {
+    for (int attempt = 1; ; attempt++) {
+      int earlier = calls.getAndIncrement(number);
+      TimeUnit.MILLISECONDS.sleep(isSlow(number, earlier) ? SLOW_MILLIS : 0);
+      if (earlier >= failures[number]) {
+        return true;
+      }
+      if (maxAttempts != null && attempt == maxAttempts) {
+        return false;
+      }
+      TimeUnit.MILLISECONDS.sleep(retryDelay.toMillis());
+    }
+  }
+
+  private boolean isSlow(int number, int earlierCalls) {
+    return slow == Slow.RETRIES ? earlierCalls > 0 : slow == Slow.FEW && number % 10 == 9;
+  }
+
   boolean wasCalled() {
     return IntStream.range(0, messages()).anyMatch(number -> attempts.get(number) > 0);
   }
@@ -93,7 +131,9 @@ final class RabbitWorkload {
       case PLAIN -> builder.start(this::handle);
       case ORDERED -> builder.ordered().start(this::handle);
       case ORDERED_BY ->
-          builder.orderedBy(each -> "key " + Ledger.number(each.payload()) % 7).start(this::handle);
+          builder
+              .orderedBy(each -> "key " + Ledger.number(each.payload()) % keys())
+              .start(this::handle);
       case BATCH -> builder.startBatch(8, Duration.ofMillis(100), this::handleBatch);
       case PULL -> {
         PullConsumer<byte[]> consumer = builder.pull();
@@ -133,7 +173,7 @@ final class RabbitWorkload {
       int number = Ledger.number(delivery.value());
       int earlier = attempts.getAndIncrement(number);
       fails |= earlier < failures[number];
-      takesLong |= slow == Slow.RETRIES ? earlier > 0 : slow == Slow.FEW && number % 10 == 9;
+      takesLong |= isSlow(number, earlier);
     }
     TimeUnit.MILLISECONDS.sleep(takesLong ? SLOW_MILLIS : 0);
     if (fails) {
