@@ -12,6 +12,7 @@ import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
@@ -144,6 +145,27 @@ class ConsumerTimeoutTest {
       await().atMost(TIMEOUT).until(() -> managed.reported(Event.Type.STALLED, "a limit of 9"));
       await().atMost(TIMEOUT).until(() -> managed.ready(queue) == 50);
     }
+  }
+
+  @Test
+  void messagesThatOnlyWait_meetOneTimeout() throws Exception {
+    String queue = fixture.queue("quorum");
+    fixture.publish(queue, 0, 50);
+    try (PullConsumer<byte[]> consumer = fixture.messaging.consumer(queue).pull()) {
+      ConsumerFixture.next(consumer).ack();
+      await().atMost(TIMEOUT).until(() -> reconnects() >= 3);
+    }
+    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) >= 49);
+
+    // Each later channel has received one message for the next poll.
+    assertThat(fixture.receiveAll(queue))
+        .map(each -> each.getProps().getHeaders())
+        .filteredOn(
+            headers ->
+                headers != null
+                    && headers.get("x-delivery-count") instanceof Number count
+                    && count.intValue() > 1)
+        .hasSizeLessThan(25);
   }
 
   @Test

@@ -12,12 +12,14 @@ import com.rabbitmq.client.DefaultConsumer;
 import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -101,6 +103,27 @@ class ResubscriptionTest {
     } finally {
       release.countDown();
     }
+  }
+
+  @Test
+  void oftenRequeuedMessages_areReceivedOnDemand_andNewOnesInAdvance() throws Exception {
+    String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 20));
+    fixture.publish(queue, 0, 80);
+    requeueFirst(queue, 50);
+    requeueFirst(queue, 50);
+    PullConsumer<byte[]> consumer = fixture.messaging.consumer(queue).pull();
+
+    for (int i = 0; i < 5; i++) {
+      handled.add(number(ConsumerFixture.next(consumer)));
+    }
+    assertThat(fixture.ready(queue)).isGreaterThan(55);
+
+    while (handled.size() < 51) {
+      Delivery<byte[]> next = ConsumerFixture.next(consumer);
+      handled.add(number(next));
+      next.ack();
+    }
+    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 0);
   }
 
   @Test

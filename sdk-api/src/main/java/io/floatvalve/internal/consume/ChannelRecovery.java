@@ -256,8 +256,9 @@ final class ChannelRecovery {
 
   /** Returns false if the channel needs no replacement. */
   private boolean stopUsing(ConsumerChannel lost) {
+    boolean timedOut = lost.link().hasTimedOut();
     boolean unsubscribes =
-        (lost.link().hasTimedOut() || lost.link().nearDeliveryLimit() != null)
+        (timedOut || lost.link().nearDeliveryLimit() != null)
             && lost.link().staysUnsubscribedInPause();
     engine.lock.lock();
     try {
@@ -266,6 +267,9 @@ final class ChannelRecovery {
       }
       current = null;
       staysUnsubscribed |= unsubscribes && engine.isPaused();
+      if (timedOut) {
+        engine.prefetch().channelTimedOut(lost);
+      }
       earlierAttempts.remember(engine.unsettled(), System.nanoTime());
       engine.settler().settleAllAsLost();
     } finally {

@@ -4,7 +4,9 @@ import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.flow.CarefulStart;
 import io.floatvalve.internal.flow.PrefetchRule;
+import io.floatvalve.internal.flow.RedeliveryLimit;
 import io.floatvalve.internal.rate.RateLimits;
+import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink.Observation;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import java.time.Duration;
@@ -28,6 +30,7 @@ final class PrefetchController {
   private final UnsettledDeliveries unsettled;
   private final PrefetchRule rule;
   private final CarefulStart carefulStart;
+  private final RedeliveryLimit redeliveries = new RedeliveryLimit();
   private final PrefetchUpdater updater;
   private final Set<String> partitions = new HashSet<>();
 
@@ -64,12 +67,26 @@ final class PrefetchController {
 
   void channelOpened(ConsumerChannel channel) {
     assert engine.lock.isHeldByCurrentThread();
-    // The broker could exceed a fixed prefetch by one message when the careful start ends.
-    carefulStart.setActive(
-        channel.first
-            && !isFixed()
-            && channel.link().traits().resizable()
-            && channel.link().limitsDeliveries());
+    carefulStart.setActive(channel.first && canSpareDeliveries(channel));
+  }
+
+  void channelTimedOut(ConsumerChannel channel) {
+    assert engine.lock.isHeldByCurrentThread();
+    if (canSpareDeliveries(channel)) {
+      limitRedeliveries();
+    }
+  }
+
+  /** The broker could exceed a fixed prefetch when a lower limit ends. */
+  private boolean canSpareDeliveries(ConsumerChannel channel) {
+    return !isFixed() && channel.link().traits().resizable() && channel.link().limitsDeliveries();
+  }
+
+  /** An ordered consumer must receive all requeued messages, or the queue changes their order. */
+  private void limitRedeliveries() {
+    if (settings.ordering() == Ordering.NONE) {
+      redeliveries.start(engine.isPullConsumer() ? 1 : settings.maxInHandlers());
+    }
   }
 
   int current() {
@@ -120,7 +137,9 @@ final class PrefetchController {
     if (carefulStart.isActive()) {
       return 1;
     }
-    return isFixed() ? settings.prefetch() + unsettled.count(Stage.DELAYED) : Integer.MAX_VALUE;
+    return isFixed()
+        ? settings.prefetch() + unsettled.count(Stage.DELAYED)
+        : redeliveries.unacknowledged(unsettled.failed());
   }
 
   /** Records a partition that has a rate limit of its own. */
@@ -151,6 +170,13 @@ final class PrefetchController {
     rule.received(now, size, buffered);
     if (carefulStart.isActive() && message.attempts() == 0) {
       carefulStart.received(message.deliveryCount());
+      if (carefulStart.isActive()) {
+        limitRedeliveries(); // outlasts the careful start
+      }
+      changed = true;
+    }
+    if (redeliveries.isActive() && message.attempts() == 0 && !message.redelivered()) {
+      redeliveries.end(); // the queue sends requeued messages first
       changed = true;
     }
   }
@@ -163,6 +189,10 @@ final class PrefetchController {
     rule.starved(now, Math.max(1, all - unsettled.count(Stage.HANDLING)), all, blocked);
     if (carefulStart.isActive() && engine.isPullConsumer() && unsettled.unacknowledged() > 0) {
       carefulStart.setActive(false);
+      changed = true;
+    }
+    if (redeliveries.isActive()) {
+      redeliveries.wantsMoreThan(unsettled.count(Stage.HANDLING));
       changed = true;
     }
     updateIfMoreAreWanted();
