@@ -9,6 +9,7 @@
   <description>Services that move one queue to Floatvalve, with the library versions of a Spring Boot release.</description>
   <modules>
     <module>boot-3</module>
+    <module>boot-4</module>
   </modules>
   <properties>
     <!-- -Dspring-boot.version=... runs a module with another release. -->

@@ -1,0 +1,14 @@
+package shop;
+
+import org.springframework.amqp.support.converter.JacksonJsonMessageConverter;
+import org.springframework.amqp.support.converter.MessageConverter;
+import org.springframework.context.annotation.Bean;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Lets spring-rabbit use the mapper of Spring Boot 4. */
+class JsonConverter {
+  @Bean
+  MessageConverter converter(JsonMapper mapper) {
+    return new JacksonJsonMessageConverter(mapper, "shop");
+  }
+}
