@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.floatvalve.Codec;
 import io.floatvalve.jackson.JsonCodec;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.rabbitmq.RabbitQueue;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
+import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.amqp.support.converter.JacksonJsonMessageConverter;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.ParameterizedTypeReference;
@@ -113,6 +115,30 @@ final class SpringRequestReplyTest {
       assertThat(handled).containsExactly(1, 2, 3);
     } finally {
       spring.close();
+    }
+  }
+
+  @Test
+  void springTemplate_getsItsReplyThroughAnExchange() {
+    messaging.declare(RabbitQueue.classic("answers"));
+    messaging.bind("answers", "amq.direct", "quoted");
+    messaging
+        .consumer(QUEUE, Codec.text())
+        .startReplying(Codec.text(), request -> "re " + request.value());
+    var connections = new CachingConnectionFactory(URI.create(node.uri()));
+    var template = new RabbitTemplate(connections);
+    template.setReplyAddress("amq.direct/quoted");
+    template.setReplyTimeout(LIMIT.toMillis());
+    var answers = new SimpleMessageListenerContainer(connections);
+    answers.setQueueNames("answers");
+    answers.setMessageListener(template);
+    try {
+      answers.start();
+      assertThat(template.convertSendAndReceive(QUEUE, "tea")).isEqualTo("re tea");
+    } finally {
+      answers.stop();
+      connections.destroy();
+      messaging.deleteQueue("answers");
     }
   }
 

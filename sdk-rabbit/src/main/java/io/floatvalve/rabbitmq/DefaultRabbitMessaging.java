@@ -165,13 +165,15 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
 
   @Override
   public <T> RabbitConsumerBuilder<T> consumer(String queue, Codec<T> codec) {
+    String replies = queue + ".replies";
     return new QueueConsumerBuilder<>(
         consumers(),
         queue(queue),
         codec,
         interceptor(),
         broker.declarations().find(queue),
-        broadcastPublisher("", "", Codec.bytes()).name(queue + ".replies"));
+        broadcastPublisher("", "", Codec.bytes()).name(replies),
+        exchange -> exchangePublisher(exchange, "", Codec.bytes()).name(replies).open());
   }
 
   @Override

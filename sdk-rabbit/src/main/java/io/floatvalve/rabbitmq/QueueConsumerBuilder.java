@@ -3,12 +3,14 @@ package io.floatvalve.rabbitmq;
 import io.floatvalve.Codec;
 import io.floatvalve.Interceptor;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.consume.AbstractConsumerBuilder;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.spi.Address;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The settings of a consumer on RabbitMQ. */
@@ -16,6 +18,7 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
     implements RabbitConsumerBuilder<T> {
   private final @Nullable RabbitQueue declared;
   private final PublisherBuilder<byte[]> replies;
+  private final Function<String, Publisher<byte[]>> replyExchanges;
   private int priority;
   private boolean exclusive;
   private @Nullable StreamOffset streamOffset;
@@ -28,17 +31,20 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
       Codec<T> codec,
       @Nullable Interceptor interceptor,
       @Nullable RabbitQueue declared,
-      PublisherBuilder<byte[]> replies) {
+      PublisherBuilder<byte[]> replies,
+      Function<String, Publisher<byte[]>> replyExchanges) {
     super(side, queue, codec, interceptor);
     this.declared = declared;
     this.replies = replies;
+    this.replyExchanges = replyExchanges;
   }
 
   @Override
   public <R> MessageConsumer startReplying(Codec<R> replyCodec, ReplyHandler<T, R> handler) {
     Objects.requireNonNull(replyCodec, "replyCodec");
     Objects.requireNonNull(handler, "handler");
-    return new Replier<>(this, replies.open(), replyCodec, handler);
+    return new Replier<>(
+        this, replies.open(), new ReplyExchanges(replyExchanges), replyCodec, handler);
   }
 
   @Override

@@ -66,9 +66,9 @@ public interface RabbitConsumerBuilder<T> extends ConsumerBuilder<T> {
   RabbitConsumerBuilder<T> streamOffset(Instant time);
 
   /**
-   * Like {@link #start}, and sends what the handler returns to the queue in the {@code replyTo} of
-   * the request, if it has one. The request is acknowledged afterwards, even if the reply cannot be
-   * encoded or delivered.
+   * Like {@link #start}, and sends what the handler returns to the queue or {@code
+   * exchange/routingKey} in the {@code replyTo} of the request, if it has one. The request is
+   * acknowledged afterwards, even if the reply cannot be encoded or delivered.
    */
   default <R> MessageConsumer startReplying(Codec<R> replyCodec, ReplyHandler<T, R> handler) {
     throw new UnsupportedOperationException("startReplying");

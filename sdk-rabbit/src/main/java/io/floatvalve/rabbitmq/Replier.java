@@ -18,6 +18,7 @@ final class Replier<T, R> implements MessageConsumer {
   private static final Logger LOG = LoggerFactory.getLogger(Replier.class);
 
   private final Publisher<byte[]> replies;
+  private final ReplyExchanges exchanges;
   private final Codec<R> codec;
   private final ReplyHandler<T, R> handler;
   private final MessageConsumer consumer;
@@ -29,15 +30,17 @@ final class Replier<T, R> implements MessageConsumer {
   Replier(
       ConsumerBuilder<T> requests,
       Publisher<byte[]> replies,
+      ReplyExchanges exchanges,
       Codec<R> codec,
       ReplyHandler<T, R> handler) {
     this.replies = replies;
+    this.exchanges = exchanges;
     this.codec = codec;
     this.handler = handler;
     try {
       this.consumer = requests.start(this::answer);
     } catch (RuntimeException e) {
-      replies.close();
+      closePublishers();
       throw e;
     }
   }
@@ -52,7 +55,7 @@ final class Replier<T, R> implements MessageConsumer {
       }
     } finally {
       if (running.decrementAndGet() == 0 && closed) {
-        replies.close();
+        closePublishers();
       }
     }
   }
@@ -61,8 +64,13 @@ final class Replier<T, R> implements MessageConsumer {
   private void send(R reply, String replyTo, Message request) {
     String id = request.correlationId() == null ? request.messageId() : request.correlationId();
     try {
-      replies.publish(
-          codec.encode(reply).toBuilder().routingKey(replyTo).correlationId(id).build());
+      Message message =
+          codec.encode(reply).toBuilder().routingKey(replyTo).correlationId(id).build();
+      if (ReplyExchanges.mayNameExchange(replyTo)) {
+        exchanges.send(message, replyTo);
+      } else {
+        replies.publish(message);
+      }
     } catch (Throwable e) {
       LOG.warn(
           "{}: the reply to '{}' may be lost, and its request is not handled again: {}",
@@ -70,6 +78,11 @@ final class Replier<T, R> implements MessageConsumer {
           Printable.text(replyTo),
           Printable.describe(e));
     }
+  }
+
+  private void closePublishers() {
+    exchanges.close();
+    replies.close();
   }
 
   @Override
@@ -92,7 +105,7 @@ final class Replier<T, R> implements MessageConsumer {
     consumer.close();
     closed = true;
     if (running.get() == 0) {
-      replies.close();
+      closePublishers();
     }
   }
 }

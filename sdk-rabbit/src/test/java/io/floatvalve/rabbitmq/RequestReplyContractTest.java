@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.AMQP;
 import io.floatvalve.Codec;
+import io.floatvalve.Health;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.MessagingException;
 import io.floatvalve.rabbitmq.RequestException.Reason;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -305,6 +307,67 @@ class RequestReplyContractTest extends TopologyFixture {
     messaging.publisher(queue, Codec.text()).open().publish("a", m -> m.replyTo(queue + ".left"));
 
     assertHandledOnce();
+  }
+
+  private String declareReplyExchange() throws Exception {
+    String replies = queue + ".out";
+    messaging.declare(RabbitQueue.classic(replies));
+    broker.withChannel(c -> c.exchangeDeclare(exchange, "direct"));
+    broker.withChannel(c -> c.queueBind(replies, exchange, "a/b"));
+    return replies;
+  }
+
+  private void ask(String replyTo) {
+    try (var requests = messaging.publisher(queue, Codec.text()).open()) {
+      requests.publish("a", m -> m.replyTo(replyTo).correlationId(replyTo));
+    }
+  }
+
+  private void assertReplyArrives(String replyTo, String replies) {
+    ask(replyTo);
+    var reply =
+        await()
+            .atMost(TIMEOUT)
+            .until(() -> broker.withChannel(c -> c.basicGet(replies, true)), Objects::nonNull);
+    assertThat(text(reply.getBody())).isEqualTo("re a");
+    assertThat(reply.getProps().getCorrelationId()).isEqualTo(replyTo);
+  }
+
+  @Test
+  void replyToWithASlash_reachesItsExchangeOrQueue() throws Exception {
+    String replies = declareReplyExchange();
+    echo();
+
+    assertReplyArrives(exchange + "/a/b", replies);
+    assertReplyArrives("/" + replies, replies);
+    for (String name : new String[] {exchange + "/unbound", queue + "/a", queue + "/b"}) {
+      messaging.declare(RabbitQueue.classic(name));
+      assertReplyArrives(name, name);
+    }
+  }
+
+  @Test
+  void missingReplyExchange_isHandledOnceAndUsedLater() throws Exception {
+    echo();
+    ask(exchange + "/a/b");
+    assertHandledOnce();
+
+    assertReplyArrives(exchange + "/a/b", declareReplyExchange());
+  }
+
+  @Test
+  @Tag("slow")
+  void deletedReplyExchange_doesNotKeepTheServiceDown() throws Exception {
+    echo();
+    assertReplyArrives(exchange + "/a/b", declareReplyExchange());
+    assertHandledOnce();
+
+    duringOutage(c -> c.exchangeDelete(exchange));
+
+    await().atMost(TIMEOUT).until(() -> Readings.count(messaging, "publisher.reconnects") > 0);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> messaging.health().status() != Health.Status.DOWN);
   }
 
   @Test
