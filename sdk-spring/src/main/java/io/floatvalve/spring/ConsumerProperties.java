@@ -11,6 +11,29 @@ import org.springframework.util.unit.DataSize;
 
 /**
  * The properties {@code floatvalve.consumers.NAME.*}. Null and false keep what the code has set.
+ *
+ * <p>Spring Boot's metadata file can only name the type of a map's values, so the descriptions for
+ * IDEs are here.
+ *
+ * @param subscription Name of the subscription. Pulsar needs one.
+ * @param concurrency How many handlers run at the same time. The default is 16.
+ * @param prefetch Fixed limit on unacknowledged messages. By default, it adapts to the handlers.
+ * @param memoryLimit Limit for the payloads that wait for a handler. The default is 32MB.
+ * @param ordered Whether all messages are handled one after the other.
+ * @param orderedByKey Whether messages with the same key are handled one after the other.
+ * @param retryDelays Delays before the retries of a message. The last one repeats. The default is
+ *     1s,10s,1m,5m.
+ * @param maxAttempts Attempts before a message is dead-lettered or discarded. The default is 5.
+ * @param deadLetter Queue or topic for messages that keep failing.
+ * @param deadLetterExchange Exchange of RabbitMQ for messages that keep failing. It needs
+ *     dead-letter-routing-key.
+ * @param deadLetterRoutingKey Routing key for dead-letter-exchange. It may be empty.
+ * @param discardFailed Whether messages that keep failing are dropped.
+ * @param backOffOn Exception classes that mean an outage, which the consumer waits out without
+ *     using attempts. They are added to those of the code.
+ * @param noRetryOn Exception classes after which a message is given up at once. They are added to
+ *     those of the code.
+ * @param rateLimit Limits for the rate at which messages are handled. By default, there are none.
  */
 record ConsumerProperties(
     @Nullable String subscription,

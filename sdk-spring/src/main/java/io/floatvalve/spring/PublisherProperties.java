@@ -7,7 +7,19 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.unit.DataSize;
 
-/** The properties {@code floatvalve.publishers.NAME.*}. Null keeps what the code has set. */
+/**
+ * The properties {@code floatvalve.publishers.NAME.*}. Null keeps what the code has set.
+ *
+ * @param timeout Longest time from a publish to its outcome. The default is 30s.
+ * @param resendUnconfirmed Whether a message without a confirm is sent again, so that it may be
+ *     stored twice. The default is false.
+ * @param maxInFlight Upper limit for messages that are sent and not yet confirmed. The default is
+ *     10000.
+ * @param memoryLimit Limit for the size of all messages without an outcome. The default is 64MB.
+ * @param blockIfQueueFull Whether a caller waits while the send queue is full. The default is true.
+ * @param rateLimit Limits for the rate at which messages are sent. By default, there are none.
+ * @param typeId Value of the header __TypeId__, by which spring-rabbit chooses a class.
+ */
 record PublisherProperties(
     @Nullable Duration timeout,
     @Nullable Boolean resendUnconfirmed,

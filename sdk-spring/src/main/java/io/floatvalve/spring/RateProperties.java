@@ -5,7 +5,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.unit.DataSize;
 
-/** The properties {@code rate-limit.*} of a consumer or publisher. */
+/**
+ * The properties {@code rate-limit.*} of a consumer or publisher.
+ *
+ * @param messagesPerSecond Highest number of messages in a second.
+ * @param bytesPerSecond Highest size of the messages in a second, such as 5MB.
+ */
 record RateProperties(@Nullable Long messagesPerSecond, @Nullable DataSize bytesPerSecond) {
   RateLimit[] limits() {
     return Stream.concat(

@@ -8,6 +8,8 @@ import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
 import io.floatvalve.test.InMemoryMessaging;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -116,6 +118,17 @@ final class SettingOverridesTest {
         "log",
         7,
         "dead");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      classes = {ConsumerProperties.class, PublisherProperties.class, RateProperties.class})
+  void eachSetting_hasADescriptionForIdes(Class<?> type) throws IOException {
+    String source =
+        Files.readString(Path.of("src/main/java", type.getName().replace('.', '/') + ".java"));
+
+    assertThat(type.getRecordComponents())
+        .allSatisfy(each -> assertThat(source).contains("@param " + each.getName() + " "));
   }
 
   @Test

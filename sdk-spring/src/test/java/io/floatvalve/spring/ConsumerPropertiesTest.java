@@ -1,0 +1,113 @@
+package io.floatvalve.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.time.Duration.ofMinutes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.floatvalve.Codec;
+import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+
+/** Properties of a consumer whose effect shows on a broker. */
+@NeedsRabbit
+final class ConsumerPropertiesTest {
+  private final RabbitNode broker;
+  private final String queue = "orders-" + UUID.randomUUID();
+  private final List<String> handled = new CopyOnWriteArrayList<>();
+
+  ConsumerPropertiesTest(RabbitNode broker) {
+    this.broker = broker;
+  }
+
+  /** Runs a test with the messages a1, a2 and b1 in the queue. The letter is the key. */
+  private void run(List<String> settings, Consumer<RabbitMessaging> test) {
+    new ApplicationContextRunner()
+        .withConfiguration(AutoConfigurations.of(FloatvalveAutoConfiguration.class))
+        .withPropertyValues(
+            "floatvalve.uri=" + broker.uri(), "floatvalve.fail-on-unused-properties=false")
+        .withPropertyValues(
+            settings.stream()
+                .map(each -> "floatvalve.consumers." + queue + "." + each)
+                .toArray(String[]::new))
+        .run(
+            context -> {
+              var messaging = context.getBean(RabbitMessaging.class);
+              messaging.declare(queue);
+              var orders = messaging.publisher(queue, Codec.text()).open();
+              Stream.of("a1", "a2", "b1")
+                  .forEach(each -> orders.publish(each, m -> m.key(each.substring(0, 1))));
+              test.accept(messaging);
+            });
+  }
+
+  private void consume(RabbitMessaging messaging, IntPredicate firstFailsAtAttempt) {
+    messaging
+        .consumer(queue, Codec.text())
+        .start(
+            delivery -> {
+              if (delivery.value().equals("a1") && firstFailsAtAttempt.test(delivery.attempt())) {
+                throw new IOException("planned failure of the handler");
+              }
+              handled.add(delivery.value());
+            });
+  }
+
+  private void assertHandled(String... order) {
+    await().atMost(ofMinutes(1)).until(() -> handled.size() >= order.length);
+    assertThat(handled).containsExactly(order);
+  }
+
+  @Test
+  void ordered_letsNoMessagePassAFailedOne() {
+    run(
+        List.of("ordered=true", "retry-delays=100ms"),
+        messaging -> {
+          consume(messaging, attempt -> attempt < 3);
+          assertHandled("a1", "a2", "b1");
+        });
+  }
+
+  @Test
+  void orderedByKey_letsOnlyOtherKeysPass() {
+    run(
+        List.of("ordered-by-key=true", "retry-delays=100ms"),
+        messaging -> {
+          consume(messaging, attempt -> attempt < 3 || !handled.contains("b1"));
+          assertHandled("b1", "a1", "a2");
+        });
+  }
+
+  @Test
+  void deadLetterExchange_routesWithItsKey() {
+    String dead = queue + ".failed";
+    run(
+        List.of(
+            "dead-letter-exchange=amq.direct", "dead-letter-routing-key=" + dead, "max-attempts=1"),
+        messaging -> {
+          messaging.declare(dead);
+          messaging.bind(dead, "amq.direct", dead);
+          consume(messaging, attempt -> true);
+
+          var letter =
+              await()
+                  .atMost(ofMinutes(1))
+                  .until(
+                      () -> messaging.withChannel(c -> c.basicGet(dead, true)), Objects::nonNull);
+          assertThat(letter.getBody()).asString(UTF_8).isEqualTo("a1");
+          assertThat(letter.getEnvelope().getExchange()).isEqualTo("amq.direct");
+        });
+  }
+}
