@@ -12,8 +12,8 @@
     <module>boot-4</module>
   </modules>
   <properties>
-    <!-- -Dspring-boot.version=... runs a module with another release. -->
-    <spring-boot.version>4.2.0</spring-boot.version>
+    <!-- -Dboot.version=... runs a module with another release. The starter keeps its own. -->
+    <boot.version>4.2.0</boot.version>
     <!-- "amqp" before Spring Boot 4.2. -->
     <rabbit.starter>rabbitmq</rabbit.starter>
     <maven.compiler.release>17</maven.compiler.release>
@@ -29,7 +29,7 @@
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>${spring-boot.version}</version>
+        <version>${boot.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

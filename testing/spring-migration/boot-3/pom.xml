@@ -9,7 +9,7 @@
   <artifactId>floatvalve-testing-spring-boot-3</artifactId>
   <name>Floatvalve testing/spring-migration/boot-3</name>
   <properties>
-    <spring-boot.version>3.5.16</spring-boot.version>
+    <boot.version>3.5.16</boot.version>
     <rabbit.starter>amqp</rabbit.starter>
   </properties>
 </project>

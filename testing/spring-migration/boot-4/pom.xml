@@ -8,28 +8,31 @@
   </parent>
   <artifactId>floatvalve-testing-spring-boot-4</artifactId>
   <name>Floatvalve testing/spring-migration/boot-4</name>
-  <!-- The version of Pulsar's client with which Floatvalve is built. -->
+  <properties>
+    <!-- The version with which Floatvalve is built. -->
+    <pulsar-client.version>4.2.4</pulsar-client.version>
+  </properties>
   <dependencyManagement>
     <dependencies>
       <dependency>
         <groupId>org.apache.pulsar</groupId>
         <artifactId>pulsar-client</artifactId>
-        <version>4.2.4</version>
+        <version>${pulsar-client.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.pulsar</groupId>
         <artifactId>pulsar-client-api</artifactId>
-        <version>4.2.4</version>
+        <version>${pulsar-client.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.pulsar</groupId>
         <artifactId>pulsar-client-admin</artifactId>
-        <version>4.2.4</version>
+        <version>${pulsar-client.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.pulsar</groupId>
         <artifactId>pulsar-client-admin-api</artifactId>
-        <version>4.2.4</version>
+        <version>${pulsar-client.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
