@@ -18,6 +18,7 @@
     <maven.source.skip>true</maven.source.skip>
     <cyclonedx.skip>true</cyclonedx.skip>
     <spring-rabbit.version>4.1.1</spring-rabbit.version>
+    <spring-pulsar.version>2.0.8</spring-pulsar.version>
     <reactor-rabbitmq.version>1.5.6</reactor-rabbitmq.version>
   </properties>
   <dependencies>
@@ -45,6 +46,18 @@
       <groupId>org.springframework.amqp</groupId>
       <artifactId>spring-rabbit</artifactId>
       <version>${spring-rabbit.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.pulsar</groupId>
+      <artifactId>spring-pulsar</artifactId>
+      <version>${spring-pulsar.version}</version>
+      <exclusions>
+        <!-- All libraries use the same version of Pulsar's client. -->
+        <exclusion>
+          <groupId>org.apache.pulsar</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.projectreactor.rabbitmq</groupId>

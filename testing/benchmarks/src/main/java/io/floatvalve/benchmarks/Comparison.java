@@ -12,15 +12,15 @@ import java.util.function.ToDoubleFunction;
  * client with the first one, the reference. The reference is measured twice in each round: the
  * ratio of its two results shows how much results vary on this machine.
  */
-final class Comparison {
+final class Comparison<C> {
   /** The work that is measured with each client. */
   @FunctionalInterface
-  interface Run {
-    Progress with(Client client) throws Exception;
+  interface Run<C> {
+    Progress with(C client) throws Exception;
   }
 
   /** A client and its results, one for each round. */
-  record Entry(String name, Client client, List<Progress> runs) {}
+  record Entry<C>(String name, C client, List<Progress> runs) {}
 
   /**
    * The median of a measured value over all rounds, and how it compares with the reference client.
@@ -36,15 +36,15 @@ final class Comparison {
     }
   }
 
-  private final List<Entry> entries = new ArrayList<>();
+  private final List<Entry<C>> entries = new ArrayList<>();
 
-  Comparison(String reference, Client client) {
+  Comparison(String reference, C client) {
     add(reference, client);
     add(reference + " again", client);
   }
 
-  Comparison add(String name, Client client) {
-    entries.add(new Entry(name, client, new ArrayList<>()));
+  Comparison<C> add(String name, C client) {
+    entries.add(new Entry<>(name, client, new ArrayList<>()));
     return this;
   }
 
@@ -52,14 +52,14 @@ final class Comparison {
    * Measures each client once in each round. The results of an additional first round are ignored,
    * because it is a warm-up.
    */
-  void measureClients(int rounds, Run run) throws Exception {
+  void measureClients(int rounds, Run<C> run) throws Exception {
     for (int round = 0; round <= rounds; round++) {
-      List<Entry> order = new ArrayList<>(entries);
+      List<Entry<C>> order = new ArrayList<>(entries);
       Collections.rotate(order, round);
       if (round % 2 == 1) {
         Collections.reverse(order);
       }
-      for (Entry each : order) {
+      for (Entry<C> each : order) {
         Progress progress = run.with(each.client());
         if (round > 0) {
           each.runs().add(progress);
@@ -68,12 +68,12 @@ final class Comparison {
     }
   }
 
-  List<Entry> entries() {
+  List<Entry<C>> entries() {
     return entries;
   }
 
   /** Returns the median of a measured value, and how it compares with the reference client. */
-  Figure figure(Entry entry, ToDoubleFunction<Progress> figure) {
+  Figure figure(Entry<?> entry, ToDoubleFunction<Progress> figure) {
     List<Progress> reference = entries.get(0).runs();
     double[] values = entry.runs().stream().mapToDouble(figure).sorted().toArray();
     double[] ratios = new double[values.length];
@@ -88,12 +88,12 @@ final class Comparison {
 
   /** Prints the results as a table. */
   void print(String title) {
-    System.out.printf("%n%s%n%-24s %12s %24s %24s%n", title, "", "messages/s", "ratio", "CPU");
-    for (Entry each : entries) {
+    System.out.printf("%n%s%n%-42s %12s %24s %24s%n", title, "", "messages/s", "ratio", "CPU");
+    for (Entry<C> each : entries) {
       Figure rate = figure(each, Progress::messagesPerSecond);
       System.out.printf(
           Locale.ROOT,
-          "%-24s %,12.0f %24s %24s%n",
+          "%-42s %,12.0f %24s %24s%n",
           each.name(),
           rate.median(),
           rate.ratios(),

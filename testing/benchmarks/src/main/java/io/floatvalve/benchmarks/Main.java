@@ -9,7 +9,10 @@ import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -38,6 +41,12 @@ final class Main {
       scope = INHERIT)
   private int rounds = 9;
 
+  @Option(
+      names = "--bulk-millis",
+      description = "The shortest time of a run of bulk publishing.",
+      scope = INHERIT)
+  private int bulkMillis = 1_500;
+
   private int queues;
 
   int messages() {
@@ -62,7 +71,8 @@ final class Main {
               description = "The broker: rabbit, pulsar or both.")
           String broker)
       throws Exception {
-    Report report = new Report(messages, SIZE, rounds);
+    Report report = new Report(messages, SIZE, rounds, bulkMillis);
+    measureBulk(report, broker, Pattern.compile(""));
     if (!broker.equals("pulsar")) {
       measureRabbit(report);
     }
@@ -74,31 +84,71 @@ final class Main {
     return 0;
   }
 
+  @Command(description = "Measures only bulk publishing, and writes no report.")
+  int bulk(
+      @Option(names = "--broker", defaultValue = "both", description = "rabbit, pulsar or both.")
+          String broker,
+      @Option(
+              names = "--filter",
+              defaultValue = "",
+              description = "A regular expression for the titles of the cases.")
+          Pattern filter)
+      throws Exception {
+    measureBulk(new Report(messages, SIZE, rounds, bulkMillis), broker, filter);
+    return 0;
+  }
+
+  private void measureBulk(Report report, String broker, Pattern filter) throws Exception {
+    BulkOptions options = new BulkOptions(rounds, Duration.ofMillis(bulkMillis), filter);
+    if (!broker.equals("pulsar")) {
+      try (RabbitNode node = RabbitNode.start();
+          RabbitBulk bulk = new RabbitBulk(node.uri(), options)) {
+        bulk.measure(report);
+      }
+    }
+    if (!broker.equals("rabbit")) {
+      try (PulsarNode node = startPulsar();
+          PulsarBulk bulk = new PulsarBulk(node, options)) {
+        bulk.measure(report);
+      }
+    }
+  }
+
+  private static PulsarNode startPulsar() {
+    return PulsarNode.start(
+        List.of(),
+        List.of("-Xms1g", "-Xmx1g", "-XX:MaxDirectMemorySize=1g", "-XX:TieredStopAtLevel=4"));
+  }
+
   private void measureRabbit(Report report) throws Exception {
     try (RabbitNode node = RabbitNode.start();
         Client plain = new PlainRabbit(node.uri());
-        Client spring = new SpringRabbit(node.uri());
+        Client spring = new SpringRabbit(node.uri(), false);
+        Client tunedSpring = new SpringRabbit(node.uri(), true);
         Client reactor = new ReactorRabbit(node.uri());
         RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
       Client floatvalve = new FloatvalveClient(messaging);
       for (Report.Case each : Report.Case.values()) {
-        Comparison comparison =
-            new Comparison("amqp-client", plain)
-                .add("spring-rabbit", spring)
-                .add("reactor-rabbitmq", reactor)
-                .add("Floatvalve", floatvalve);
+        Comparison<Client> comparison =
+            new Comparison<Client>("amqp-client", plain).add("spring-rabbit", spring);
+        if (each == Report.Case.CONSUME) {
+          comparison.add("spring-rabbit, tuned", tunedSpring);
+        }
+        comparison.add("reactor-rabbitmq", reactor).add("Floatvalve", floatvalve);
         report.add("RabbitMQ", each, compareClients(comparison, each, plain, messaging::declare));
       }
     }
   }
 
   private void measurePulsar(Report report) throws Exception {
-    try (PulsarNode node = PulsarNode.start();
+    try (PulsarNode node = startPulsar();
+        Client spring = new SpringPulsar(node.serviceUrl());
         Client plain = new PlainPulsar(node.serviceUrl());
         PulsarMessaging messaging = PulsarMessaging.create(node.serviceUrl())) {
       for (Report.Case each : Report.Case.values()) {
-        Comparison comparison =
-            new Comparison("Pulsar's client", plain)
+        Comparison<Client> comparison =
+            new Comparison<Client>("Pulsar's client", plain)
+                .add("spring-pulsar", spring)
                 .add("Floatvalve", new FloatvalveClient(messaging));
         Consumer<String> declare =
             topic -> messaging.declareSubscription(topic, Client.SUBSCRIPTION);
@@ -107,8 +157,8 @@ final class Main {
     }
   }
 
-  private Comparison compareClients(
-      Comparison comparison, Report.Case what, Client plain, Consumer<String> declare)
+  private Comparison<Client> compareClients(
+      Comparison<Client> comparison, Report.Case what, Client plain, Consumer<String> declare)
       throws Exception {
     int measured = what == Report.Case.LATENCY ? Math.min(rounds, 3) : rounds;
     comparison.measureClients(measured, client -> run(client, what, plain, declare));
@@ -162,8 +212,8 @@ final class Main {
     try (RabbitNode node = RabbitNode.start();
         Client plain = new PlainRabbit(node.uri());
         Messaging messaging = RabbitMessaging.create(node.uri())) {
-      Comparison comparison =
-          new Comparison(
+      Comparison<Client> comparison =
+          new Comparison<Client>(
               "prefetch " + fixed[0], new HandlerClient(messaging, fixed[0], handlerMillis));
       for (int i = 1; i < fixed.length; i++) {
         comparison.add(

@@ -3,6 +3,7 @@ package io.floatvalve.benchmarks;
 import com.sun.management.OperatingSystemMXBean;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -33,6 +34,7 @@ final class Progress {
 
   private final int total;
   private final int rate;
+  private int measured;
   private final long start = System.nanoTime();
   private final AtomicInteger done = new AtomicInteger();
   private final CountDownLatch complete = new CountDownLatch(1);
@@ -49,6 +51,15 @@ final class Progress {
   Progress(int total, int rate) {
     this.total = total;
     this.rate = rate;
+    this.measured = total - total / 4;
+  }
+
+  /** Measures all of a task, which returns the number of its messages. */
+  static Progress of(Callable<Integer> task) throws Exception {
+    Progress progress = new Progress(0, 0);
+    progress.measured = task.call();
+    progress.end = ResourceUsage.now();
+    return progress;
   }
 
   int total() {
@@ -94,21 +105,17 @@ final class Progress {
     }
   }
 
-  private int measured() {
-    return total - total / 4;
-  }
-
   double messagesPerSecond() {
-    return measured() * 1e9 / (end.nanos() - begin.nanos());
+    return measured * 1e9 / (end.nanos() - begin.nanos());
   }
 
   /** Returns the CPU time of this process for each message. */
   double cpuMicros() {
-    return (end.cpuNanos() - begin.cpuNanos()) / 1e3 / measured();
+    return (end.cpuNanos() - begin.cpuNanos()) / 1e3 / measured;
   }
 
   double allocatedBytes() {
-    return (double) (end.allocatedBytes() - begin.allocatedBytes()) / measured();
+    return (double) (end.allocatedBytes() - begin.allocatedBytes()) / measured;
   }
 
   /**

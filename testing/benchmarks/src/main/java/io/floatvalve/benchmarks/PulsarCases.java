@@ -77,8 +77,8 @@ final class PulsarCases implements AutoCloseable {
                   messaging
                       .publisher(topic)
                       .configureProducer(producer -> producer.enableBatching(what.batches)));
-      Comparison comparison =
-          new Comparison("Pulsar's client", plain).add("Floatvalve", floatvalve);
+      Comparison<Client> comparison =
+          new Comparison<Client>("Pulsar's client", plain).add("Floatvalve", floatvalve);
       if (what.consumes()) {
         String topic = filledTopic(what);
         comparison.measureClients(rounds, client -> consume(client, topic, what));

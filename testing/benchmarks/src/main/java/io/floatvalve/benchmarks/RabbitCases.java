@@ -34,8 +34,8 @@ final class RabbitCases {
       }
       String uri = node.uri().replace(":" + node.port(), ":" + proxy.port());
       try (RabbitMessaging messaging = RabbitMessaging.create(uri)) {
-        Comparison comparison =
-            new Comparison("window " + fixed[0], new PlainRabbit(uri, fixed[0]));
+        Comparison<Client> comparison =
+            new Comparison<Client>("window " + fixed[0], new PlainRabbit(uri, fixed[0]));
         for (int i = 1; i < fixed.length; i++) {
           comparison.add("window " + fixed[i], new PlainRabbit(uri, fixed[i]));
         }

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /** Writes the results as a page of the documentation, with a chart for each comparison. */
 final class Report {
@@ -30,7 +32,7 @@ final class Report {
     }
   }
 
-  private record Section(String broker, Case what, Comparison comparison) {
+  private record Section(String broker, Case what, Comparison<?> comparison) {
     String image() {
       return (broker + "-" + what).toLowerCase(Locale.ROOT) + ".svg";
     }
@@ -39,16 +41,23 @@ final class Report {
   private final int messages;
   private final int size;
   private final int rounds;
+  private final int bulkMillis;
+  private final Map<String, Comparison<?>> bulk = new LinkedHashMap<>();
   private final List<Section> sections = new ArrayList<>();
 
-  Report(int messages, int size, int rounds) {
+  Report(int messages, int size, int rounds, int bulkMillis) {
+    this.bulkMillis = bulkMillis;
     this.messages = messages;
     this.size = size;
     this.rounds = rounds;
   }
 
-  void add(String broker, Case what, Comparison comparison) {
+  void add(String broker, Case what, Comparison<?> comparison) {
     sections.add(new Section(broker, what, comparison));
+  }
+
+  void addBulk(String title, Comparison<?> comparison) {
+    bulk.put(title, comparison);
   }
 
   void write(Path folder) throws IOException {
@@ -59,33 +68,46 @@ final class Report {
             """
             # Benchmarks
 
-            `testing/benchmarks/run` writes this page. It compares libraries on private brokers on \
-            one machine, with their usual settings. Your numbers will differ; compare the ratios.
+            `testing/with-rabbitmq-4 testing/benchmarks/run` writes this page. It compares libraries \
+            on a private RabbitMQ 4 and Pulsar 4 on the same machine. Your numbers will differ; compare \
+            the ratios. [Flow control](internals/flow-benchmark.md) has a benchmark of its own.
 
-            Each library publishes and consumes %,d persistent messages of %d bytes, ten times as \
-            many on Pulsar. It does so %d times, in turn with the others. A ratio compares it with \
-            the client library in the same round: the median, and in brackets the lowest and the \
-            highest. The client library is measured twice; its ratio to itself shows how much the \
-            machine varies. This run used Java %s on %d cores.
+            Each library runs %d times (3 for latencies) after a warm-up, in turn with the others. A \
+            ratio compares it with the first row in the same round: the median, and in brackets the \
+            lowest and the highest. The first row is measured twice; its ratio to itself shows how much \
+            the machine varies. CPU time is that of the client, for each message. This run used Java %s \
+            on %d cores. Floatvalve has its default settings, and all messages are persistent.
+
+            - **Bulk publishing** (the tables without a chart) repeats its work for at least %,d ms, \
+            and waits for the confirms of each list. The peers on RabbitMQ learn only whether all \
+            messages were confirmed. "Large batches" are up to 10 ms, 10,000 messages and 1 MiB.
+            - **The other cases** have %,d messages of %d bytes, ten times as many on Pulsar, and an \
+            outcome for each. RabbitMQ has a quorum queue. The plain clients have a window and a prefetch \
+            of 1,000. amqp-client and the tuned spring-rabbit acknowledge 250 messages at once.
             """,
-            messages,
-            size,
             rounds,
             System.getProperty("java.specification.version"),
-            Runtime.getRuntime().availableProcessors()));
+            Runtime.getRuntime().availableProcessors(),
+            bulkMillis,
+            messages,
+            size));
+    bulk.forEach(
+        (title, comparison) -> {
+          page.append("\n## ").append(title).append("\n\n");
+          writeTable(page, comparison, false);
+        });
     Path images = Files.createDirectories(folder.resolve("images"));
     for (Section section : sections) {
       page.append("\n## ").append(section.broker()).append(": ").append(section.what().title);
       page.append("\n\n![").append(section.what().title).append("](images/");
       page.append(section.image()).append(")\n\n");
-      writeTable(page, section);
+      writeTable(page, section.comparison(), section.what() == Case.LATENCY);
       Files.writeString(images.resolve(section.image()), chart(section).toSvg());
     }
     Files.writeString(folder.resolve("benchmarks.md"), page);
   }
 
-  private static void writeTable(StringBuilder page, Section section) {
-    boolean latency = section.what() == Case.LATENCY;
+  private static void writeTable(StringBuilder page, Comparison<?> comparison, boolean latency) {
     page.append(
         latency
             ? """
@@ -96,8 +118,8 @@ final class Report {
             | | messages per second | ratio | CPU time, ratio | allocated, ratio |
             | --- | --- | --- | --- | --- |
             """);
-    Comparison comparison = section.comparison();
-    for (Comparison.Entry each : comparison.entries()) {
+
+    for (Comparison.Entry<?> each : comparison.entries()) {
       if (latency) {
         Comparison.Figure median = comparison.figure(each, run -> run.latencyMicros(50));
         Comparison.Figure high = comparison.figure(each, run -> run.latencyMicros(99));
@@ -126,8 +148,8 @@ final class Report {
 
   private static BarChart chart(Section section) {
     BarChart chart = new BarChart(section.broker() + ": " + section.what().title);
-    Comparison comparison = section.comparison();
-    for (Comparison.Entry each : comparison.entries()) {
+    Comparison<?> comparison = section.comparison();
+    for (Comparison.Entry<?> each : comparison.entries()) {
       if (section.what() == Case.LATENCY) {
         double millis = comparison.figure(each, run -> run.latencyMicros(50)).median() / 1e3;
         chart.addBar(each.name(), millis, String.format(Locale.ROOT, "%.2f ms", millis));

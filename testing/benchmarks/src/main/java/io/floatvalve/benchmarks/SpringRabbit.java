@@ -8,12 +8,14 @@ import org.springframework.amqp.rabbit.connection.CorrelationData;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 
-/** spring-rabbit with correlated confirms, and with the default settings of its container. */
+/** spring-rabbit with correlated confirms, and with a default or a tuned container. */
 final class SpringRabbit implements Client {
   private final CachingConnectionFactory connections;
   private final RabbitTemplate template;
+  private final boolean tuned;
 
-  SpringRabbit(String uri) {
+  SpringRabbit(String uri, boolean tuned) {
+    this.tuned = tuned;
     connections = new CachingConnectionFactory(URI.create(uri));
     connections.setPublisherConfirmType(ConfirmType.CORRELATED);
     connections.setPublisherReturns(true);
@@ -62,6 +64,10 @@ final class SpringRabbit implements Client {
     SimpleMessageListenerContainer container = new SimpleMessageListenerContainer(connections);
     container.setQueueNames(queue);
     container.setMessageListener(message -> progress.countMessage(0));
+    if (tuned) {
+      container.setPrefetchCount(WINDOW);
+      container.setBatchSize(WINDOW / 4);
+    }
     container.afterPropertiesSet();
     container.start();
     progress.awaitAllMessages();

@@ -1,0 +1,80 @@
+package io.floatvalve.benchmarks;
+
+import java.time.Duration;
+import java.util.List;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.PulsarClientException;
+import org.apache.pulsar.client.api.Schema;
+import org.apache.pulsar.client.api.SubscriptionType;
+import org.springframework.pulsar.core.CachingPulsarProducerFactory;
+import org.springframework.pulsar.core.DefaultPulsarConsumerFactory;
+import org.springframework.pulsar.core.DefaultTopicResolver;
+import org.springframework.pulsar.core.ProducerBuilderCustomizer;
+import org.springframework.pulsar.core.PulsarTemplate;
+import org.springframework.pulsar.listener.DefaultPulsarMessageListenerContainer;
+import org.springframework.pulsar.listener.PulsarContainerProperties;
+import org.springframework.pulsar.listener.PulsarRecordMessageListener;
+
+/** spring-pulsar with cached producers, as in Spring Boot, and with its default container. */
+final class SpringPulsar implements Client {
+  private final PulsarClient client;
+
+  SpringPulsar(String serviceUrl) throws PulsarClientException {
+    client = PulsarClient.builder().serviceUrl(serviceUrl).build();
+  }
+
+  static CachingPulsarProducerFactory<byte[]> producers(
+      PulsarClient client, ProducerBuilderCustomizer<byte[]> settings) {
+    var producers =
+        new CachingPulsarProducerFactory<byte[]>(
+            client,
+            null,
+            List.of(settings),
+            new DefaultTopicResolver(),
+            Duration.ofMinutes(1),
+            1_000L,
+            50);
+    producers.start();
+    return producers;
+  }
+
+  @Override
+  public void publish(String topic, byte[] payload, Progress progress) throws Exception {
+    var producers = producers(client, producer -> producer.blockIfQueueFull(true));
+    try {
+      PulsarTemplate<byte[]> template = new PulsarTemplate<>(producers);
+      for (int i = 0; i < progress.total(); i++) {
+        int message = i;
+        progress.awaitPlannedTime(i);
+        var unused =
+            template
+                .sendAsync(topic, payload, Schema.BYTES)
+                .thenAccept(id -> progress.countMessage(message));
+      }
+      progress.awaitAllMessages();
+    } finally {
+      producers.destroy();
+    }
+  }
+
+  @Override
+  public void consume(String topic, Progress progress) throws Exception {
+    PulsarContainerProperties settings = new PulsarContainerProperties(topic);
+    settings.setSubscriptionName(SUBSCRIPTION);
+    settings.setSubscriptionType(SubscriptionType.Shared);
+    settings.setSchema(Schema.BYTES);
+    PulsarRecordMessageListener<byte[]> listener = (consumer, message) -> progress.countMessage(0);
+    settings.setMessageListener(listener);
+    var container =
+        new DefaultPulsarMessageListenerContainer<byte[]>(
+            new DefaultPulsarConsumerFactory<byte[]>(client, List.of()), settings);
+    container.start();
+    progress.awaitAllMessages();
+    container.stop();
+  }
+
+  @Override
+  public void close() {
+    client.closeAsync().join();
+  }
+}
