@@ -28,6 +28,12 @@ package io.floatvalve.internal.publish;
  *       for a smaller part of the time. So the target is higher if one answer confirms a large
  *       share {@code g} of the window. If one answer confirms the whole window, the target is
  *       {@code 5 B}, and the broker is busy for 4/5 of the time.
+ *   <li><b>Sole publisher.</b> A small window only makes messages wait in the send queue instead of
+ *       at the broker. That helps other publishers of the connection. While there are none, the
+ *       target is at least {@code B + min(25 ms + 2000 / r, 100 ms)}, so that the broker can work
+ *       in large batches. The window starts to grow by a factor of up to 8, and halves in each
+ *       round in which it is hardly used. Probes have another period, so that publishers with a low
+ *       target count this queue as base latency, and keep their share.
  *   <li><b>Round.</b> A round ends when the broker has answered all messages that were unconfirmed
  *       at its start. It takes at least 10 ms, or 100 ms if the broker answers fewer than 4
  *       messages. On a new channel, the window doubles in each round until the latency reaches the
@@ -78,6 +84,9 @@ final class AdaptiveWindow {
   private static final double MAX_QUEUE_NANOS = 12 * MILLI;
   private static final double BURST_SHARE = 4;
 
+  private static final double ALONE_NANOS = 25 * MILLI;
+  private static final double ALONE_MESSAGES = 2_000;
+  private static final double MAX_ALONE_NANOS = 100 * MILLI;
   private static final double GAIN = 0.5;
   // The limits for the change of ln(window) in one round.
   private static final double MAX_DECREASE = -0.35;
@@ -90,7 +99,9 @@ final class AdaptiveWindow {
   private static final long MAX_ROUND_NANOS = 100 * MILLI;
   private static final int MIN_ROUND_MESSAGES = 4;
   private static final long PROBE_EVERY_NANOS = 700 * MILLI;
+  private static final long ALONE_PROBE_EVERY_NANOS = 3_100 * MILLI;
   private static final long PROBE_AFTER_CHECK_NANOS = 200 * MILLI;
+  private static final double UNUSED_SHARE = 0.01;
   private static final double PROBE_SHARE = 0.25;
   private static final double CHECK_BELOW_SHARE = 0.7;
 
@@ -129,6 +140,7 @@ final class AdaptiveWindow {
   private double messagesPerNano; // in the last round in which the window limited the rate
   private double burst; // the share of the window that one answer confirmed in the last round
   private boolean starting = true;
+  private boolean alone;
   private boolean windowLimitedRate; // in the last round
   private int slowRounds;
   private double nanosBeforeCheck; // the latency that caused the check
@@ -163,6 +175,11 @@ final class AdaptiveWindow {
   /** Returns the window. Unlike {@link #limit}, it is not lowered during measurements. */
   int size() {
     return (int) Math.round(window);
+  }
+
+  /** Sets whether no other publisher of the connection is sending. */
+  void setAlone(boolean isAlone) {
+    alone = isAlone;
   }
 
   /** Returns the base latency; negative if unknown. */
@@ -264,6 +281,12 @@ final class AdaptiveWindow {
       lastProbeNanos = baseNanos;
     }
     if (!windowLimitedRate) {
+      if (alone && use < UNUSED_SHARE && answersWhileWaiting == 0 && window > 2 * FIRST_WINDOW) {
+        window /= 2;
+        largestWindow = window;
+        limit = size();
+        starting = true;
+      }
       slowRounds = 0;
       startRound(Phase.STEADY, now, sent);
       return;
@@ -288,7 +311,7 @@ final class AdaptiveWindow {
     starting &= error > START_ENDS_BELOW;
     double step =
         starting
-            ? Math.min(isDistant() ? MAX_DISTANT_INCREASE : MAX_INCREASE, error)
+            ? Math.min(isDistant() || alone ? MAX_DISTANT_INCREASE : MAX_INCREASE, error)
             : GAIN * Math.max(MAX_DECREASE, Math.min(MAX_INCREASE, error));
     window = withinBounds(window * Math.exp(step));
     largestWindow = Math.max(largestWindow, window);
@@ -355,10 +378,15 @@ final class AdaptiveWindow {
     double queue =
         messagesPerNano > 0 ? QUEUE_NANOS + QUEUE_MESSAGES / messagesPerNano : MAX_QUEUE_NANOS;
     double base = Math.min(MAX_BASE_NANOS, baseNanos);
-    return baseNanos
-        + Math.max(
+    double wait =
+        Math.max(
             BASE_SHARE * base + Math.min(MAX_QUEUE_NANOS, queue),
             BURST_SHARE * burst * burst * base);
+    if (alone) {
+      wait =
+          Math.max(wait, Math.min(MAX_ALONE_NANOS, ALONE_NANOS + ALONE_MESSAGES / messagesPerNano));
+    }
+    return baseNanos + wait;
   }
 
   private double withinBounds(double wanted) {
@@ -386,7 +414,8 @@ final class AdaptiveWindow {
     latencySumNanos = 0;
   }
 
-  private static long nextProbe(long now) {
-    return (Math.floorDiv(now, PROBE_EVERY_NANOS) + 1) * PROBE_EVERY_NANOS;
+  private long nextProbe(long now) {
+    long period = alone ? ALONE_PROBE_EVERY_NANOS : PROBE_EVERY_NANOS;
+    return (Math.floorDiv(now, period) + 1) * period;
   }
 }

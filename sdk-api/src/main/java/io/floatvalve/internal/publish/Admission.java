@@ -111,6 +111,11 @@ final class Admission {
         && (used == 0 || used + bytes <= settings.memoryLimit());
   }
 
+  /** Returns whether {@link #awaitRoom} would return at once. */
+  boolean hasRoom(Message message) {
+    return hasRoom(message.payload().length, waiters);
+  }
+
   private long usedBytes() {
     ConfirmTracker channel = engine.recovery().latest();
     return queue.bytes() + channel.window().bytes() + channel.outage().bytes();

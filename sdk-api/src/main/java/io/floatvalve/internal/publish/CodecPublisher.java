@@ -34,6 +34,8 @@ final class CodecPublisher<T> implements Publisher<T> {
    */
   private static final Duration INTERCEPTOR_GRACE = Duration.ofMillis(250);
 
+  private static final int MESSAGES_PER_LOCK = 128;
+
   private final String destination;
   private final PublisherEngine engine;
   private final Codec<T> codec;
@@ -80,8 +82,16 @@ final class CodecPublisher<T> implements Publisher<T> {
     SharedDeadline deadline = new SharedDeadline();
     Function<Message, CompletableFuture<PublishOutcome>> sendInTime =
         sent -> engine.publish(sent, deadline);
-    for (Message message : messages) {
-      outcomes.add(intercept(message, sendInTime));
+    while (outcomes.size() < messages.size()) {
+      int next = outcomes.size();
+      if (interceptor == null) {
+        outcomes.addAll(
+            engine.publishSome(
+                messages.subList(next, Math.min(messages.size(), next + MESSAGES_PER_LOCK)),
+                deadline));
+      } else {
+        outcomes.add(intercept(messages.get(next), sendInTime));
+      }
     }
     List<Unconfirmed> unconfirmed = new ArrayList<>();
     for (int i = 0; i < messages.size(); i++) {
@@ -90,6 +100,7 @@ final class CodecPublisher<T> implements Publisher<T> {
       }
     }
     if (!unconfirmed.isEmpty()) {
+
       throw new PublishException(unconfirmed);
     }
   }

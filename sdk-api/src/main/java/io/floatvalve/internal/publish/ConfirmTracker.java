@@ -372,6 +372,7 @@ final class ConfirmTracker implements PublishLink.Listener {
     }
     engine.answered(now, settled, (long) (latencyNanos / settled), window.size());
     long sent = window.next() - 1;
+    adaptiveWindow.setAlone(engine.publishers().sharing().answeredAlone(engine, now));
     boolean waiting = engine.hasMessageToSend();
     window.setLimit(
         adaptiveWindow.answered(now, settled, latencyNanos, sent, sent - window.size(), waiting));

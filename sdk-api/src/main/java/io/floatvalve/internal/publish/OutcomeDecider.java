@@ -99,18 +99,21 @@ final class OutcomeDecider {
     }
   }
 
-  /** Sets the outcome of a message, but does not complete its future. See {@link #dispatch}. */
+  /** Sets the outcome of a message, but runs no callback. See {@link #dispatch}. */
   void setOutcome(PendingPublish pending, PublishOutcome outcome, long now) {
     assert engine.holdsLock();
     PublishOutcome all =
         pending.failedAttempts == null ? outcome : pending.failedAttempts.combine(outcome);
-    pending.waiterCompletes = pending.waiter != null && pending.getNumberOfDependents() == 0;
+    pending.waiterCompletes =
+        !pending.hidden && pending.waiter != null && pending.getNumberOfDependents() == 0;
     pending.setOutcome(all);
     outcomes.count(all);
     if (all.kind() == Kind.CONFIRMED) {
       engine.latencies().recordPublishTime(now - pending.intendedNanos);
     }
-    if (!pending.waiterCompletes) {
+    if (pending.hidden) {
+      pending.completeWithOutcome();
+    } else if (!pending.waiterCompletes) {
       if (last == null) {
         first = pending;
       } else {

@@ -39,6 +39,7 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
   long queuedNanos;
   long sentNanos;
   int partition = NO_PARTITION;
+  boolean hidden; // the application never sees this future, so it has no callbacks
   boolean awaited; // whether a thread waits or has waited for the outcome
   volatile @Nullable Waiter waiter; // changed under the lock
   boolean waiterCompletes; // the waiting thread must complete the future; written before `outcome`

@@ -13,6 +13,7 @@ import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -124,31 +125,71 @@ public final class PublisherEngine implements AutoCloseable {
       Message message, long intendedNanos, long now, @Nullable SharedDeadline shared) {
     Objects.requireNonNull(message, "message");
     PendingPublish pending = new PendingPublish(message, intendedNanos, now, timeoutNanos, this);
-    NotSent refused;
-    boolean runHere = false;
+    boolean queued;
+    boolean runHere;
     lock.lock();
     try {
-      if (shared != null) {
-        pending.deadlineNanos = shared.next(pending.deadlineNanos, decider.progress());
-      }
-      refused = admission.awaitRoom(pending);
-      if (refused == null) {
-        queue.add(pending);
-        deadlines.add(pending);
-        runHere = sending.tryStartOnCaller();
-      } else {
-        pending.setOutcome(refused);
-        outcomes.count(refused);
-      }
+      queued = enqueue(pending, shared);
+      runHere = queued && sending.tryStartOnCaller();
     } finally {
       unlock();
     }
-    if (refused != null) {
+    if (!queued) {
       pending.completeWithOutcome();
     } else if (runHere) {
       sending.run(true);
     }
     return pending;
+  }
+
+  /**
+   * Publishes the first messages of a list in one hold of the lock. Waits only for room for the
+   * first.
+   *
+   * @return the futures of at least one message. They must get no callbacks
+   */
+  List<PendingPublish> publishSome(List<Message> messages, SharedDeadline deadline) {
+    List<PendingPublish> taken = new ArrayList<>(messages.size());
+    long now = System.nanoTime();
+    boolean runHere;
+    lock.lock();
+    try {
+      for (Message message : messages) {
+        if (!taken.isEmpty() && !admission.hasRoom(message)) {
+          break; // nothing is sent before `unlock`, so waiting could be endless
+        }
+        PendingPublish pending = new PendingPublish(message, now, now, timeoutNanos, this);
+        pending.hidden = true;
+        taken.add(pending);
+        if (!enqueue(pending, deadline)) {
+          pending.completeWithOutcome();
+        }
+        now = pending.queuedNanos;
+      }
+      runHere = sending.tryStartOnCaller();
+    } finally {
+      unlock();
+    }
+    if (runHere) {
+      sending.run(true);
+    }
+    return taken;
+  }
+
+  /** Waits for room in the send queue. Returns false if the message got an outcome instead. */
+  private boolean enqueue(PendingPublish pending, @Nullable SharedDeadline shared) {
+    if (shared != null) {
+      pending.deadlineNanos = shared.next(pending.deadlineNanos, decider.progress());
+    }
+    NotSent refused = admission.awaitRoom(pending);
+    if (refused == null) {
+      queue.add(pending);
+      deadlines.add(pending);
+    } else {
+      pending.setOutcome(refused);
+      outcomes.count(refused);
+    }
+    return refused == null;
   }
 
   boolean holdsLock() {

@@ -51,6 +51,7 @@ public final class Publishers {
   private final StartupWait startup;
   private final Timeouts timeouts;
   private final Set<PublisherEngine> publishers = ConcurrentHashMap.newKeySet();
+  private final ConnectionSharing sharing = new ConnectionSharing(System.nanoTime());
   private final SenderThread sender;
   private final OutcomeDispatcher outcomes;
   private final ScheduledThreadPoolExecutor timer;
@@ -288,6 +289,10 @@ public final class Publishers {
     return broker;
   }
 
+  ConnectionSharing sharing() {
+    return sharing;
+  }
+
   SenderThread sender() {
     return sender;
   }
@@ -348,6 +353,7 @@ public final class Publishers {
 
   void unregister(PublisherEngine publisher) {
     onClose.accept(publisher);
+    sharing.closed(publisher);
     publishers.remove(publisher);
   }
 

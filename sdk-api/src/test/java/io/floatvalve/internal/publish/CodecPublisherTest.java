@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -222,6 +223,22 @@ final class CodecPublisherTest {
     publisher.publishAll(Collections.nCopies(120, "a"));
 
     assertThat(broker.nextChannel().messages).hasSize(120);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"50", "1000000"})
+  void publishAll_keepsTheOrderOfAListThatExceedsTheLimits(int memoryLimit) throws Exception {
+    broker.confirmImmediately = true;
+    List<String> values = IntStream.range(0, 3_000).mapToObj(Integer::toString).toList();
+
+    new Builder<>(publishers, Codec.text(), null)
+        .memoryLimit(memoryLimit)
+        .open()
+        .publishAll(values);
+
+    assertThat(broker.nextChannel().messages)
+        .extracting(each -> new String(each.payload(), UTF_8))
+        .isEqualTo(values);
   }
 
   @Test

@@ -57,6 +57,7 @@ final class SimulatedBroker {
       new PriorityQueue<>(Comparator.comparingLong(Event::time).thenComparingLong(Event::order));
   private final List<SimulatedPublisher> publishers = new ArrayList<>();
   private final Deque<Sent> queue = new ArrayDeque<>();
+
   private long now;
   private long order;
   private boolean busy;
@@ -76,6 +77,7 @@ final class SimulatedBroker {
     long intervalNanos; // time between messages; 0 to publish as fast as possible
     IntSupplier bytes = () -> 100;
     long stopNanos = Long.MAX_VALUE;
+    @Nullable ConnectionSharing connection; // null if it is always shared
     private final Deque<Sent> waiting = new ArrayDeque<>();
     private final List<Sent> unconfirmed = new ArrayList<>();
     private long sent;
@@ -99,6 +101,12 @@ final class SimulatedBroker {
 
     AdaptiveWindow algorithm() {
       return Objects.requireNonNull(algorithm);
+    }
+
+    /** From now on, publishes one message in each interval. */
+    void slowDown(long interval) {
+      intervalNanos = interval;
+      startedAt = now - sent * interval;
     }
 
     private long available() {
@@ -145,6 +153,7 @@ final class SimulatedBroker {
       }
       confirmedCount += messages.size();
       if (algorithm != null) {
+        algorithm.setAlone(connection != null && connection.answeredAlone(this, now));
         algorithm.answered(now + clockOffset, messages.size(), sum, sent, confirmedCount, backlog);
         windows.add(new long[] {now, algorithm.limit()});
       }
