@@ -3,7 +3,6 @@ package io.floatvalve.pulsar;
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.PublishLink;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -36,15 +35,10 @@ final class TopicProducer implements PublishLink {
    *   (a duplicate)            confirmed                      unclear
    *   the broker refuses       may be stored: unclear         refused
    *   the client refuses       may be stored: unclear         not sent
-   *
-   * Pulsar's client reports confirms one by one. This class collects them and passes them to the
-   * engine together, because each call needs the engine's lock and wakes the thread that sends.
-   * When the last unconfirmed message is confirmed, the engine is called at once.
    */
   private static final Logger LOG = LoggerFactory.getLogger(TopicProducer.class);
   private static final long CHECK_MILLIS = 50;
   private static final long CLOSE_DELAY_MILLIS = 50;
-  private static final int FIRST_LENGTH = 64;
 
   private final Producer<byte[]> producer;
   private final @Nullable PartitionRouter router; // null if the application has set another router
@@ -57,18 +51,8 @@ final class TopicProducer implements PublishLink {
   private final ScheduledExecutorService scheduler;
   private final Future<?> connectionCheck;
   private final AtomicBoolean closedAfterFailure = new AtomicBoolean();
-  private final AtomicLong answered = new AtomicLong();
-  private final Object reporting = new Object(); // always locked before `collecting`
-  private final Object collecting = new Object();
-  // The following four fields are guarded by `collecting`.
-  private long[] sequences = new long[FIRST_LENGTH];
-  private Object[] receipts = new Object[FIRST_LENGTH];
-  private int collected;
-  private boolean scheduled;
-  private long[] reportedSequences = new long[FIRST_LENGTH]; // guarded by `reporting`
-  private @Nullable Object[] reportedReceipts = new Object[FIRST_LENGTH]; // guarded by `reporting`
-  private final Runnable reportConfirms = this::reportConfirms;
-  private volatile long sent;
+  private final ConfirmCollector confirms;
+  private final AtomicLong sent = new AtomicLong();
   private volatile boolean closed;
   private volatile boolean fenced;
 
@@ -92,6 +76,7 @@ final class TopicProducer implements PublishLink {
     this.watch = new ProducerWatch(producer, configured, lookup, listener);
     this.listener = listener;
     this.scheduler = scheduler;
+    this.confirms = new ConfirmCollector(listener, scheduler, sent::get, () -> closed);
     this.connectionCheck =
         scheduler.scheduleWithFixedDelay(
             this::checkConnection, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
@@ -105,7 +90,7 @@ final class TopicProducer implements PublishLink {
   @Override
   public void send(long sequence, Message message) {
     long sentMillis = System.currentTimeMillis();
-    sent = sequence;
+    sent.setRelease(sequence);
     CompletableFuture<MessageId> answer =
         MessageMapper.toPulsar(producer, schemaType, message).sendAsync();
     Producer<?> partition = partitions.lastUsedOr(producer);
@@ -180,76 +165,26 @@ final class TopicProducer implements PublishLink {
       long sentMillis,
       @Nullable MessageId id,
       @Nullable Throwable failure) {
-    boolean allAnswered = answered.incrementAndGet() >= sent;
-    if (closed) {
-      return;
-    }
     try {
+      if (failure == null && id != null && !isDuplicate(id)) {
+        confirms.add(sequence, id);
+        return;
+      }
+      confirms.countOtherAnswer();
+      if (closed) {
+        return;
+      }
       if (failure != null || id == null) {
-        reportConfirms();
         handleFailure(sequence, mayHaveArrived(partition, sentMillis), Failures.cause(failure));
-      } else if (!isDuplicate(id)) {
-        collectConfirm(sequence, id, allAnswered);
       } else if (sentMillis < partition.getLastDisconnectedTimestamp()) {
-        reportConfirms();
         listener.confirmed(sequence, false, id);
       } else {
-        reportConfirms();
         listener.outcomeUnknown(
             sequence,
             "the broker treats it as a duplicate: its sequence id is not higher than the last one");
       }
     } catch (Throwable e) {
       LOG.error("Handling the answer to message {} failed", sequence, e);
-    }
-  }
-
-  private void collectConfirm(long sequence, MessageId id, boolean reportNow) {
-    boolean wake;
-    synchronized (collecting) {
-      if (collected == sequences.length) {
-        sequences = Arrays.copyOf(sequences, 2 * collected);
-        receipts = Arrays.copyOf(receipts, 2 * collected);
-      }
-      sequences[collected] = sequence;
-      receipts[collected] = id;
-      collected++;
-      wake = !scheduled && !reportNow;
-      scheduled |= wake;
-    }
-    if (reportNow) {
-      reportConfirms();
-    } else if (wake) {
-      try {
-        scheduler.execute(reportConfirms);
-      } catch (RejectedExecutionException e) {
-        // The scheduler does not run any more, because the application closes the connection.
-        reportConfirms();
-      }
-    }
-  }
-
-  /** Passes the collected confirms to the engine. */
-  private void reportConfirms() {
-    synchronized (reporting) {
-      long[] confirmedSequences;
-      Object[] confirmedReceipts;
-      int count;
-      synchronized (collecting) {
-        scheduled = false;
-        count = collected;
-        collected = 0;
-        confirmedSequences = sequences;
-        confirmedReceipts = receipts;
-        sequences = reportedSequences;
-        receipts = reportedReceipts;
-      }
-      reportedSequences = confirmedSequences;
-      reportedReceipts = confirmedReceipts;
-      if (count > 0 && !closed) {
-        listener.confirmed(confirmedSequences, confirmedReceipts, count);
-      }
-      Arrays.fill(reportedReceipts, 0, count, null);
     }
   }
 
@@ -309,7 +244,7 @@ final class TopicProducer implements PublishLink {
       return;
     }
     try {
-      String reasonToReplace = watch.check(answered.get() >= sent);
+      String reasonToReplace = watch.check(confirms.allAnswered());
       if (reasonToReplace != null) {
         closeAfterFailure(reasonToReplace);
       }
@@ -337,7 +272,7 @@ final class TopicProducer implements PublishLink {
 
   private void closeAfterFailure(String reason) {
     if (!closed && closedAfterFailure.compareAndSet(false, true)) {
-      reportConfirms();
+      confirms.report();
       closed = true;
       if (fenced) {
         listener.fenced(reason);
