@@ -38,8 +38,8 @@ final class PulsarBulk implements AutoCloseable {
     }
 
     /** Tuning trades latency for larger batches. */
-    void configure(ProducerBuilder<byte[]> producer, boolean tuned) {
-      producer.blockIfQueueFull(true).enableBatching(this != NO_BATCHES);
+    void configure(ProducerBuilder<?> producer, boolean tuned) {
+      producer.enableBatching(this != NO_BATCHES);
       if (this == WITH_KEYS) {
         producer.batcherBuilder(BatcherBuilder.KEY_BASED);
       }
@@ -73,9 +73,10 @@ final class PulsarBulk implements AutoCloseable {
       if (each != Case.NO_BATCHES) {
         comparison
             .add("Pulsar's client, large batches", plain(each, true))
-            .add("spring-pulsar, large batches", spring(each, true));
+            .add("spring-pulsar, large batches", spring(each, true))
+            .add("Floatvalve, large batches", floatvalve(each, true));
       }
-      comparison.add("Floatvalve", floatvalve(each));
+      comparison.add("Floatvalve", floatvalve(each, false));
       options.measure(report, "Pulsar: " + each.title, comparison, sender -> run(sender, each));
     }
   }
@@ -99,7 +100,7 @@ final class PulsarBulk implements AutoCloseable {
 
   private BulkSender plain(Case what, boolean tuned) {
     return (topic, lists) -> {
-      ProducerBuilder<byte[]> builder = client.newProducer().topic(topic);
+      ProducerBuilder<byte[]> builder = client.newProducer().topic(topic).blockIfQueueFull(true);
       what.configure(builder, tuned);
       try (Producer<byte[]> producer = builder.create()) {
         for (List<byte[]> list : lists) {
@@ -119,7 +120,9 @@ final class PulsarBulk implements AutoCloseable {
 
   private BulkSender spring(Case what, boolean tuned) {
     return (topic, lists) -> {
-      var producers = SpringPulsar.producers(client, producer -> what.configure(producer, tuned));
+      var producers =
+          SpringPulsar.producers(
+              client, producer -> what.configure(producer.blockIfQueueFull(true), tuned));
       PulsarTemplate<byte[]> template = new PulsarTemplate<>(producers);
       try {
         for (List<byte[]> list : lists) {
@@ -142,12 +145,12 @@ final class PulsarBulk implements AutoCloseable {
     };
   }
 
-  private BulkSender floatvalve(Case what) {
+  private BulkSender floatvalve(Case what, boolean tuned) {
     return (topic, lists) -> {
       try (Publisher<byte[]> publisher =
           messaging
               .publisher(topic)
-              .configureProducer(producer -> producer.enableBatching(what != Case.NO_BATCHES))
+              .configureProducer(producer -> what.configure(producer, tuned))
               .open()) {
         lists.forEach(
             what == Case.WITH_KEYS

@@ -76,11 +76,13 @@ final class Report {
             ratio compares it with the first row in the same round: the median, and in brackets the \
             lowest and the highest. The first row is measured twice; its ratio to itself shows how much \
             the machine varies. CPU time is that of the client, for each message. This run used Java %s \
-            on %d cores. Floatvalve has its default settings, and all messages are persistent.
+            on %d cores. Libraries have their default settings unless the row names others. All messages are persistent.
 
             - **Bulk publishing** (the tables without a chart) repeats its work for at least %,d ms, \
             and waits for the confirms of each list. The peers on RabbitMQ learn only whether all \
-            messages were confirmed. "Large batches" are up to 10 ms, 10,000 messages and 1 MiB.
+            messages were confirmed. "Large batches" are up to 10 ms, 10,000 messages and 1 MiB. \
+            Floatvalve copies each payload, records three latencies for each message, and on Pulsar \
+            always batches by key. That costs CPU time, which the broker on the same cores then lacks.
             - **The other cases** have %,d messages of %d bytes, ten times as many on Pulsar, and an \
             outcome for each. RabbitMQ has a quorum queue. The plain clients have a window and a prefetch \
             of 1,000. amqp-client and the tuned spring-rabbit acknowledge 250 messages at once.
