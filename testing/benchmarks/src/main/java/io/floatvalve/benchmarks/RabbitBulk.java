@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks;
 
+import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -47,6 +48,7 @@ final class RabbitBulk implements AutoCloseable {
           report,
           "RabbitMQ: `publishAll` of 20,000 × 1 KB, " + type + " queue",
           new Comparison<BulkSender>("amqp-client, no window", plain(LIST))
+              .add("amqp-client, no window, one header", plainWithHeader())
               .add("amqp-client, waits each 1,000", plain(Client.WINDOW))
               .add("spring-rabbit `invoke`, no window", spring(LIST))
               .add("spring-rabbit `invoke`, waits each 1,000", spring(Client.WINDOW))
@@ -73,13 +75,26 @@ final class RabbitBulk implements AutoCloseable {
   }
 
   private BulkSender plain(int waitEach) {
+    return plain(waitEach, MessageProperties.MINIMAL_PERSISTENT_BASIC);
+  }
+
+  /** Adds a header like the one by which Floatvalve recognises a returned message. */
+  private BulkSender plainWithHeader() {
+    return plain(
+        LIST,
+        MessageProperties.MINIMAL_PERSISTENT_BASIC
+            .builder()
+            .headers(Map.of("x-publish-attempt", new byte[16]))
+            .build());
+  }
+
+  private BulkSender plain(int waitEach, BasicProperties properties) {
     return (queue, lists) -> {
       try (Channel channel = connection.createChannel()) {
         channel.confirmSelect();
         for (List<byte[]> list : lists) {
           for (int i = 1; i <= list.size(); i++) {
-            channel.basicPublish(
-                "", queue, true, MessageProperties.MINIMAL_PERSISTENT_BASIC, list.get(i - 1));
+            channel.basicPublish("", queue, true, properties, list.get(i - 1));
             if (i % waitEach == 0) {
               channel.waitForConfirmsOrDie(TIMEOUT_MILLIS);
             }

@@ -80,7 +80,8 @@ final class Report {
 
             - **Bulk publishing** (the tables without a chart) repeats its work for at least %,d ms, \
             and waits for the confirms of each list. The peers on RabbitMQ learn only whether all \
-            messages were confirmed. "Large batches" are up to 10 ms, 10,000 messages and 1 MiB. \
+            messages were confirmed. Floatvalve adds one header there, to recognise returned messages. \
+            "Large batches" are up to 10 ms, 10,000 messages and 1 MiB. \
             Floatvalve copies each payload, records three latencies for each message, and on Pulsar \
             always batches by key. That costs CPU time, which the broker on the same cores then lacks.
             - **The other cases** have %,d messages of %d bytes, ten times as many on Pulsar, and an \

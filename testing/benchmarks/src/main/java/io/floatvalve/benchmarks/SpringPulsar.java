@@ -2,6 +2,7 @@ package io.floatvalve.benchmarks;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.PulsarClientException;
 import org.apache.pulsar.client.api.Schema;
@@ -59,7 +60,8 @@ final class SpringPulsar implements Client {
 
   @Override
   public void consume(String topic, Progress progress) throws Exception {
-    PulsarContainerProperties settings = new PulsarContainerProperties(topic);
+    PulsarContainerProperties settings = new PulsarContainerProperties();
+    settings.setTopics(Set.of(topic));
     settings.setSubscriptionName(SUBSCRIPTION);
     settings.setSubscriptionType(SubscriptionType.Shared);
     settings.setSchema(Schema.BYTES);
