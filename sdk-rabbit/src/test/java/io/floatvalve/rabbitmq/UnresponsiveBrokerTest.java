@@ -14,8 +14,10 @@ import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
@@ -33,6 +35,7 @@ class UnresponsiveBrokerTest {
   private static RabbitNode node;
 
   private final RecordingListener recorded = new RecordingListener();
+  private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private RabbitBroker broker;
 
   @BeforeAll
@@ -51,6 +54,10 @@ class UnresponsiveBrokerTest {
         broker(
             Brokers.builder(node.uri())
                 .connectionFactory(factory -> factory.setRequestedHeartbeat(5))
+                .connectionFactory(
+                    factory ->
+                        factory.setSocketConfigurator(
+                            factory.getSocketConfigurator().andThen(sockets::add)))
                 .connectionFactory(answersWithin(Duration.ofSeconds(3))));
   }
 
@@ -170,8 +177,7 @@ class UnresponsiveBrokerTest {
   @Tag("slow")
   void connectionWithoutAnswer_isReplaced() {
     open(new RecordingListener(), TIMEOUT).close(TIMEOUT);
-    String portOfSilentConnection = // waits until the connections of other tests are closed
-        await().atMost(TIMEOUT).until(this::clientPorts, ports -> ports.size() == 1).get(0);
+    assertThat(sockets).singleElement().returns(false, Socket::isClosed);
     node.pause();
 
     assertThat(
@@ -187,15 +193,8 @@ class UnresponsiveBrokerTest {
     node.resume();
 
     open(new RecordingListener(), TIMEOUT);
-    await().atMost(TIMEOUT).until(() -> !clientPorts().contains(portOfSilentConnection));
+    await().atMost(TIMEOUT).until(sockets.get(0)::isClosed);
     assertThat(recorded.events).isEmpty();
-  }
-
-  private List<String> clientPorts() {
-    return node.ctl("list_connections", "peer_port")
-        .lines()
-        .filter(line -> line.matches("[0-9]+")) // not the heading
-        .toList();
   }
 
   @Test
