@@ -25,4 +25,9 @@ interface Client extends AutoCloseable {
 
   @Override
   void close();
+
+  /** Returns how many messages a run consumes. A very slow client gets fewer than the others. */
+  default int messagesToConsume(int usual) {
+    return usual;
+  }
 }

@@ -142,14 +142,17 @@ final class Main {
 
   private void measurePulsar(Report report) throws Exception {
     try (PulsarNode node = startPulsar();
-        Client spring = new SpringPulsar(node.serviceUrl());
+        Client spring = new SpringPulsar(node.serviceUrl(), false);
+        Client tunedSpring = new SpringPulsar(node.serviceUrl(), true);
         Client plain = new PlainPulsar(node.serviceUrl());
         PulsarMessaging messaging = PulsarMessaging.create(node.serviceUrl())) {
       for (Report.Case each : Report.Case.values()) {
         Comparison<Client> comparison =
-            new Comparison<Client>("Pulsar's client", plain)
-                .add("spring-pulsar", spring)
-                .add("Floatvalve", new FloatvalveClient(messaging));
+            new Comparison<Client>("Pulsar's client", plain).add("spring-pulsar", spring);
+        if (each == Report.Case.CONSUME) {
+          comparison.add("spring-pulsar, tuned", tunedSpring);
+        }
+        comparison.add("Floatvalve", new FloatvalveClient(messaging));
         Consumer<String> declare =
             topic -> messaging.declareSubscription(topic, Client.SUBSCRIPTION);
         report.add("Pulsar", each, compareClients(comparison, each, plain, declare));
@@ -170,7 +173,12 @@ final class Main {
       throws Exception {
     String queue = "benchmark-" + queues++;
     declare.accept(queue);
-    int count = what == Report.Case.LATENCY ? Report.PACED_RATE * PACED_SECONDS : messages;
+    int count =
+        switch (what) {
+          case PUBLISH -> messages;
+          case CONSUME -> client.messagesToConsume(messages);
+          case LATENCY -> Report.PACED_RATE * PACED_SECONDS;
+        };
     Progress published = new Progress(count, what == Report.Case.LATENCY ? Report.PACED_RATE : 0);
     (what == Report.Case.CONSUME ? plain : client).publish(queue, new byte[SIZE], published);
     Progress consumed = new Progress(count, 0);

@@ -86,7 +86,8 @@ final class Report {
             always batches by key. That costs CPU time, which the broker on the same cores then lacks.
             - **The other cases** have %,d messages of %d bytes, ten times as many on Pulsar, and an \
             outcome for each. RabbitMQ has a quorum queue. The plain clients have a window and a prefetch \
-            of 1,000. amqp-client and the tuned spring-rabbit acknowledge 250 messages at once.
+            of 1,000. amqp-client and the tuned spring-rabbit acknowledge 250 messages at once. \
+            The tuned spring-pulsar receives 250 at once; the default one consumes a thirtieth of the messages.
             """,
             rounds,
             System.getProperty("java.specification.version"),

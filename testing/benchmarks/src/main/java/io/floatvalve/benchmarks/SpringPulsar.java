@@ -16,11 +16,15 @@ import org.springframework.pulsar.listener.DefaultPulsarMessageListenerContainer
 import org.springframework.pulsar.listener.PulsarContainerProperties;
 import org.springframework.pulsar.listener.PulsarRecordMessageListener;
 
-/** spring-pulsar with cached producers, as in Spring Boot, and with its default container. */
+/**
+ * spring-pulsar with cached producers, as in Spring Boot, and with a default or a tuned container.
+ */
 final class SpringPulsar implements Client {
   private final PulsarClient client;
+  private final boolean tuned;
 
-  SpringPulsar(String serviceUrl) throws PulsarClientException {
+  SpringPulsar(String serviceUrl, boolean tuned) throws PulsarClientException {
+    this.tuned = tuned;
     client = PulsarClient.builder().serviceUrl(serviceUrl).build();
   }
 
@@ -65,6 +69,9 @@ final class SpringPulsar implements Client {
     settings.setSubscriptionName(SUBSCRIPTION);
     settings.setSubscriptionType(SubscriptionType.Shared);
     settings.setSchema(Schema.BYTES);
+    if (tuned) {
+      settings.setMaxNumMessages(WINDOW / 4);
+    }
     PulsarRecordMessageListener<byte[]> listener = (consumer, message) -> progress.countMessage(0);
     settings.setMessageListener(listener);
     var container =
@@ -73,6 +80,12 @@ final class SpringPulsar implements Client {
     container.start();
     progress.awaitAllMessages();
     container.stop();
+  }
+
+  /** By default, the container waits 100 ms for more messages than its receive queue holds. */
+  @Override
+  public int messagesToConsume(int usual) {
+    return tuned ? usual : usual / 30;
   }
 
   @Override
