@@ -62,7 +62,9 @@ final class ChannelConsumer implements Consumer {
   }
 
   @Override
-  public void handleConsumeOk(String consumerTag) {}
+  public void handleConsumeOk(String consumerTag) {
+    subscription.acceptedByBroker();
+  }
 
   @Override
   public void handleCancelOk(String consumerTag) {}

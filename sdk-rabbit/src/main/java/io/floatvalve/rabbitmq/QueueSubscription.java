@@ -93,6 +93,7 @@ final class QueueSubscription implements AckWriter.AckSource {
 
   // `lock` does not guard the following fields.
   private volatile int waitingCount;
+  private volatile boolean accepted;
   private volatile long nextWriteNanos = AckWriter.NEVER; // written under lock
   private final Commands commands = new Commands(); // used by the thread of the AckWriter
 
@@ -161,6 +162,15 @@ final class QueueSubscription implements AckWriter.AckSource {
     synchronized (lock) {
       return end;
     }
+  }
+
+  void acceptedByBroker() {
+    accepted = true;
+  }
+
+  /** Returns whether the broker had accepted a consumer on this channel before it was lost. */
+  boolean wasLostWhileConsuming() {
+    return accepted && end() != ChannelEnd.CLOSED_BY_CLIENT;
   }
 
   /** Returns an unacknowledged message that is near the limit, or null. */

@@ -219,7 +219,7 @@ final class RabbitBroker implements Broker {
             settings,
             policies,
             listener)
-        .await();
+        .awaitChannel();
   }
 
   /**

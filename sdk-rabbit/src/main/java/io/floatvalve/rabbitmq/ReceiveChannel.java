@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,8 @@ final class ReceiveChannel implements ReceiveLink {
   private final ReturnedRetries returned;
   private final Traits traits;
   private final Duration consumerTimeout;
+  private final AtomicReference<@Nullable RetrySubscription> keptRetries = new AtomicReference<>();
+  private volatile boolean ended;
   private boolean retriesStarted; // only used by `prefetch`
   private boolean retryNext; // only used by `poll`
 
@@ -75,7 +78,7 @@ final class ReceiveChannel implements ReceiveLink {
     if (retries != null && request.previous() != null) {
       retries.start(); // also in a long pause, because a TTL or an expiry deletes unread retries
     }
-    source.onClosed(this::closeRetryAndDeadLetterChannels);
+    source.onClosed(this::handleSourceClosed);
   }
 
   /**
@@ -88,8 +91,15 @@ final class ReceiveChannel implements ReceiveLink {
         : DEFAULT_TIMEOUT;
   }
 
-  private void closeRetryAndDeadLetterChannels() {
-    if (retries != null) {
+  /**
+   * Keeps the retries for the next channel, because a policy can delete them in their queue. A
+   * consumer that the broker refuses must leave them to others.
+   */
+  private void handleSourceClosed() {
+    ended = true;
+    if (retries != null && source.wasLostWhileConsuming() && retries.isUsable()) {
+      keptRetries.set(retries);
+    } else if (retries != null) {
       retries.closeInBackground();
     }
     if (lease != null) {
@@ -98,6 +108,11 @@ final class ReceiveChannel implements ReceiveLink {
     if (deadLetters != null) {
       deadLetters.close();
     }
+  }
+
+  /** Returns the retries that have outlived this channel, once. The caller must close them. */
+  @Nullable RetrySubscription removeKeptRetries() {
+    return keptRetries.getAndSet(null);
   }
 
   QueueSubscription source() {
@@ -120,6 +135,9 @@ final class ReceiveChannel implements ReceiveLink {
    */
   @Override
   public @Nullable Received poll() {
+    if (ended) {
+      return null;
+    }
     retryNext = !retryNext;
     if (retryNext && retries != null && retries.readyCount() > 0) {
       RetryMessage ready = retries.poll();
@@ -133,7 +151,7 @@ final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public int waiting() {
-    return returned.waiting() + (retries == null ? 0 : retries.readyCount());
+    return returned.waiting() + (retries == null || ended ? 0 : retries.readyCount());
   }
 
   @Override
@@ -302,6 +320,17 @@ final class ReceiveChannel implements ReceiveLink {
       retries.close(deadline - timeout.toNanos() / 4);
     }
     source.close(deadline);
+  }
+
+  @Override
+  public void closeAfterLoss(Duration timeout) {
+    RetrySubscription kept = removeKeptRetries();
+    if (kept != null && kept.isUsable()) {
+      kept.stop();
+      kept.close(System.nanoTime() + timeout.toNanos());
+    } else if (kept != null) {
+      kept.closeInBackground();
+    }
   }
 
   @Override

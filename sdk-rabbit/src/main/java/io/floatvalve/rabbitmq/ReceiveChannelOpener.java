@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,9 +70,31 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     this.declared = settings.queue();
   }
 
+  /**
+   * Like {@link #await}. Closes the retries of the previous channel unless the new one has them.
+   */
+  ReceiveChannel awaitChannel() {
+    try {
+      return await();
+    } finally {
+      closeInBackground(removeKeptRetries());
+    }
+  }
+
+  private @Nullable RetrySubscription removeKeptRetries() {
+    return request.previous() instanceof ReceiveChannel before ? before.removeKeptRetries() : null;
+  }
+
+  private static void closeInBackground(@Nullable RetrySubscription retries) {
+    if (retries != null) {
+      retries.closeInBackground();
+    }
+  }
+
   @Override
   ReceiveChannel open(AmqpConnection openConnection) throws IOException {
     Channel channel = newChannel(openConnection);
+    RetrySubscription retries = null;
     try {
       declarations().restoreIfSelfDeleting(Address.queue(queue), openConnection);
       declarations().restoreIfDeleted(queue, openConnection);
@@ -111,7 +134,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               settings,
               new Subscriber(openConnection, channel, type),
               consumed);
-      RetrySubscription retries = usesRetryQueue ? retries(openConnection, queues, source) : null;
+      retries = usesRetryQueue ? retries(openConnection, queues, source) : null;
       return new ReceiveChannel(
           request,
           settings,
@@ -124,6 +147,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
           policies);
     } catch (IOException | RuntimeException e) {
       notifier.stop();
+      closeInBackground(retries);
       AmqpConnection.abort(channel);
       throw e;
     }
@@ -197,6 +221,14 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
   private RetrySubscription retries(
       AmqpConnection openConnection, FailureQueues queues, QueueSubscription source)
       throws IOException {
+    Consumer<String> onConnectionLost = detail -> source.closeAfterFailure(true, detail);
+    RetrySubscription kept = removeKeptRetries();
+    // Only the channel of the source reports a lost connection, so both must use the same one.
+    if (kept != null && kept.isUsable() && kept.uses(openConnection)) {
+      kept.continueWith(notifier, onConnectionLost);
+      return kept;
+    }
+    closeInBackground(kept);
     createQueueIfMissing(
         openConnection,
         queues,
@@ -209,7 +241,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
         request.maxBytes(),
         copySender(queues),
         notifier,
-        detail -> source.closeAfterFailure(true, detail));
+        onConnectionLost);
   }
 
   private @Nullable QueueLease lease(

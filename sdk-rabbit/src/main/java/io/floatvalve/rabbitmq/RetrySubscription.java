@@ -27,8 +27,9 @@ final class RetrySubscription implements AckWriter.AckSource {
   private final CopySender copies;
   private final RetryWindow window = new RetryWindow(this::start);
   private final RetryRouter router;
-  private final ReceiveNotifier notifier;
   private final AckWriter timer;
+  private volatile ReceiveNotifier notifier;
+  private volatile Consumer<String> onConnectionLost;
   private volatile long nextRunNanos = AckWriter.NEVER;
   private volatile long lateUntilNanos;
 
@@ -61,13 +62,20 @@ final class RetrySubscription implements AckWriter.AckSource {
     this.queue = queue;
     this.copies = copies;
     this.notifier = notifier;
+    this.onConnectionLost = onConnectionLost;
     this.timer = connection.ackWriter();
     this.prefetches = new RetryPrefetch(maxBytes);
     this.router = new RetryRouter(queue, queues.sourceForRetries(), copies, window);
     this.mover = new RetryMover(queue.name(), buffer, router, this::runSoon);
     this.consumer =
         new RetryConsumer(
-            connection, queue, queues, buffer, prefetches, this::runSoon, onConnectionLost);
+            connection,
+            queue,
+            queues,
+            buffer,
+            prefetches,
+            this::runSoon,
+            detail -> this.onConnectionLost.accept(detail));
     if (queue.owner() == RetryQueue.Owner.OTHERS) {
       consumer.leaveToOthers("it is a delay queue with a dead-letter exchange of its own");
     } else {
@@ -83,6 +91,33 @@ final class RetrySubscription implements AckWriter.AckSource {
   /** Starts to consume. Does not wait. */
   void start() {
     synchronized (buffer) {
+      runSoon();
+    }
+  }
+
+  boolean uses(AmqpConnection other) {
+    return connection.equals(other);
+  }
+
+  /** Returns whether the connection works, and the subscription was not stopped. */
+  boolean isUsable() {
+    synchronized (buffer) {
+      if (closed || consumer.isStopped()) {
+        return false;
+      }
+    }
+    return connection.isUsable();
+  }
+
+  /**
+   * Continues beside a new channel of the consumed queue. The polled messages wait again, because
+   * the engine settles nothing that it has polled from a lost channel.
+   */
+  void continueWith(ReceiveNotifier notifier, Consumer<String> onConnectionLost) {
+    this.notifier = notifier;
+    this.onConnectionLost = onConnectionLost;
+    synchronized (buffer) {
+      buffer.releasePolled();
       runSoon();
     }
   }

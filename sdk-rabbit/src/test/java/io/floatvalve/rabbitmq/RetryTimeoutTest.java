@@ -3,12 +3,19 @@ package io.floatvalve.rabbitmq;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.floatvalve.Delivery;
+import io.floatvalve.Event;
+import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -25,6 +32,11 @@ class RetryTimeoutTest {
             + "), application:set_env(rabbit, channel_tick_interval, "
             + checkMillis
             + ").");
+  }
+
+  @AfterEach
+  void restoreTimeout() {
+    setTimeout(1_800_000, 60_000);
   }
 
   @Test
@@ -51,8 +63,57 @@ class RetryTimeoutTest {
 
       await().atMost(TIMEOUT).until(retried::get, count -> count == 40);
       assertThat(fixture.events).noneMatch(each -> each.text().contains("PRECONDITION_FAILED"));
-    } finally {
-      setTimeout(1_800_000, 60_000);
     }
+  }
+
+  @Test
+  void timeoutOfTheSource_keepsRetriesBeyondALengthLimit() throws Exception {
+    try (ConsumerFixture fixture = new ConsumerFixture(node)) {
+      String retries = fixture.queue("classic", Map.of("x-max-length", 5));
+      PullConsumer<byte[]> consumer = timeOutWithTwentyRetries(fixture, retries);
+
+      Set<Integer> received = new HashSet<>();
+      await()
+          .pollInterval(Duration.ofMillis(10))
+          .atMost(TIMEOUT)
+          .untilAsserted(
+              () -> {
+                Delivery<byte[]> next = consumer.poll(Duration.ofMillis(100));
+                if (next != null) {
+                  received.add(ConsumerFixture.number(next));
+                  next.ack();
+                }
+                assertThat(received).hasSize(21);
+              });
+    }
+  }
+
+  @Test
+  void closeAfterATimeoutOfTheSource_returnsTheRetries() throws Exception {
+    try (ConsumerFixture fixture = new ConsumerFixture(node)) {
+      String retries = fixture.queue("classic");
+
+      timeOutWithTwentyRetries(fixture, retries).close();
+
+      await().atMost(TIMEOUT).until(() -> fixture.ready(retries), ready -> ready >= 20);
+    }
+  }
+
+  /** The application has polled one of the retries. The source has one further message. */
+  private PullConsumer<byte[]> timeOutWithTwentyRetries(ConsumerFixture fixture, String retries)
+      throws Exception {
+    assumeFalse(node.version().startsWith("3."), "needs a timeout for a single queue");
+    setTimeout(1_800_000, 200);
+    String queue = fixture.queue("quorum", Map.of("x-consumer-timeout", 1_000));
+    PullConsumer<byte[]> consumer = fixture.messaging.consumer(queue).retryQueue(retries).pull();
+    await().atMost(TIMEOUT).until(() -> fixture.consumers(retries) == 1);
+    fixture.publish(retries, 0, 20);
+    assertThat(ConsumerFixture.number(ConsumerFixture.next(consumer))).isLessThan(20);
+    fixture.publish(queue, 20, 21);
+    await()
+        .pollInterval(Duration.ofMillis(2))
+        .atMost(TIMEOUT)
+        .until(() -> fixture.reported(Event.Type.CONNECTION_LOST, "the channel was lost"));
+    return consumer;
   }
 }

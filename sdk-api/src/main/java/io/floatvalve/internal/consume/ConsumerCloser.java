@@ -145,12 +145,12 @@ final class ConsumerCloser {
       return;
     }
     ConsumerChannel last = engine.channel();
-    if (last != null) {
-      boolean wasLost = last.isLost();
+    ReceiveLink newest = engine.recovery().newest();
+    if (last != null && !last.isLost()) {
       last.markLost();
-      if (!wasLost) {
-        last.link().close(timeout);
-      }
+      last.link().close(timeout);
+    } else if (newest != null) {
+      newest.closeAfterLoss(timeout);
     }
     engine.lock.lock();
     try {
