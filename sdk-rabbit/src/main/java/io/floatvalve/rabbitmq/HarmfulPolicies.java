@@ -8,9 +8,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 
 /** Finds policies that can delete retries or dead letters, through the management API. */
 final class HarmfulPolicies {
+  private static final String POLICY = "effective_policy_definition";
   private static final Duration INTERVAL = Duration.ofSeconds(5);
 
   private final RefreshingCache<String, Json> queues;
@@ -19,7 +21,25 @@ final class HarmfulPolicies {
     String path = "/api/queues/" + AdminHttp.encoded(virtualHost) + "/";
     this.queues =
         new RefreshingCache<>(
-            INTERVAL, Duration.ofMinutes(5), queue -> http.get(path + AdminHttp.encoded(queue)));
+            INTERVAL, Duration.ofMinutes(5), queue -> read(http, path + AdminHttp.encoded(queue)));
+  }
+
+  /**
+   * The statistics of a new queue lack the policy for some seconds. RabbitMQ 4 names it at once in
+   * an answer without statistics, but 3.10 never does.
+   */
+  private static CompletableFuture<Json> read(AdminHttp http, String path) {
+    return http.get(path + "?disable_stats=true")
+        .thenCompose(
+            queue ->
+                queue.at(POLICY).exists()
+                    ? CompletableFuture.completedFuture(queue)
+                    : http.get(path));
+  }
+
+  /** Returns whether the last answer names the policy of a queue, or its absence. Does not wait. */
+  boolean isKnown(String queue) {
+    return queues.of(queue).filter(last -> last.value().at(POLICY).exists()).isPresent();
   }
 
   /** Returns the findings from the last answer about a queue. Does not wait. */
@@ -39,12 +59,12 @@ final class HarmfulPolicies {
   OptionalLong value(String queue, String key) {
     return queues
         .of(queue)
-        .map(last -> last.value().at("effective_policy_definition").at(key).number())
+        .map(last -> last.value().at(POLICY).at(key).number())
         .orElse(OptionalLong.empty());
   }
 
   private static List<String> harmfulRules(Json queue) {
-    Json policy = queue.at("effective_policy_definition");
+    Json policy = queue.at(POLICY);
     List<String> keys = new ArrayList<>(List.of("message-ttl", "expires"));
     if (queue.at("type").text().equals("quorum")) {
       keys.add("delivery-limit");

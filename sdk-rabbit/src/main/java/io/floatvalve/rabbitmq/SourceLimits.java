@@ -2,12 +2,15 @@ package io.floatvalve.rabbitmq;
 
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The rules by which the broker drops messages of a consumed queue. They come from its arguments
  * and, with the management API, from its policy. No method waits.
  */
 final class SourceLimits {
+  private static final Logger LOG = LoggerFactory.getLogger(SourceLimits.class);
   private static final long REFRESH_NANOS = 30_000_000_000L;
 
   private final ConsumedQueue queue;
@@ -25,9 +28,25 @@ final class SourceLimits {
   /** Must be called regularly, so that the policy is known when a channel is lost. */
   void refresh() {
     long now = System.nanoTime();
-    if (now - refreshedNanos >= REFRESH_NANOS) {
+    if (now - refreshedNanos >= REFRESH_NANOS && isPolicyKnown()) {
       refreshedNanos = now;
-      var unused = policy("expires");
+    }
+  }
+
+  /** Also asks the broker again, in the background. */
+  private boolean isPolicyKnown() {
+    return policies != null && policies.isKnown(queue.name());
+  }
+
+  /** Must be called after a consumer timeout, which counts as a delivery. */
+  void warnIfDeliveryLimitIsUnknown() {
+    if (queue.properties().type() == QueueType.QUORUM && !isPolicyKnown()) {
+      LOG.warn(
+          "Queue '{}': the consumer timeout has counted a delivery for all unacknowledged messages."
+              + " Floatvalve cannot see the queue's policy. If it sets a low delivery-limit,"
+              + " further timeouts drop messages. Set managementUri, so that the consumer pauses"
+              + " in time",
+          queue.name());
     }
   }
 

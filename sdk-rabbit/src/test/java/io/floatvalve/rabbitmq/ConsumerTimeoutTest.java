@@ -51,7 +51,9 @@ class ConsumerTimeoutTest {
         application:set_env(rabbit, channel_tick_interval, 100),
         B = fun erlang:list_to_binary/1,
         ok = rabbit_policy:set(
-          B("/"), B("limit"), B("-policy-"), [{B("delivery-limit"), 9}], 0, B("queues"), B("t")).
+          B("/"), B("limit"), B("-policy-"), [{B("delivery-limit"), 9}], 0, B("queues"), B("t")),
+        ok = rabbit_policy:set(
+          B("/"), B("once"), B("-once-"), [{B("delivery-limit"), 1}], 0, B("queues"), B("t")).
         """);
   }
 
@@ -143,6 +145,22 @@ class ConsumerTimeoutTest {
       managed.publish(queue, 0, 50);
 
       await().atMost(TIMEOUT).until(() -> managed.reported(Event.Type.STALLED, "a limit of 9"));
+      await().atMost(TIMEOUT).until(() -> managed.ready(queue) == 50);
+    }
+  }
+
+  @Test
+  void policyOfANewQueue_isKnownAtTheFirstTimeout() throws Exception {
+    assumeFalse(node.version().startsWith("3."), "names a policy only with the statistics");
+    var builder = RabbitMessaging.builder().uri(node.uri()).managementUri(node.managementUrl());
+    try (ConsumerFixture managed = new ConsumerFixture(node, builder)) {
+      String queue = ConsumerFixture.newName("once");
+      managed.messaging.declare(queue);
+      managed.messaging.consumer(queue).ordered().retryDelays(LONG).start(Delivery::retry);
+
+      managed.publish(queue, 0, 50);
+
+      await().atMost(TIMEOUT).until(() -> managed.reported(Event.Type.STALLED, "a limit of 1"));
       await().atMost(TIMEOUT).until(() -> managed.ready(queue) == 50);
     }
   }
