@@ -19,6 +19,7 @@ final class AckWriter implements Runnable {
    */
   static final long NEVER = Long.MAX_VALUE;
 
+  private static final long ORIGIN = System.nanoTime();
   private static final long NOT_SLEEPING = Long.MIN_VALUE;
   private static final long LONGEST_SLEEP_NANOS = 1_000_000_000L;
 
@@ -46,7 +47,6 @@ final class AckWriter implements Runnable {
    * thread sets `sleepsUntil` and then reads each `nextWriteNanos` again. Both fields are volatile,
    * so either the channel or the thread sees the new value.
    */
-  private final long origin = System.nanoTime();
   private final WriteBuffer out;
   private final List<AckSource> sources = new CopyOnWriteArrayList<>();
   private volatile long sleepsUntil = NOT_SLEEPING;
@@ -57,9 +57,9 @@ final class AckWriter implements Runnable {
     this.out = out;
   }
 
-  /** Returns the nanoseconds since this object was created. */
+  /** Returns the nanoseconds since a start that is the same for all connections. */
   long now() {
-    return System.nanoTime() - origin;
+    return System.nanoTime() - ORIGIN;
   }
 
   void add(AckSource source) {

@@ -91,13 +91,13 @@ final class ReceiveChannel implements ReceiveLink {
         : DEFAULT_TIMEOUT;
   }
 
-  /**
-   * Keeps the retries for the next channel, because a policy can delete them in their queue. A
-   * consumer that the broker refuses must leave them to others.
-   */
+  /** Keeps the retries for the next channel, because a policy can delete them in their queue. */
   private void handleSourceClosed() {
     ended = true;
-    if (retries != null && source.wasLostWhileConsuming() && retries.isUsable()) {
+    if (hasTimedOut()) {
+      limits.warnIfDeliveryLimitIsUnknown();
+    }
+    if (retries != null && source.end() != ChannelEnd.CLOSED_BY_CLIENT && retries.isUsable()) {
       keptRetries.set(retries);
     } else if (retries != null) {
       retries.closeInBackground();
@@ -113,6 +113,23 @@ final class ReceiveChannel implements ReceiveLink {
   /** Returns the retries that have outlived this channel, once. The caller must close them. */
   @Nullable RetrySubscription removeKeptRetries() {
     return keptRetries.getAndSet(null);
+  }
+
+  /**
+   * Must be called when the consumer could not subscribe again. Ends the kept retries if another
+   * consumer can handle them. Waits for the broker.
+   */
+  void leaveRetriesToOthers() {
+    RetrySubscription kept = keptRetries.get();
+    if (kept != null
+        && (!kept.isUsable() || kept.hasOtherConsumers())
+        && keptRetries.compareAndSet(kept, null)) {
+      kept.closeInBackground();
+    }
+  }
+
+  @Nullable RetrySubscription retries() {
+    return retries;
   }
 
   QueueSubscription source() {

@@ -70,15 +70,19 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     this.declared = settings.queue();
   }
 
-  /**
-   * Like {@link #await}. Closes the retries of the previous channel unless the new one has them.
-   */
+  /** Like {@link #await}. Decides about the retries that the previous channel has kept. */
   ReceiveChannel awaitChannel() {
+    ReceiveChannel opened;
     try {
-      return await();
-    } finally {
-      closeInBackground(removeKeptRetries());
+      opened = await();
+    } catch (BrokerException e) {
+      if (request.previous() instanceof ReceiveChannel before) {
+        before.leaveRetriesToOthers();
+      }
+      throw e;
     }
+    closeInBackground(removeKeptRetries()); // the new channel has not taken them
+    return opened;
   }
 
   private @Nullable RetrySubscription removeKeptRetries() {
@@ -222,6 +226,10 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
       AmqpConnection openConnection, FailureQueues queues, QueueSubscription source)
       throws IOException {
     Consumer<String> onConnectionLost = detail -> source.closeAfterFailure(true, detail);
+    ReceiveChannel before = request.previous() instanceof ReceiveChannel last ? last : null;
+    if (before != null && !before.source().wasLostWhileConsuming()) {
+      before.leaveRetriesToOthers();
+    }
     RetrySubscription kept = removeKeptRetries();
     // Only the channel of the source reports a lost connection, so both must use the same one.
     if (kept != null && kept.isUsable() && kept.uses(openConnection)) {
@@ -234,14 +242,20 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
         queues,
         settings.retryQueueOf(queue),
         "; or call declareRetryQueues(false), and failed messages wait in this process");
-    return new RetrySubscription(
-        openConnection,
-        queues.inspectRetryQueue(openConnection),
-        queues,
-        request.maxBytes(),
-        copySender(queues),
-        notifier,
-        onConnectionLost);
+    RetrySubscription created =
+        new RetrySubscription(
+            openConnection,
+            queues.inspectRetryQueue(openConnection),
+            queues,
+            request.maxBytes(),
+            copySender(queues),
+            notifier,
+            onConnectionLost);
+    RetrySubscription earlier = before == null ? null : before.retries();
+    if (earlier != null) {
+      created.continueAfter(earlier);
+    }
+    return created;
   }
 
   private @Nullable QueueLease lease(

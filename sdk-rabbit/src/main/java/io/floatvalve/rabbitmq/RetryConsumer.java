@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -36,7 +37,7 @@ final class RetryConsumer implements RetryChannel.Listener {
   private final RetryPrefetch prefetches;
   private final Runnable onChange;
   private final Consumer<String> onConnectionLost;
-  private final TimedOutRetries timedOut = new TimedOutRetries();
+  private final TimedOutRetries timedOut;
 
   private @Nullable RetryChannel channel;
   private int prefetch; // 0 if there is no consumer
@@ -49,6 +50,7 @@ final class RetryConsumer implements RetryChannel.Listener {
   private boolean closed;
   private boolean foreign;
   private boolean forbidden;
+  private List<RetryMessage> unsaved = List.of(); // when this consumer was closed
   private volatile @Nullable String problem;
 
   /** A third of the broker's consumer timeout, which is 30 minutes unless the broker names it. */
@@ -66,9 +68,25 @@ final class RetryConsumer implements RetryChannel.Listener {
     this.queue = queue;
     this.queues = queues;
     this.buffer = buffer;
+    this.timedOut = new TimedOutRetries(buffer);
     this.prefetches = prefetches;
     this.onChange = onChange;
     this.onConnectionLost = onConnectionLost;
+  }
+
+  /** What a consumer has learned from its timeouts, and the retries that they may have deleted. */
+  record Remains(long maxAgeNanos, List<RetryMessage> timedOut) {}
+
+  /** Returns what the consumer on the next connection needs. Each retry is returned only once. */
+  Remains removeRemains() {
+    Remains remains = new Remains(maxAgeNanos, unsaved);
+    unsaved = List.of();
+    return remains;
+  }
+
+  void continueAfter(Remains earlier) {
+    maxAgeNanos = earlier.maxAgeNanos();
+    timedOut.addFromLostConnection(earlier.timedOut());
   }
 
   /** Opens the channel and waits for the broker. Caller must not hold the lock. */
@@ -86,7 +104,7 @@ final class RetryConsumer implements RetryChannel.Listener {
   /** Starts the next command that the state requires, if any. */
   void advance() {
     if (!closed && (stopped || (!changing && timedOut.isOverdue()))) {
-      timedOut.moveTo(buffer);
+      timedOut.stopWaiting();
     }
     RetryChannel current = channel;
     if (changing || closed || hasEnded()) {
@@ -235,22 +253,18 @@ final class RetryConsumer implements RetryChannel.Listener {
     Matcher timeout = TIMEOUT.matcher(String.valueOf(reason));
     if (timeout.find()) {
       maxAgeNanos = Math.min(maxAgeNanos, Long.parseLong(timeout.group(1)) * 1_000_000 / 3);
-      for (RetryMessage each : buffer.select(m -> m.channel.equals(channel))) {
-        if (buffer.reserve(each)) {
-          timedOut.add(each);
-        }
-      }
+      buffer.select(each -> each.channel.equals(channel)).forEach(timedOut::add);
     }
     report(BrokerErrors.detail(cause));
     dropChannel();
   }
 
-  /** Keeps only the messages of a deleted queue. The broker redelivers the others. */
+  /** Keeps only the messages that may be deleted. The broker redelivers the others. */
   private void dropChannel() {
     RetryChannel last = channel;
     if (last != null) {
       last.close();
-      buffer.removeIf(each -> !deleted && each.channel.equals(last));
+      buffer.removeIf(each -> !deleted && !each.timedOut && each.channel.equals(last));
     }
     buffer.demote();
     channel = null;
@@ -307,6 +321,19 @@ final class RetryConsumer implements RetryChannel.Listener {
         : RetryWindow.UNLIMITED;
   }
 
+  /**
+   * Returns how many consumers the broker can count for this object at most. A quorum queue counts
+   * a cancelled consumer until its messages are settled.
+   */
+  int consumersAtBroker() {
+    RetryChannel current = channel;
+    boolean draining =
+        current != null
+            && queue.type() != QueueType.CLASSIC
+            && !buffer.select(each -> !current.hasConsumerOf(each)).isEmpty();
+    return changing || draining ? Integer.MAX_VALUE : Math.min(1, prefetch);
+  }
+
   long receivedCount() {
     return receivedCount;
   }
@@ -321,7 +348,7 @@ final class RetryConsumer implements RetryChannel.Listener {
 
   void stop() {
     stopped = true;
-    timedOut.moveTo(buffer);
+    timedOut.stopWaiting();
     buffer.demote();
     onChange.run();
   }
@@ -339,6 +366,9 @@ final class RetryConsumer implements RetryChannel.Listener {
   /** Returns the thread that closes the channel, or null if there is no channel. */
   @Nullable Thread close() {
     RetryChannel last = channel;
+    if (!closed) {
+      unsaved = timedOut.removeAll();
+    }
     closed = true;
     channel = null;
     return last == null ? null : last.close();

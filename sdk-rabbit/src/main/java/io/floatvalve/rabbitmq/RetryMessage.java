@@ -21,6 +21,9 @@ final class RetryMessage extends ReceivedMessage {
   /** The estimated memory that the message takes. */
   final long bytes;
 
+  /** Whether a consumer timeout has ended this delivery. The lock of the buffer guards it. */
+  boolean timedOut;
+
   RetryMessage(
       RetryChannel channel,
       String queue,

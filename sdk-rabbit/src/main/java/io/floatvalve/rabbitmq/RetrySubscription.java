@@ -122,6 +122,29 @@ final class RetrySubscription implements AckWriter.AckSource {
     }
   }
 
+  /** Continues after the subscription of an earlier channel, which could not be kept. */
+  void continueAfter(RetrySubscription earlier) {
+    RetryConsumer.Remains remains;
+    synchronized (earlier.buffer) {
+      remains = earlier.consumer.removeRemains();
+    }
+    synchronized (buffer) {
+      consumer.continueAfter(remains);
+    }
+  }
+
+  /** Returns whether the retry queue has another consumer. Waits for the broker. */
+  boolean hasOtherConsumers() {
+    try {
+      long all = connection.onNewChannel(c -> c.consumerCount(queue.name()));
+      synchronized (buffer) {
+        return all > consumer.consumersAtBroker();
+      }
+    } catch (IOException | RuntimeException e) {
+      return false; // without an answer, the retries are safer here
+    }
+  }
+
   /** Stores a failed message in the retry queue, unless nobody would read it there. */
   void publishCopy(BasicProperties retry, byte[] body, CopyListener done) {
     String refusal;

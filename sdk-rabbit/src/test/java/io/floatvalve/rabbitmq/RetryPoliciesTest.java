@@ -8,12 +8,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.GetResponse;
 import io.floatvalve.Codec;
+import io.floatvalve.Event;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.awaitility.Awaitility;
@@ -152,9 +154,34 @@ class RetryPoliciesTest {
     failOnce(consumer(queue), LONG);
     awaitCopies(20);
     fixture.delete(queue);
-    awaitReady(queue + ".retry", 20);
-    assertThat(fixture.receiveAll(queue + ".retry"))
-        .noneMatch(each -> each.getEnvelope().isRedeliver());
+    List<Boolean> redelivered = new CopyOnWriteArrayList<>();
+    fixture.broker.withChannel(
+        other -> {
+          other.basicConsume(
+              queue + ".retry",
+              true,
+              (tag, got) -> redelivered.add(got.getEnvelope().isRedeliver()),
+              tag -> {});
+          return await().until(redelivered::size, size -> size == 20);
+        });
+    assertThat(redelivered).containsOnly(false);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void missingSource_keepsRetriesBeyondALengthLimit(String type) throws Exception {
+    String queue = queue("missing", type, 0);
+    fixture.declare(queue + ".retry", type, Map.of("x-max-length", 10));
+    failOnce(consumer(queue), Duration.ofSeconds(3));
+    for (int i = 0; i < 20; i++) {
+      fixture.publish(queue, i, i + 1);
+    }
+    awaitCopies(20);
+    fixture.delete(queue);
+    await().until(() -> fixture.reported(Event.Type.REFUSED_BY_BROKER, "cannot receive"));
+    await().during(Duration.ofSeconds(2)).until(() -> fixture.consumers(queue + ".retry") > 0);
+    fixture.declare(queue, type, Map.of());
+    await().untilAsserted(() -> assertThat(Set.copyOf(retried)).hasSize(20));
   }
 
   @ParameterizedTest

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.PullConsumer;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
@@ -72,19 +73,7 @@ class RetryTimeoutTest {
       String retries = fixture.queue("classic", Map.of("x-max-length", 5));
       PullConsumer<byte[]> consumer = timeOutWithTwentyRetries(fixture, retries);
 
-      Set<Integer> received = new HashSet<>();
-      await()
-          .pollInterval(Duration.ofMillis(10))
-          .atMost(TIMEOUT)
-          .untilAsserted(
-              () -> {
-                Delivery<byte[]> next = consumer.poll(Duration.ofMillis(100));
-                if (next != null) {
-                  received.add(ConsumerFixture.number(next));
-                  next.ack();
-                }
-                assertThat(received).hasSize(21);
-              });
+      awaitDifferentMessages(consumer, 21);
     }
   }
 
@@ -97,6 +86,78 @@ class RetryTimeoutTest {
 
       await().atMost(TIMEOUT).until(() -> fixture.ready(retries), ready -> ready >= 20);
     }
+  }
+
+  @Test
+  void polledRetry_thatATimeoutDeletes_isStoredAgainAtClose() throws Exception {
+    try (ConsumerFixture fixture = new ConsumerFixture(node)) {
+      String retries = retryQueueThatDropsAtATimeout(fixture);
+      PullConsumer<byte[]> consumer =
+          fixture.messaging.consumer(fixture.queue("classic")).retryQueue(retries).pull();
+      fixture.publish(retries, 0, 1);
+      assertThat(ConsumerFixture.number(ConsumerFixture.next(consumer))).isZero();
+      awaitDropped(fixture, retries, 1);
+
+      consumer.close();
+
+      assertThat(fixture.broker.stored(retries)).containsExactly("0");
+    }
+  }
+
+  @Test
+  void retriesThatATimeoutDeletes_outliveALostConnection() throws Exception {
+    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+        ConsumerFixture fixture = new ConsumerFixture(node, ConsumerFixture.through(node, proxy))) {
+      String retries = retryQueueThatDropsAtATimeout(fixture);
+      fixture.publish(retries, 0, 5);
+      PullConsumer<byte[]> consumer =
+          fixture.messaging.consumer(fixture.queue("classic")).retryQueue(retries).pull();
+      awaitDropped(fixture, retries, 5);
+
+      proxy.cut(FaultProxy.Cut.RESET);
+
+      awaitDifferentMessages(consumer, 5);
+    }
+  }
+
+  private String retryQueueThatDropsAtATimeout(ConsumerFixture fixture) throws Exception {
+    assumeFalse(node.version().startsWith("3."), "needs a timeout for a single queue");
+    setTimeout(1_800_000, 200);
+    String retries = ConsumerFixture.newName("retries");
+    fixture.declare(retries + ".dropped", "classic", Map.of());
+    fixture.declare(
+        retries,
+        "quorum",
+        Map.of(
+            "x-consumer-timeout",
+            1_000,
+            "x-delivery-limit",
+            0,
+            "x-dead-letter-exchange",
+            "",
+            "x-dead-letter-routing-key",
+            retries + ".dropped"));
+    return retries;
+  }
+
+  private static void awaitDropped(ConsumerFixture fixture, String retries, int messages) {
+    await().atMost(TIMEOUT).until(() -> fixture.ready(retries + ".dropped") >= messages);
+  }
+
+  private static void awaitDifferentMessages(PullConsumer<byte[]> consumer, int messages) {
+    Set<Integer> received = new HashSet<>();
+    await()
+        .pollInterval(Duration.ofMillis(10))
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () -> {
+              Delivery<byte[]> next = consumer.poll(Duration.ofMillis(100));
+              if (next != null) {
+                received.add(ConsumerFixture.number(next));
+                next.ack();
+              }
+              assertThat(received).hasSize(messages);
+            });
   }
 
   /** The application has polled one of the retries. The source has one further message. */
