@@ -36,6 +36,7 @@ final class PulsarEpisode {
   private final PulsarNamespace namespace;
   private final PulsarNamespace controlNamespace;
   private final PulsarClient plain;
+  private final PulsarClient inspector;
   private final FaultProxy proxy;
   private final Ledger ledger;
   private final List<PulsarOrder> orders;
@@ -49,9 +50,11 @@ final class PulsarEpisode {
       Ledger ledger,
       PulsarRest rest,
       PulsarClient plain,
+      PulsarClient inspector,
       FaultProxy proxy) {
     this.ledger = ledger;
     this.plain = plain;
+    this.inspector = inspector;
     this.proxy = proxy;
     setup = new PulsarSetup(draw);
     namespace = new PulsarNamespace(name, rest, setup);
@@ -100,7 +103,10 @@ final class PulsarEpisode {
     }
     if (setup.deletesMessages()) {
       new PulsarExcuses(
-              namespace.readEverything(plain), namespace.deletions, frames, deletedRetriesReported)
+              namespace.readEverything(inspector),
+              namespace.deletions,
+              frames,
+              deletedRetriesReported)
           .judge(ledger);
       runControl(adminUrl);
     }
@@ -188,7 +194,7 @@ final class PulsarEpisode {
       return;
     }
     try (var consumer =
-        plain
+        inspector
             .newConsumer(Schema.AUTO_CONSUME())
             .topic(topic)
             .subscriptionName(PulsarNamespace.SUBSCRIPTION)

@@ -6,6 +6,7 @@ import io.floatvalve.testkit.PulsarWithProxies;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.PulsarClient;
 
@@ -13,6 +14,9 @@ import org.apache.pulsar.client.api.PulsarClient;
 final class PulsarSetupBroker implements SetupBroker {
   private final PulsarWithProxies broker;
   private final PulsarClient plain;
+
+  /** Reads what is left. The broker can close a connection that the plain clients share. */
+  private final PulsarClient inspector;
 
   /** The two lowest bits of the seed switch off features that a namespace cannot change. */
   PulsarSetupBroker(long seed, int parallel) throws IOException {
@@ -26,13 +30,14 @@ final class PulsarSetupBroker implements SetupBroker {
     settings.add("numHttpServerThreads=" + (8 + 2 * parallel)); // the broker also calls itself
     broker = PulsarWithProxies.start(parallel, settings, List.of("-Xmx1g"));
     plain = PulsarClient.builder().serviceUrl(broker.node().serviceUrl()).build();
+    inspector = PulsarClient.builder().serviceUrl(broker.node().serviceUrl()).build();
   }
 
   @Override
   public void runEpisode(String name, Draw draw, Ledger ledger) throws Exception {
     FaultProxy proxy = broker.borrowProxy();
     try {
-      new PulsarEpisode(name, draw, ledger, broker.node().rest(), plain, proxy)
+      new PulsarEpisode(name, draw, ledger, broker.node().rest(), plain, inspector, proxy)
           .run(broker.node().adminUrl());
     } finally {
       broker.returnProxy(proxy);
@@ -42,7 +47,9 @@ final class PulsarSetupBroker implements SetupBroker {
   @Override
   public void close() {
     try (broker) {
-      plain.closeAsync().orTimeout(1, TimeUnit.MINUTES).join();
+      CompletableFuture.allOf(plain.closeAsync(), inspector.closeAsync())
+          .orTimeout(1, TimeUnit.MINUTES)
+          .join();
     }
   }
 }

@@ -101,7 +101,8 @@ final class RabbitEpisode {
         plain.drain(queue);
       }
       interruptions.add(RESTART, closing, System.nanoTime());
-      await(() -> numbers(plain.drops()).containsAll(ledger.missing()));
+      // A dropped message can have a copy that is still to be read.
+      await(() -> plain.hasDrained() && numbers(plain.drops()).containsAll(ledger.missing()));
       if (plain.hasLostItsDeadLetters()) {
         excuseDeadLetters(numbers(plain.drops()));
       }

@@ -9,9 +9,11 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +21,10 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 
 /** The amqp-client of an episode. No fault and no missing permission affects it. */
 final class RabbitPlainClient implements AutoCloseable {
@@ -28,16 +33,20 @@ final class RabbitPlainClient implements AutoCloseable {
 
   private static final Duration HANDLING = Duration.ofMillis(100);
 
+  private static final Pattern QUEUE_IS_GONE = Pattern.compile("NOT_FOUND|\\{shutdown,\\s*delete}");
+
+  private final ConnectionFactory factory = new ConnectionFactory();
   private final Connection connection;
+  private final List<Connection> readers = new ArrayList<>();
   private final Ledger ledger;
   private final List<RabbitDrop> drops = new CopyOnWriteArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private volatile boolean draining;
+  private volatile long lastFoundNanos;
   private volatile boolean controlExpired;
 
   RabbitPlainClient(String uri, Ledger ledger) throws Exception {
     this.ledger = ledger;
-    ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(uri);
     factory.setAutomaticRecoveryEnabled(false);
     factory.setChannelRpcTimeout(60_000);
@@ -130,22 +139,30 @@ final class RabbitPlainClient implements AutoCloseable {
   }
 
   /** Starts to record all messages of a queue, if it exists. */
-  void drain(String queue) throws IOException {
+  void drain(String queue) throws IOException, TimeoutException {
     draining = true;
+    // The broker closes the whole connection if a quorum queue expires at this moment.
+    Connection reader = factory.newConnection(threads);
+    readers.add(reader);
     try {
-      connection
-          .createChannel()
-          .basicConsume(
-              queue,
-              true,
-              (tag, got) -> ledger.found(queue, got.getBody(), headers(got.getProperties())),
-              tag -> {});
+      reader.createChannel().basicConsume(queue, true, (tag, got) -> found(queue, got), tag -> {});
     } catch (IOException e) {
-      if (!String.valueOf(e.getCause()).contains("NOT_FOUND")) {
+      if (!QUEUE_IS_GONE.matcher(String.valueOf(e.getCause())).find()) {
         throw e;
       }
       ledger.count("ends without " + queue);
     }
+    lastFoundNanos = System.nanoTime();
+  }
+
+  private void found(String queue, Delivery got) {
+    ledger.found(queue, got.getBody(), headers(got.getProperties()));
+    lastFoundNanos = System.nanoTime();
+  }
+
+  /** Returns whether the drained queues have delivered nothing for a second. */
+  boolean hasDrained() {
+    return System.nanoTime() - lastFoundNanos > TimeUnit.SECONDS.toNanos(1);
   }
 
   private static Map<String, Object> headers(AMQP.BasicProperties properties) {
@@ -154,6 +171,7 @@ final class RabbitPlainClient implements AutoCloseable {
 
   @Override
   public void close() {
+    readers.forEach(each -> each.abort(10_000));
     connection.abort(10_000);
     threads.shutdown();
   }
