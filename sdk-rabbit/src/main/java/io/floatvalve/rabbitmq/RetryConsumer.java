@@ -103,7 +103,7 @@ final class RetryConsumer implements RetryChannel.Listener {
 
   /** Starts the next command that the state requires, if any. */
   void advance() {
-    if (!closed && (stopped || (!changing && timedOut.isOverdue()))) {
+    if (!closed && !changing && timedOut.isOverdue()) {
       timedOut.stopWaiting();
     }
     RetryChannel current = channel;
@@ -254,6 +254,9 @@ final class RetryConsumer implements RetryChannel.Listener {
     if (timeout.find()) {
       maxAgeNanos = Math.min(maxAgeNanos, Long.parseLong(timeout.group(1)) * 1_000_000 / 3);
       buffer.select(each -> each.channel.equals(channel)).forEach(timedOut::add);
+      if (stopped) {
+        timedOut.stopWaiting(); // nothing arrives any more
+      }
     }
     report(BrokerErrors.detail(cause));
     dropChannel();

@@ -221,6 +221,7 @@ final class RetrySubscription implements AckWriter.AckSource {
       startClosing();
     }
     if (consumer.channel() == null) {
+      handOverPlanned = false; // the messages of the lost channel may need new copies
       return false;
     }
     if (consumer.isStopped()) {
