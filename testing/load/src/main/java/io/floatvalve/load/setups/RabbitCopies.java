@@ -3,29 +3,29 @@ package io.floatvalve.load.setups;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Set;
 import java.util.TreeMap;
 
 /** Reads from the frames of one channel which messages the broker has stored in a queue. */
 final class RabbitCopies {
+  private record Copy(int number, long sentNanos) {}
+
   private final String queue;
-  private final Set<Integer> stored;
-  private final NavigableMap<Long, Integer> unconfirmed = new TreeMap<>();
+  private final Map<Integer, Long> stored;
+  private final NavigableMap<Long, Copy> unconfirmed = new TreeMap<>();
   private long sequence;
   private boolean toQueue;
 
-  private RabbitCopies(String queue, Set<Integer> stored) {
+  private RabbitCopies(String queue, Map<Integer, Long> stored) {
     this.queue = queue;
     this.stored = stored;
   }
 
-  /** Returns the numbers of the messages that were confirmed and not returned. */
-  static Set<Integer> storedIn(String queue, List<AmqpTap.Event> frames) {
-    Set<Integer> stored = new HashSet<>();
+  /** Returns when the newest copy of each message was sent that was confirmed and not returned. */
+  static Map<Integer, Long> storedIn(String queue, List<AmqpTap.Event> frames) {
+    Map<Integer, Long> stored = new HashMap<>();
     Map<List<Integer>, RabbitCopies> channels = new HashMap<>();
     for (AmqpTap.Event frame : frames) {
       List<Integer> id = List.of(frame.connection(), frame.channel());
@@ -43,17 +43,17 @@ final class RabbitCopies {
       sequence++;
       toQueue = queue.equals(frame.arguments().get("routing-key"));
     } else if (frame.kind() == AmqpTap.Kind.HEADER) {
-      Integer number = Integer.valueOf(frame.properties().orElseThrow().getMessageId());
+      int number = Integer.parseInt(frame.properties().orElseThrow().getMessageId());
       if (fromBroker) {
-        unconfirmed.values().remove(number);
+        unconfirmed.values().removeIf(copy -> copy.number() == number);
       } else if (toQueue) {
-        unconfirmed.put(sequence, number);
+        unconfirmed.put(sequence, new Copy(number, frame.nanoTime()));
       }
     } else if (fromBroker && (frame.is("basic.ack") || frame.is("basic.nack"))) {
       long tag = frame.deliveryTag().orElseThrow();
-      Map<Long, Integer> answered = unconfirmed.subMap(frame.multiple() ? 0 : tag, true, tag, true);
+      Map<Long, Copy> answered = unconfirmed.subMap(frame.multiple() ? 0 : tag, true, tag, true);
       if (frame.is("basic.ack")) {
-        stored.addAll(answered.values());
+        answered.values().forEach(copy -> stored.merge(copy.number(), copy.sentNanos(), Math::max));
       }
       answered.clear();
     }

@@ -46,10 +46,10 @@ final class RabbitDeliveries {
     frames.forEach(this::read);
   }
 
-  /** Returns the ends of all deliveries of a message from a queue before a time, oldest first. */
-  List<End> ends(String queue, int number, long beforeNanos) {
+  /** Returns the ends of the deliveries of a message from a queue in a time, oldest first. */
+  List<End> ends(String queue, int number, long afterNanos, long beforeNanos) {
     return byMessage.getOrDefault(new Stored(queue, Integer.toString(number)), List.of()).stream()
-        .filter(sent -> sent.nanos < beforeNanos)
+        .filter(sent -> sent.nanos > afterNanos && sent.nanos < beforeNanos)
         .map(sent -> sent.end)
         .toList();
   }

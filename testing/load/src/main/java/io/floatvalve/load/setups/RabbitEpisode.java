@@ -211,7 +211,7 @@ final class RabbitEpisode {
 
   /** The broker reports no drop for the messages of an expired queue. */
   private void excuseDeadLetters(Set<Integer> dropped) {
-    RabbitCopies.storedIn(DEAD, tap.events()).stream()
+    RabbitCopies.storedIn(DEAD, tap.events()).keySet().stream()
         .filter(number -> !dropped.contains(number))
         .forEach(number -> ledger.excuse(number, DEAD + " expired like that of a plain client"));
   }
@@ -221,8 +221,15 @@ final class RabbitEpisode {
         .forEach(frame -> ledger.count("consumer timeouts"));
     RabbitDeliveries deliveries = new RabbitDeliveries(tap.events(), interruptions);
     Map<Integer, String> causes = new HashMap<>();
-    for (RabbitDrop drop : plain.drops()) {
-      List<RabbitDeliveries.End> ends = deliveries.ends(drop.queue(), drop.number(), drop.nanos());
+    Map<Integer, Long> retries = RabbitCopies.storedIn(RETRY, tap.events());
+    // A message is lost with its last copy, so only the deliveries and the drop of that one count.
+    Map<Integer, RabbitDrop> lastDrops = new HashMap<>();
+    plain.drops().forEach(drop -> lastDrops.put(drop.number(), drop));
+    for (RabbitDrop drop : lastDrops.values()) {
+      Long copied = drop.queue().equals(RETRY) ? retries.get(drop.number()) : null;
+      long since = copied != null && copied < drop.nanos() ? copied : Long.MIN_VALUE;
+      List<RabbitDeliveries.End> ends =
+          deliveries.ends(drop.queue(), drop.number(), since, drop.nanos());
       String what = drop.reason() + " in " + drop.queue();
       String excuse = drop.excuse(ends, setup, interruptions);
       if (excuse == null
