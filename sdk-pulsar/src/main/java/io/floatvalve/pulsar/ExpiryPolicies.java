@@ -12,11 +12,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The policies by which the broker deletes retries and dead letters, as far as the admin API shows
- * them. Thread-safe.
+ * The policies by which the broker deletes messages, retries and dead letters, as far as the admin
+ * API shows them. Thread-safe.
  */
 final class ExpiryPolicies {
   private final @Nullable AdminHttp admin;
@@ -27,6 +28,8 @@ final class ExpiryPolicies {
   private volatile long subscriptionMinutes;
 
   private final Set<String> evictingTopics = ConcurrentHashMap.newKeySet();
+  private final Set<String> evictingSources = ConcurrentHashMap.newKeySet();
+  private final Map<String, Long> sourceTtlSeconds = new ConcurrentHashMap<>();
 
   ExpiryPolicies(@Nullable AdminHttp admin, Subscription subscription) {
     this.admin = admin;
@@ -36,16 +39,23 @@ final class ExpiryPolicies {
   /** Reads the policies. The result never fails: a policy that cannot be read keeps its value. */
   CompletableFuture<Void> read() {
     List<CompletableFuture<Void>> reading = new ArrayList<>();
+    if (subscription.isSharedOrKeyShared()) {
+      for (String topic : subscription.topics()) {
+        reading.add(
+            ttl(topic).thenAccept(n -> n.ifPresent(ttl -> sourceTtlSeconds.put(topic, ttl))));
+        reading.add(readEviction(topic, evictingSources));
+      }
+    }
     if (subscription.isShared()) {
       for (String topic : subscription.retryTopics()) {
         reading.add(
             ttl(topic).thenAccept(n -> n.ifPresent(ttl -> retryTtlSeconds.put(topic, ttl))));
-        reading.add(readEviction(topic));
+        reading.add(readEviction(topic, evictingTopics));
       }
     }
     if (subscription.hasDeadLetterTopic()) {
       String topic = subscription.deadLetterTopic();
-      reading.add(readEviction(topic));
+      reading.add(readEviction(topic, evictingTopics));
       reading.add(
           ttl(topic).thenAccept(n -> deadLetterTtlSeconds = n.orElse(deadLetterTtlSeconds)));
       reading.add(
@@ -65,7 +75,7 @@ final class ExpiryPolicies {
                     : number(namespacePath(topic), json -> json.at("message_ttl_in_seconds")));
   }
 
-  private CompletableFuture<Void> readEviction(String topic) {
+  private CompletableFuture<Void> readEviction(String topic, Set<String> evicting) {
     AdminHttp http = admin;
     if (http == null) {
       return CompletableFuture.completedFuture(null);
@@ -76,9 +86,9 @@ final class ExpiryPolicies {
             quotas -> {
               if (evicts(quotas.at("destination_storage"), "limitSize")
                   || evicts(quotas.at("message_age"), "limitTime")) {
-                evictingTopics.add(topic);
+                evicting.add(topic);
               } else {
-                evictingTopics.remove(topic);
+                evicting.remove(topic);
               }
             })
         .exceptionally(failure -> null);
@@ -107,6 +117,15 @@ final class ExpiryPolicies {
   boolean deletesRetry(String topic, Duration delay) {
     long ttl = retryTtlSeconds.getOrDefault(topic, 0L);
     return ttl > 0 && delay.plus(CopySender.MAX_EARLY_DELIVERY).toSeconds() >= ttl;
+  }
+
+  /** Returns whether the broker may delete a message that a consumer returns. */
+  boolean deletesReturned() {
+    return !evictingSources.isEmpty()
+        || subscription.retryTopics().stream().anyMatch(evictingTopics::contains)
+        || Stream.of(sourceTtlSeconds, retryTtlSeconds)
+            .flatMap(ttls -> ttls.values().stream())
+            .anyMatch(ttl -> ttl > 0);
   }
 
   List<Health.Finding> findings() {

@@ -203,6 +203,10 @@ final class Subscription {
    * Returns the topics in which failed messages wait for their next attempt. Each topic has its
    * own, so that its retries are found after the list of topics has changed.
    */
+  List<String> topics() {
+    return topics;
+  }
+
   List<String> retryTopics() {
     return retryTopics.stream().distinct().toList();
   }

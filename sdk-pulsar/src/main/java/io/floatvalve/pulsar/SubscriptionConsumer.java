@@ -55,6 +55,7 @@ final class SubscriptionConsumer implements ReceiveLink {
   private final Listener listener;
   private final ScheduledExecutorService scheduler;
   private final FailureTopics failureTopics;
+  private final ExpiryPolicies policies;
   private final Partitions partitions;
   private final SubscriptionWatch watch;
   private final List<String> restrictions = new ArrayList<>(); // not changed after `start`
@@ -81,6 +82,7 @@ final class SubscriptionConsumer implements ReceiveLink {
     this.subscription = subscription;
     this.listener = listener;
     this.scheduler = scheduler;
+    this.policies = policies;
     this.partitions = new Partitions(subscription, this::handleArrivingMessage);
     this.failureTopics = new FailureTopics(subscription, partitions, copies, policies);
     this.watch =
@@ -305,7 +307,7 @@ final class SubscriptionConsumer implements ReceiveLink {
 
   @Override
   public int requeueWaiting(int keep) {
-    if (!subscription.isSharedOrKeyShared() || closed) {
+    if (!subscription.isSharedOrKeyShared() || closed || (!stopped && policies.deletesReturned())) {
       return 0;
     }
     synchronized (polling) {

@@ -19,6 +19,8 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A consumer whose handlers are busy returns waiting messages to the broker. */
 @NeedsPulsar(ownProcess = true)
@@ -41,6 +43,49 @@ final class ReturnedMessagesTest {
     assertThat(redeliveriesAfterBeingBusy(node, Duration.ofSeconds(5)).values())
         .hasSize(MESSAGES)
         .isSubsetOf(0, 1);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ' ',
+      value = {
+        "messageTTL 600",
+        "backlogQuota {\"limitSize\":100000000,\"policy\":\"consumer_backlog_eviction\"}"
+      })
+  void nothingIsReturned_ifAKnownPolicyCouldDeleteIt(String policy, String value, PulsarNode node)
+      throws Exception {
+    String namespace = "public/" + topic("deleting");
+    node.rest().createNamespace(namespace);
+    node.rest().send("POST", "namespaces/" + namespace + "/" + policy, value);
+    String deleting = "persistent://" + namespace + "/orders";
+    String keeping = topic("keeping");
+    CountDownLatch free = new CountDownLatch(1);
+    try (PulsarMessaging tested = BrokerFixture.messagingWithAdmin(node);
+        PulsarMessaging control = BrokerFixture.messagingWithAdmin(node)) {
+      send(node, deleting, 0, MESSAGES);
+      send(node, keeping, 0, MESSAGES);
+      startAndBlockLater(tested, deleting, free);
+      startAndBlockLater(control, keeping, free);
+
+      await().atMost(TIMEOUT).until(() -> count(control, "consumer.messages", "requeued") > 0);
+      await()
+          .during(Duration.ofSeconds(2))
+          .atMost(TIMEOUT)
+          .untilAsserted(() -> assertThat(count(tested, "consumer.messages", "requeued")).isZero());
+      assertThat(count(tested, "consumer.waiting")).isGreaterThan(2);
+      free.countDown();
+    }
+  }
+
+  private static void startAndBlockLater(
+      PulsarMessaging messaging, String topic, CountDownLatch free) {
+    BrokerFixture.from(messaging, topic)
+        .start(
+            delivery -> {
+              if (numberOf(delivery) >= MESSAGES / 2) {
+                free.await();
+              }
+            });
   }
 
   /** Returns the redelivery count of each handled message. */
