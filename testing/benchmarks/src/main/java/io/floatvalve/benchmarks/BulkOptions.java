@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.regex.Pattern;
 
@@ -24,7 +25,15 @@ record BulkOptions(int rounds, Duration time, Pattern filter) {
   }
 
   Progress run(BulkSender sender, String destination, int listLength, int bytes) throws Exception {
+    awaitDisk();
     return Progress.of(
         () -> new TimedLists(listLength, bytes, time).publishWith(sender, destination));
+  }
+
+  /** Otherwise a run pays for writing what the previous one has left in the page cache. */
+  private static void awaitDisk() throws IOException, InterruptedException {
+    if (new ProcessBuilder("sync").inheritIO().start().waitFor() != 0) {
+      throw new IOException("the command sync failed");
+    }
   }
 }

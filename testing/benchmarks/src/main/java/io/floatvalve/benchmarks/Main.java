@@ -10,7 +10,6 @@ import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -107,17 +106,11 @@ final class Main {
       }
     }
     if (!broker.equals("rabbit")) {
-      try (PulsarNode node = startPulsar();
+      try (PulsarNode node = PulsarBrokers.startInMemory();
           PulsarBulk bulk = new PulsarBulk(node, options)) {
         bulk.measure(report);
       }
     }
-  }
-
-  private static PulsarNode startPulsar() {
-    return PulsarNode.start(
-        List.of(),
-        List.of("-Xms1g", "-Xmx1g", "-XX:MaxDirectMemorySize=1g", "-XX:TieredStopAtLevel=4"));
   }
 
   private void measureRabbit(Report report) throws Exception {
@@ -141,7 +134,7 @@ final class Main {
   }
 
   private void measurePulsar(Report report) throws Exception {
-    try (PulsarNode node = startPulsar();
+    try (PulsarNode node = PulsarBrokers.start();
         Client spring = new SpringPulsar(node.serviceUrl(), false);
         Client tunedSpring = new SpringPulsar(node.serviceUrl(), true);
         Client plain = new PlainPulsar(node.serviceUrl());

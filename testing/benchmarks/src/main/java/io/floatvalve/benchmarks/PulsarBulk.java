@@ -24,6 +24,13 @@ final class PulsarBulk implements AutoCloseable {
   private static final List<String> KEYS =
       IntStream.range(0, 10).mapToObj(i -> "key-" + i).toList();
 
+  private enum Tuning {
+    NONE,
+    LARGE_BATCHES,
+    BATCHES_BY_KEY,
+    MIXED_BATCHES
+  }
+
   private enum Case {
     BATCHES("`publishAll` of 20,000 × 1 KB", 1_024),
     NO_BATCHES("`publishAll` of 20,000 × 1 KB, without batches", 1_024),
@@ -37,13 +44,15 @@ final class PulsarBulk implements AutoCloseable {
       this.bytes = bytes;
     }
 
-    /** Tuning trades latency for larger batches. */
-    void configure(ProducerBuilder<?> producer, boolean tuned) {
+    void configure(ProducerBuilder<?> producer, Tuning tuning) {
       producer.enableBatching(this != NO_BATCHES);
-      if (this == WITH_KEYS) {
+      if (this == WITH_KEYS || tuning == Tuning.BATCHES_BY_KEY) {
         producer.batcherBuilder(BatcherBuilder.KEY_BASED);
       }
-      if (tuned) {
+      if (tuning == Tuning.MIXED_BATCHES) {
+        producer.batcherBuilder(BatcherBuilder.DEFAULT);
+      }
+      if (tuning == Tuning.LARGE_BATCHES) {
         producer
             .batchingMaxPublishDelay(10, TimeUnit.MILLISECONDS)
             .batchingMaxMessages(10_000)
@@ -68,15 +77,20 @@ final class PulsarBulk implements AutoCloseable {
   void measure(Report report) throws Exception {
     for (Case each : Case.values()) {
       var comparison =
-          new Comparison<BulkSender>("Pulsar's client", plain(each, false))
-              .add("spring-pulsar", spring(each, false));
+          new Comparison<BulkSender>("Pulsar's client", plain(each, Tuning.NONE))
+              .add("spring-pulsar", spring(each, Tuning.NONE));
       if (each != Case.NO_BATCHES) {
         comparison
-            .add("Pulsar's client, large batches", plain(each, true))
-            .add("spring-pulsar, large batches", spring(each, true))
-            .add("Floatvalve, large batches", floatvalve(each, true));
+            .add("Pulsar's client, large batches", plain(each, Tuning.LARGE_BATCHES))
+            .add("spring-pulsar, large batches", spring(each, Tuning.LARGE_BATCHES))
+            .add("Floatvalve, large batches", floatvalve(each, Tuning.LARGE_BATCHES));
       }
-      comparison.add("Floatvalve", floatvalve(each, false));
+      if (each == Case.BATCHES) {
+        comparison
+            .add("Pulsar's client, batches by key", plain(each, Tuning.BATCHES_BY_KEY))
+            .add("Floatvalve, `BatcherBuilder.DEFAULT`", floatvalve(each, Tuning.MIXED_BATCHES));
+      }
+      comparison.add("Floatvalve", floatvalve(each, Tuning.NONE));
       options.measure(report, "Pulsar: " + each.title, comparison, sender -> run(sender, each));
     }
   }
@@ -98,10 +112,10 @@ final class PulsarBulk implements AutoCloseable {
     return answers;
   }
 
-  private BulkSender plain(Case what, boolean tuned) {
+  private BulkSender plain(Case what, Tuning tuning) {
     return (topic, lists) -> {
       ProducerBuilder<byte[]> builder = client.newProducer().topic(topic).blockIfQueueFull(true);
-      what.configure(builder, tuned);
+      what.configure(builder, tuning);
       try (Producer<byte[]> producer = builder.create()) {
         for (List<byte[]> list : lists) {
           var answers =
@@ -118,11 +132,11 @@ final class PulsarBulk implements AutoCloseable {
     };
   }
 
-  private BulkSender spring(Case what, boolean tuned) {
+  private BulkSender spring(Case what, Tuning tuning) {
     return (topic, lists) -> {
       var producers =
           SpringPulsar.producers(
-              client, producer -> what.configure(producer.blockIfQueueFull(true), tuned));
+              client, producer -> what.configure(producer.blockIfQueueFull(true), tuning));
       PulsarTemplate<byte[]> template = new PulsarTemplate<>(producers);
       try {
         for (List<byte[]> list : lists) {
@@ -145,12 +159,12 @@ final class PulsarBulk implements AutoCloseable {
     };
   }
 
-  private BulkSender floatvalve(Case what, boolean tuned) {
+  private BulkSender floatvalve(Case what, Tuning tuning) {
     return (topic, lists) -> {
       try (Publisher<byte[]> publisher =
           messaging
               .publisher(topic)
-              .configureProducer(producer -> what.configure(producer, tuned))
+              .configureProducer(producer -> what.configure(producer, tuning))
               .open()) {
         lists.forEach(
             what == Case.WITH_KEYS

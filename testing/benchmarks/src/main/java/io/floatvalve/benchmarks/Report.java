@@ -79,11 +79,12 @@ final class Report {
             on %d cores. Libraries have their default settings unless the row names others. All messages are persistent.
 
             - **Bulk publishing** (the tables without a chart) repeats its work for at least %,d ms, \
-            and waits for the confirms of each list. The peers on RabbitMQ learn only whether all \
+            and waits for the confirms of each list. RabbitMQ writes to the disk, and Pulsar to a file \
+            system in memory. The peers on RabbitMQ learn only whether all \
             messages were confirmed. Floatvalve adds one header there, to recognise returned messages. \
             "Large batches" are up to 10 ms, 10,000 messages and 1 MiB. \
             Floatvalve copies each payload, records three latencies for each message, and on Pulsar \
-            always batches by key. That costs CPU time, which the broker on the same cores then lacks.
+            batches by key by default. That costs CPU time, which the broker on the same cores then lacks.
             - **The other cases** have %,d messages of %d bytes, ten times as many on Pulsar, and an \
             outcome for each. RabbitMQ has a quorum queue. The plain clients have a window and a prefetch \
             of 1,000. amqp-client and the tuned spring-rabbit acknowledge 250 messages at once. \

@@ -148,10 +148,16 @@ public final class PulsarNode implements AutoCloseable {
    * @throws IllegalStateException as {@link #start(List)} does
    */
   public static PulsarNode start(List<String> configuration, List<String> jvmOptions) {
+    Path scratch = Path.of(System.getProperty("floatvalve.scratch", "target")).toAbsolutePath();
+    return start(configuration, jvmOptions, scratch);
+  }
+
+  /** Like {@link #start(List, List)}, with the files of the node in an absolute folder. */
+  public static PulsarNode start(
+      List<String> configuration, List<String> jvmOptions, Path scratch) {
     PulsarInstall.Found found = PulsarInstall.find();
     PulsarInstall install =
         found.install().orElseThrow(() -> new IllegalStateException(found.whyMissing()));
-    Path scratch = Path.of(System.getProperty("floatvalve.scratch", "target")).toAbsolutePath();
     OwnedProcesses.killOrphans(scratch);
     try {
       return start(new Local(install, scratch, configuration, jvmOptions));

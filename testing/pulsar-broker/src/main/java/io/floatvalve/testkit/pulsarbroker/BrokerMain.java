@@ -49,6 +49,9 @@ import org.apache.zookeeper.server.ZooKeeperServer;
  * failure of the machine, since the journal is not synced to disk.
  */
 public final class BrokerMain {
+  /** The prefix of system properties that change a setting of the bookie. */
+  private static final String BOOKIE_SETTING = "bookie.";
+
   private static final String CLUSTER = "floatvalve";
   private static final String LOOPBACK = "127.0.0.1";
   private static final int MAX_MESSAGE_BYTES = 5 << 20; // the broker's default
@@ -166,6 +169,11 @@ public final class BrokerMain {
     c.setMinUsableSizeForEntryLogCreation(1);
     c.setSkipListSizeLimit(32 << 20);
     c.setStatisticsEnabled(false);
+    for (String name : System.getProperties().stringPropertyNames()) {
+      if (name.startsWith(BOOKIE_SETTING)) {
+        c.setProperty(name.substring(BOOKIE_SETTING.length()), System.getProperty(name));
+      }
+    }
     return c;
   }
 
