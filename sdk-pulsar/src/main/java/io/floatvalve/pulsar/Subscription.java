@@ -199,14 +199,14 @@ final class Subscription {
     return request.deadLetter() != null;
   }
 
-  /**
-   * Returns the topics in which failed messages wait for their next attempt. Each topic has its
-   * own, so that its retries are found after the list of topics has changed.
-   */
   List<String> topics() {
     return topics;
   }
 
+  /**
+   * Returns the topics in which failed messages wait for their next attempt. Each topic has its
+   * own, so that its retries are found after the list of topics has changed.
+   */
   List<String> retryTopics() {
     return retryTopics.stream().distinct().toList();
   }
