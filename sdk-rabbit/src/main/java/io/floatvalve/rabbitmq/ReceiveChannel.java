@@ -341,12 +341,11 @@ final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public void closeAfterLoss(Duration timeout) {
-    RetrySubscription kept = removeKeptRetries();
-    if (kept != null && kept.isUsable()) {
-      kept.stop();
-      kept.close(System.nanoTime() + timeout.toNanos());
-    } else if (kept != null) {
-      kept.closeInBackground();
+    // Also if they close in the background, or a channel that is being opened has taken them: the
+    // connection may be closed next.
+    if (retries != null) {
+      retries.stop();
+      retries.close(System.nanoTime() + timeout.toNanos());
     }
   }
 

@@ -326,7 +326,9 @@ final class RetrySubscription implements AckWriter.AckSource {
       handOverPlanned = false;
       consumer.stop();
     }
-    flush(deadline);
+    if (connection.isUsable()) {
+      flush(deadline);
+    }
     Thread closer = closeChannels();
     if (closer != null) {
       Threads.join(closer, Duration.ofNanos(Math.min(SECOND, deadline - System.nanoTime())));
