@@ -8,6 +8,7 @@ import io.floatvalve.testkit.PulsarRest;
 import io.floatvalve.testkit.PulsarTap;
 import io.floatvalve.testkit.PulsarTokens;
 import io.floatvalve.testkit.PulsarWithProxies;
+import io.floatvalve.testkit.Readings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -168,6 +169,7 @@ final class PulsarEpisode {
     long deadline = System.nanoTime() + LIMIT.toNanos();
     while (!producers.haveAllOutcomes()
         || expectsAttempts()
+        || holdsMessages(messaging)
         || !namespace.topicsWithBacklog().isEmpty()) {
       if (attempts.sinceLastAttempt().compareTo(STRANDED_AFTER) > 0
           || System.nanoTime() - deadline > 0) {
@@ -180,6 +182,12 @@ final class PulsarEpisode {
       }
       operateForASecond(messaging);
     }
+  }
+
+  /** A TTL can empty the backlog while the consumer still works on what it has received. */
+  private static boolean holdsMessages(PulsarMessaging messaging) {
+    return Readings.count(messaging, "consumer.unacknowledged") > 0
+        || Readings.count(messaging, "consumer.waiting") > 0;
   }
 
   /** A failed message can wait in the process although the broker has deleted its original. */
