@@ -56,7 +56,11 @@ final class RabbitSetupBroker implements SetupBroker {
   }
 
   private void put(String path, Map<String, ?> body) throws Exception {
-    request("PUT", path, json(body));
+    try {
+      request("PUT", path, json(body));
+    } catch (IOException e) { // the server can close a connection that the client wants to reuse
+      request("PUT", path, json(body));
+    }
   }
 
   /** No text of a set-up needs escaping. */
