@@ -250,7 +250,7 @@ final class AdminReader implements BrokerStatisticsReader {
 
   private BrokerStatistics toBrokerStatistics(
       Statistics statistics, Duration age, @Nullable String group, String name) {
-    BrokerStatistics view = BrokerStatistics.from("Pulsar admin at " + http, age);
+    Spread spread = Spread.UNKNOWN;
     long stored = 0;
     long backlog = 0;
     long unacked = 0;
@@ -268,7 +268,7 @@ final class AdminReader implements BrokerStatisticsReader {
         continue;
       }
       subscribed = true;
-      view = view.withSpread(spread(subscription.at("type").text()));
+      spread = spread(subscription.at("type").text());
       long notDue = subscription.at("msgDelayed").number().orElse(0);
       backlog += Math.max(0, subscription.at("msgBacklog").number().orElse(0) - notDue);
       unacked += subscription.at("unackedMessages").number().orElse(0);
@@ -288,7 +288,6 @@ final class AdminReader implements BrokerStatisticsReader {
         }
       }
     }
-    view = view.withStoredBytes(stored);
     long dispatched = Math.max(0, statistics.now().dispatch() - statistics.before().dispatch());
     long published = 0;
     for (int i = 0; i < statistics.topics().size(); i++) {
@@ -300,16 +299,22 @@ final class AdminReader implements BrokerStatisticsReader {
               .get(i)
               .throttledSince(before, statistics.topics().get(i).limit());
     }
-    view = view.withThrottled(dispatched, published);
-    if (subscribed) {
-      view =
-          view.withBacklog(backlog, unacked)
-              .withConsumers(members)
-              .withDraining(drainingKeys, drainingUnacked, drainingConsumer);
-    }
-    return limit.isPresent() && limit.getAsLong() > 0
-        ? view.withUnackedLimit(limit.getAsLong())
-        : view;
+    OptionalLong unknown = OptionalLong.empty();
+    return new BrokerStatistics(
+        "Pulsar admin at " + http,
+        age,
+        spread,
+        subscribed ? OptionalLong.of(backlog) : unknown,
+        subscribed ? OptionalLong.of(unacked) : unknown,
+        limit.orElse(0) > 0 ? limit : unknown,
+        members,
+        subscribed ? OptionalLong.of(drainingKeys) : unknown,
+        subscribed ? OptionalLong.of(drainingUnacked) : unknown,
+        drainingConsumer,
+        OptionalLong.of(dispatched),
+        OptionalLong.of(published),
+        OptionalLong.of(stored),
+        /* alarm= */ "");
   }
 
   private static Spread spread(String type) {

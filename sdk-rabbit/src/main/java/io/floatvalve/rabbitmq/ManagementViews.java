@@ -82,26 +82,38 @@ final class ManagementViews implements BrokerStatisticsReader {
   }
 
   private BrokerStatistics toStatistics(Answer answer, Duration age, String name) {
-    BrokerStatistics view =
-        BrokerStatistics.from("RabbitMQ management at " + http, age).withAlarm(answer.alarm());
     Json queue = answer.queue();
-    if (queue == null) {
-      return view;
-    }
-    OptionalLong messages = queue.at("messages").number();
-    OptionalLong unacked = queue.at("messages_unacknowledged").number();
+    OptionalLong unknown = OptionalLong.empty();
+    OptionalLong backlog = queue == null ? unknown : queue.at("messages").number();
+    OptionalLong unacked = queue == null ? unknown : queue.at("messages_unacknowledged").number();
     // The broker reports these numbers only after it has collected statistics.
-    if (messages.isPresent() && unacked.isPresent()) {
-      view = view.withBacklog(messages.getAsLong(), unacked.getAsLong());
+    boolean collected = backlog.isPresent() && unacked.isPresent();
+    return new BrokerStatistics(
+        "RabbitMQ management at " + http,
+        age,
+        queue == null ? Spread.UNKNOWN : spread(queue),
+        collected ? backlog : unknown,
+        collected ? unacked : unknown,
+        /* unackedLimit= */ unknown,
+        queue == null ? List.of() : consumers(queue, name),
+        /* drainingKeys= */ unknown,
+        /* drainingUnacked= */ unknown,
+        /* drainingHolder= */ "",
+        /* dispatchThrottled= */ unknown,
+        /* publishThrottled= */ unknown,
+        queue == null ? unknown : queue.at("message_bytes").number(),
+        answer.alarm());
+  }
+
+  private static Spread spread(Json queue) {
+    if (queue.at("type").text().equals("stream")) {
+      return Spread.UNKNOWN;
     }
-    OptionalLong bytes = queue.at("message_bytes").number();
-    if (bytes.isPresent()) {
-      view = view.withStoredBytes(bytes.getAsLong());
-    }
-    if (!queue.at("type").text().equals("stream")) {
-      boolean single = queue.at("arguments").at("x-single-active-consumer").isTrue();
-      view = view.withSpread(single ? Spread.ONE : Spread.SHARED);
-    }
+    boolean single = queue.at("arguments").at("x-single-active-consumer").isTrue();
+    return single ? Spread.ONE : Spread.SHARED;
+  }
+
+  private static List<Member> consumers(Json queue, String name) {
     List<Member> members = new ArrayList<>();
     boolean ownCounted = false;
     for (Json each : queue.at("consumer_details").elements()) {
@@ -114,6 +126,6 @@ final class ManagementViews implements BrokerStatisticsReader {
       }
       ownCounted |= own;
     }
-    return queue.at("consumer_details").exists() ? view.withConsumers(members) : view;
+    return members;
   }
 }

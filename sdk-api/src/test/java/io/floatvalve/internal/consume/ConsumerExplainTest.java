@@ -9,7 +9,7 @@ import io.floatvalve.Message;
 import io.floatvalve.Messaging;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.internal.MessagingSettings;
-import io.floatvalve.internal.health.BrokerStatistics;
+import io.floatvalve.internal.health.BrokerStatisticsBuilder;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Timeouts;
 import java.io.IOException;
@@ -260,7 +260,9 @@ final class ConsumerExplainTest extends ConsumerFixture {
         (addresses, group, name) -> {
           assertThat(addresses).containsExactly(Address.topic("orders"));
           return Optional.of(
-              BrokerStatistics.from("the test", Duration.ZERO).withDraining(4, 9, "c7"));
+              new BrokerStatisticsBuilder("the test", Duration.ZERO)
+                  .withDraining(4, 9, "c7")
+                  .build());
         });
     consumer().start(delivery -> {});
 

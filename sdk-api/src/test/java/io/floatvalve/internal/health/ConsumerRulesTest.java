@@ -40,8 +40,8 @@ final class ConsumerRulesTest {
         count, THREE_SECONDS, "message 5:17", key, FOUR_SECONDS, thread);
   }
 
-  private static BrokerStatistics view() {
-    return BrokerStatistics.from("admin", Duration.ofMillis(100));
+  private static BrokerStatisticsBuilder view() {
+    return new BrokerStatisticsBuilder("admin", Duration.ofMillis(100));
   }
 
   private static Member thisConsumer(long permits, long unacked, boolean blocked) {

@@ -38,8 +38,8 @@ final class ConsumerRulesThresholdsTest {
         .orElseThrow();
   }
 
-  private static BrokerStatistics view() {
-    return BrokerStatistics.from("admin", millis(100));
+  private static BrokerStatisticsBuilder view() {
+    return new BrokerStatisticsBuilder("admin", millis(100));
   }
 
   private static Member otherConsumer(String name, long unacked) {
@@ -373,7 +373,7 @@ final class ConsumerRulesThresholdsTest {
 
   @Test
   void orderNotKept_namesTheRequestedOrder() {
-    BrokerStatistics shared =
+    BrokerStatisticsBuilder shared =
         view()
             .withSpread(Spread.SHARED)
             .withConsumers(List.of(otherConsumer("a", 0), otherConsumer("b", 0)));

@@ -54,7 +54,7 @@ final class ConsumerSnapshotBuilder {
   Duration processPause = Duration.ZERO;
   Throttle throttle = Throttle.NONE;
   @Nullable Peaks peaks;
-  @Nullable BrokerStatistics view;
+  @Nullable BrokerStatisticsBuilder view;
 
   /** Returns the latencies of {@code count} messages, with a median of {@code millis}. */
   static Timing timing(long count, double millis) {
@@ -139,7 +139,7 @@ final class ConsumerSnapshotBuilder {
         processPause,
         throttle,
         peaks,
-        view);
+        view == null ? null : view.build());
   }
 
   Explanation explain() {
@@ -204,7 +204,7 @@ final class ConsumerSnapshotBuilder {
     if (random.nextBoolean()) {
       long undelivered = random.nextLong(0, 30);
       d.view =
-          BrokerStatistics.from("admin", millis(random.nextInt(0, 5_000)))
+          new BrokerStatisticsBuilder("admin", millis(random.nextInt(0, 5_000)))
               .withBacklog(undelivered, undelivered);
     }
     return d;

@@ -46,7 +46,7 @@ final class PublisherRulesTest {
     Duration processPause = Duration.ZERO;
     Throttle throttle = Throttle.NONE;
     @Nullable Peaks peaks;
-    @Nullable BrokerStatistics view;
+    @Nullable BrokerStatisticsBuilder view;
 
     /** Simulates a publisher that has received no confirm for this duration. */
     void simulateMissingConfirms(Duration since) {
@@ -96,7 +96,7 @@ final class PublisherRulesTest {
           processPause,
           throttle,
           peaks,
-          view);
+          view == null ? null : view.build());
     }
   }
 
@@ -202,7 +202,7 @@ final class PublisherRulesTest {
             publisher -> {
               publisher.simulateReachedLimit(TEN_SECONDS, 4);
               publisher.confirm = timing(20, 900);
-              publisher.view = BrokerStatistics.from("admin", ONE_SECOND).withThrottled(0, 3);
+              publisher.view = new BrokerStatisticsBuilder("admin", ONE_SECOND).withThrottled(0, 3);
             },
             "publishing-throttled"),
         situation(
@@ -395,7 +395,8 @@ final class PublisherRulesTest {
 
   @Test
   void throttling_isReportedOnlyIfMessagesWait() {
-    BrokerStatistics three = BrokerStatistics.from("admin", ONE_SECOND).withThrottled(0, 3);
+    BrokerStatisticsBuilder three =
+        new BrokerStatisticsBuilder("admin", ONE_SECOND).withThrottled(0, 3);
     Consumer<PublisherSnapshotBuilder> idle =
         publisher -> {
           publisher.inFlight = 0;
@@ -411,7 +412,7 @@ final class PublisherRulesTest {
             names(
                 publisher ->
                     publisher.view =
-                        BrokerStatistics.from("admin", ONE_SECOND).withThrottled(0, 0)))
+                        new BrokerStatisticsBuilder("admin", ONE_SECOND).withThrottled(0, 0)))
         .isEmpty();
   }
 
@@ -450,7 +451,8 @@ final class PublisherRulesTest {
         .doesNotContain("process paused", "blocked", "last error", "alarm");
     builder.processPause = millis(500);
     builder.blockedReason = "low on memory";
-    builder.view = BrokerStatistics.from("admin", ONE_SECOND).withBacklog(7, 0).withAlarm("disk");
+    builder.view =
+        new BrokerStatisticsBuilder("admin", ONE_SECOND).withBacklog(7, 0).withAlarm("disk");
     assertThat(builder.explain().text())
         .contains("process paused  for 500 ms", "blocked         low on memory")
         .contains("10000 per second")
