@@ -46,7 +46,7 @@ final class CopyProperties {
    */
   static final String DELAY = MessageMapper.PREFIX + "delay";
 
-  /** A header of a retry that has returned to the consumed queue: the name of that queue. */
+  /** A header of a retry that an earlier release has stored in the consumed queue: its name. */
   static final String RETURNED_TO = MessageMapper.PREFIX + "returned-to";
 
   /** A header of a replayed dead letter: the name of the queue to which it was sent. */
@@ -92,12 +92,6 @@ final class CopyProperties {
     return withHeaders(original, headers);
   }
 
-  /** Returns the properties with which a retry returns to the consumed queue. */
-  static BasicProperties forSource(BasicProperties retry, String source) {
-    Map<String, Object> headers = new HashMap<>(retry.getHeaders());
-    headers.put(RETURNED_TO, source);
-    return retry.builder().headers(headers).build();
-  }
 
   /** Keeps the history of a dead letter, also if the broker or another client has stored it. */
   static BasicProperties forRenewal(GetResponse deadLetter) {

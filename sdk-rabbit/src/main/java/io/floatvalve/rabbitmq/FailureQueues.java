@@ -72,11 +72,6 @@ final class FailureQueues {
         && !(type() == QueueType.CLASSIC && properties.arguments().containsKey(EXPIRES));
   }
 
-  /** Returns the consumed queue if retries may return to it, otherwise null. */
-  @Nullable String sourceForRetries() {
-    boolean queue = properties.type() == QueueType.CLASSIC || properties.type() == QueueType.QUORUM;
-    return queue && properties.autoDelete() != QueueProperties.Answer.YES ? source : null;
-  }
 
   /** Never creates the consumed queue, which belongs to the application. */
   void createIfMissing(AmqpConnection connection, String queue) throws IOException {
@@ -114,11 +109,11 @@ final class FailureQueues {
     if (connection
         .refusalOf(c -> c.queueDeclare(name, true, false, false, arguments()))
         .isEmpty()) {
-      return new RetryQueue(name, type(), RetryQueue.Owner.FLOATVALVE, false);
+      return new RetryQueue(name, type(), RetryQueue.Owner.FLOATVALVE);
     }
     QueueProperties found = QueueProperties.ask(connection, name);
     return new RetryQueue(
-        name, found.type(), owner(found.arguments()), found.arguments().containsKey(EXPIRES));
+        name, found.type(), owner(found.arguments()));
   }
 
   private RetryQueue.Owner owner(Map<String, Object> arguments) {

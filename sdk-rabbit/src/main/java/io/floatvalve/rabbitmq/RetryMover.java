@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.internal.spi.ReceiveLink.CopyListener;
+import com.rabbitmq.client.AMQP.BasicProperties;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -18,9 +20,14 @@ final class RetryMover {
   private static final int MAX_FAILURES = 3;
   private static final long STALL_NANOS = 5_000_000_000L;
 
+  /** Publishes a copy to the retry queue. Does not wait. */
+  interface Sender {
+    void send(BasicProperties retry, byte[] body, CopyListener done);
+  }
+
   private final String queue;
   private final RetryBuffer buffer;
-  private final RetryRouter copies;
+  private final Sender copies;
   private final Runnable onChange;
   private final Set<RetryMessage> planned = new LinkedHashSet<>();
 
@@ -31,7 +38,7 @@ final class RetryMover {
   private int failures;
   private long lastProgressNanos;
 
-  RetryMover(String queue, RetryBuffer buffer, RetryRouter copies, Runnable onChange) {
+  RetryMover(String queue, RetryBuffer buffer, Sender copies, Runnable onChange) {
     this.queue = queue;
     this.buffer = buffer;
     this.copies = copies;

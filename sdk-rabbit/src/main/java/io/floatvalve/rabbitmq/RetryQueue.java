@@ -1,7 +1,7 @@
 package io.floatvalve.rabbitmq;
 
 /** What the broker has said about the queue that has the name of a consumer's retry queue. */
-record RetryQueue(String name, QueueType type, Owner owner, boolean expires) {
+record RetryQueue(String name, QueueType type, Owner owner) {
   enum Owner {
     /** It has Floatvalve's arguments, or the application has chosen its name. */
     FLOATVALVE,

@@ -26,7 +26,6 @@ final class RetrySubscription implements AckWriter.AckSource {
   private final RetryQueue queue;
   private final CopySender copies;
   private final RetryWindow window = new RetryWindow(this::start);
-  private final RetryRouter router;
   private final AckWriter timer;
   private volatile ReceiveNotifier notifier;
   private volatile Consumer<String> onConnectionLost;
@@ -65,8 +64,8 @@ final class RetrySubscription implements AckWriter.AckSource {
     this.onConnectionLost = onConnectionLost;
     this.timer = connection.ackWriter();
     this.prefetches = new RetryPrefetch(maxBytes);
-    this.router = new RetryRouter(queue, queues.sourceForRetries(), copies, window);
-    this.mover = new RetryMover(queue.name(), buffer, router, this::runSoon);
+    
+    this.mover = new RetryMover(queue.name(), buffer, this::sendCopy, this::runSoon);
     this.consumer =
         new RetryConsumer(
             connection,
@@ -154,8 +153,12 @@ final class RetrySubscription implements AckWriter.AckSource {
     if (refusal != null) {
       done.refused(refusal);
     } else {
-      router.send(retry, body, done);
+      sendCopy(retry, body, done);
     }
+  }
+
+  private void sendCopy(BasicProperties retry, byte[] body, CopyListener done) {
+    window.send(confirm -> copies.send("", queue.name(), retry, body, confirm), done);
   }
 
   /** Returns a message that is ready for a handler, or null. Never waits for the broker. */
@@ -300,7 +303,6 @@ final class RetrySubscription implements AckWriter.AckSource {
 
   /** Cancels the consumer, and moves the messages that are not polled. Does not wait. */
   void stop() {
-    router.consumerCloses();
     synchronized (buffer) {
       consumer.stop();
     }

@@ -5,8 +5,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Polls the consumed queue, and moves the retries in it that are not due back to the retry queue.
- * If that fails, they are handled early. See {@link RetryRouter}. Thread-safe.
+ * Polls the consumed queue, in which an earlier release may have stored retries. Moves those that
+ * are not due to the retry queue. If that fails, they are handled early. Thread-safe.
  */
 final class ReturnedRetries {
   private final QueueSubscription source;

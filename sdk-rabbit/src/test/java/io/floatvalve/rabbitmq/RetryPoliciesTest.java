@@ -2,6 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -49,8 +50,8 @@ class RetryPoliciesTest {
         [ok = rabbit_policy:set(B("/"), B(K), B(P), [{B(K), V}], 0, B("queues"), B("t"))
           || {P, K, V} <- [{"-limit-", "delivery-limit", 1}, {"-ttl-.*retry", "message-ttl", 5000},
             {"-expires-.*(dead|unused)", "expires", 20000}, {"-full-.*retry", "max-length", 0}]],
-        ok = rabbit_policy:set(B("/"), B("small"), B("-small-.*retry"),
-          [{B("max-length"), 5}], 0, B("queues"), B("t")),
+        ok = rabbit_policy:set(B("/"), B("small"), B("-small-"),
+          [{B("max-length"), 10}], 0, B("queues"), B("t")),
         ok = rabbit_policy:set(B("/"), B("three"), B("-three-"),
           [{B("delivery-limit"), 3}], 0, B("queues"), B("t")),
         [begin
@@ -428,42 +429,52 @@ class RetryPoliciesTest {
     assertThat(seen).doesNotHaveDuplicates();
   }
 
+  /** The policy also matches the source, which drops its oldest message when it is full. */
   @ParameterizedTest
   @ValueSource(strings = {"classic", "quorum"})
-  void closeWithAFullRetryQueue_requeuesNoRetry(String type) throws Exception {
+  void closeWithAFullRetryQueue_losesNoRetry(String type) throws Exception {
     String queue = queue("small", type, 0);
     MessageConsumer consumer = failOnce(consumer(queue), LONG);
     await().until(() -> fixture.consumers(queue + ".retry") == 1);
-    fixture.publish(queue, 0, 30);
-    awaitCopies(30);
-    consumer.close();
-    await().until(() -> fixture.ready(queue) + fixture.ready(queue + ".retry"), all -> all == 30);
-    assertThat(fixture.ready(queue)).isPositive();
+    for (int sent = 5; sent <= 30; sent += 5) {
+      fixture.publish(queue, sent - 5, sent);
+      awaitCopies(sent);
+    }
+    awaitReady(queue + ".retry", 0);
 
-    failOnce(consumer(queue).declareRetryQueues(false), LONG);
-    List<GetResponse> stayed = fixture.receiveAll(queue + ".retry");
-    assertThat(stayed).noneMatch(each -> each.getEnvelope().isRedeliver());
-    awaitRetried(30 - stayed.size());
+    consumer.close();
+
+    await().until(() -> fixture.ready(queue) + fixture.ready(queue + ".retry"), all -> all == 30);
+    assertThat(fixture.ready(queue)).isZero();
+    assertThat(fixture.broker.stored(queue + ".retry")).hasSize(30).doesNotHaveDuplicates();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "quorum"})
-  void retriesInAnExpiringQueue_returnAtClose_andKeepTheirDelay(String type) throws Exception {
+  void retriesInTheSource_keepTheirAttemptAndDelay(String type) throws Exception {
     String queue = fixture.queue(type);
-    fixture.declare(queue + ".retry", type, Map.of("x-expires", 600_000));
-    fixture.publish(queue, 0, 20);
-    MessageConsumer first = failOnce(consumer(queue), LONG);
-    awaitCopies(20);
-    awaitReady(queue + ".retry", 0);
-    first.close();
-    assertThat(fixture.ready(queue + ".retry")).isZero();
-    awaitReady(queue, 20);
+    fixture.publish(queue, retryInTheSource(queue, LONG), "later".getBytes(UTF_8));
+    fixture.publish(queue, retryInTheSource(queue, Duration.ZERO), "due".getBytes(UTF_8));
 
-    MessageConsumer second = consumer(queue).start(d -> retried.add(d.value()));
-    awaitReady(queue, 0);
-    second.close();
-    assertThat(retried).isEmpty();
-    await().until(() -> fixture.ready(queue) + fixture.ready(queue + ".retry"), all -> all == 20);
+    MessageConsumer consumer =
+        consumer(queue).start(d -> retried.add(d.value() + " " + d.attempt()));
+    await().until(() -> retried.contains("due 3"));
+    consumer.close();
+
+    assertThat(retried).containsExactly("due 3");
+    awaitReady(queue + ".retry", 1);
+    assertThat(fixture.ready(queue)).isZero();
+  }
+
+  /** Returns the properties with which an earlier release has stored a retry in its source. */
+  private static BasicProperties retryInTheSource(String queue, Duration delay) {
+    Map<String, Object> headers =
+        Map.of(
+            "x-floatvalve-retry-attempts", 2,
+            "x-floatvalve-due", System.currentTimeMillis() + delay.toMillis(),
+            "x-floatvalve-delay", delay.toMillis(),
+            "x-floatvalve-returned-to", queue);
+    return new BasicProperties.Builder().headers(headers).build();
   }
 
   @Test
