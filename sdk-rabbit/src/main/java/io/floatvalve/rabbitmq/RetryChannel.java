@@ -22,8 +22,11 @@ final class RetryChannel implements AckWriter.AckSource {
   private static final long QUIET_NANOS = 200_000_000L;
   private static final long MAX_QUIET_WAIT_NANOS = 1_000_000_000L;
 
-  /** Retries are unacknowledged on purpose. RabbitMQ reads this argument from 4.3 on. */
-  private static final Map<String, Object> ARGUMENTS =
+  /**
+   * Retries are unacknowledged on purpose. From RabbitMQ 4.3 on, quorum queues read this argument.
+   * Other queues refuse it there, and have no consumer timeout.
+   */
+  private static final Map<String, Object> QUORUM_ARGUMENTS =
       Map.of("x-consumer-timeout", Duration.ofDays(7).toMillis());
 
   /** Is called on the reader thread of RabbitMQ's client, without the lock of the channel. */
@@ -35,17 +38,16 @@ final class RetryChannel implements AckWriter.AckSource {
     void closedByBroker(RetryChannel channel, ShutdownSignalException signal);
   }
 
-  private final AmqpConnection connection;
   private final Channel channel;
-  private final RetryQueue queue;
+  private final String queue;
+  private final QueueType type;
+  private final Subscriber subscriber;
   private final AckWriter ackWriter;
   private final Listener listener;
   private volatile long nextWriteNanos = AckWriter.NEVER;
   private volatile long lastActivityNanos = System.nanoTime() - QUIET_NANOS;
 
-  // Only the thread that changes the consumer uses these fields.
-  private @Nullable Subscriber subscriber;
-  private int consumers;
+  private int consumers; // used by the thread that changes the consumer
 
   // The lock of this object guards the following fields. It is not held during I/O.
   private final NavigableSet<Long> unsettled = new TreeSet<>();
@@ -58,12 +60,13 @@ final class RetryChannel implements AckWriter.AckSource {
   private boolean closed;
 
   /** Opens the channel. Waits for the broker. */
-  RetryChannel(AmqpConnection connection, RetryQueue queue, Listener listener) throws IOException {
-    this.connection = connection;
-    this.queue = queue;
+  RetryChannel(AmqpConnection connection, String queue, QueueType type, Listener listener) throws IOException {
+ this.queue = queue;
+ this.type = type;
     this.listener = listener;
     this.ackWriter = connection.ackWriter();
     this.channel = connection.newChannel();
+ this.subscriber = new Subscriber(connection, channel, type);
     ackWriter.add(this);
     // Without a default consumer, RabbitMQ's client throws for an unknown consumer tag.
     channel.setDefaultConsumer(new Deliveries());
@@ -72,15 +75,9 @@ final class RetryChannel implements AckWriter.AckSource {
 
   /** Starts a consumer. Waits for the broker. */
   void consume(int prefetch) throws IOException {
-    if (subscriber == null) {
-      QueueType type =
-          Subscriber.needsQueueType(connection)
-              ? QueueType.of(connection, queue.name())
-              : QueueType.UNKNOWN;
-      subscriber = new Subscriber(connection, channel, type);
-    }
     consumers++;
-    subscriber.consume(queue.name(), prefetch, consumerTag(), false, ARGUMENTS, new Deliveries());
+    Map<String, Object> arguments = type == QueueType.QUORUM ? QUORUM_ARGUMENTS : Map.of();
+    subscriber.consume(queue, prefetch, consumerTag(), false, arguments, new Deliveries());
     lastActivityNanos = System.nanoTime();
   }
 
@@ -111,14 +108,18 @@ final class RetryChannel implements AckWriter.AckSource {
   /** Gives deliveries and acknowledgements of a quorum queue the time to arrive. */
   void awaitQuiet() {
     long start = System.nanoTime();
-    while (queue.type() != QueueType.CLASSIC
+    while (type != QueueType.CLASSIC
         && System.nanoTime() - lastActivityNanos < QUIET_NANOS
         && System.nanoTime() - start < MAX_QUIET_WAIT_NANOS) {
       LockSupport.parkNanos(QUIET_NANOS / 10);
     }
   }
 
-  synchronized int usedPrefetch() {
+  QueueType queueType() {
+ return type;
+ }
+
+ synchronized int usedPrefetch() {
     return usedPrefetch;
   }
 
@@ -214,7 +215,7 @@ final class RetryChannel implements AckWriter.AckSource {
 
   @Override
   public String toString() {
-    return "RetryChannel[" + queue.name() + "]";
+    return "RetryChannel[" + queue + "]";
   }
 
   private final class Deliveries extends DefaultConsumer {
@@ -236,7 +237,7 @@ final class RetryChannel implements AckWriter.AckSource {
       }
       listener.received(
           new RetryMessage(
-              RetryChannel.this, queue.name(), envelope, properties, body, ackWriter.now()));
+              RetryChannel.this, queue, envelope, properties, body, ackWriter.now()));
     }
 
     @Override

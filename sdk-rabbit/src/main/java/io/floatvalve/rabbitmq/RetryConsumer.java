@@ -90,8 +90,8 @@ final class RetryConsumer implements RetryChannel.Listener {
   }
 
   /** Opens the channel and waits for the broker. Caller must not hold the lock. */
-  void open() throws IOException {
-    RetryChannel opened = new RetryChannel(connection, queue, this);
+  void open(QueueType type) throws IOException {
+ RetryChannel opened = new RetryChannel(connection, queue.name(), type, this);
     synchronized (buffer) {
       if (closed) {
         opened.close();
@@ -185,8 +185,8 @@ final class RetryConsumer implements RetryChannel.Listener {
       deleted = false;
       nodeWasDown = false;
     }
-    open();
-  }
+ open(QueueType.of(connection, queue.name())); // a new queue can have another type
+ }
 
   @Override
   public void received(RetryMessage message) {
@@ -332,7 +332,7 @@ final class RetryConsumer implements RetryChannel.Listener {
     RetryChannel current = channel;
     boolean draining =
         current != null
-            && queue.type() != QueueType.CLASSIC
+            && current.queueType() != QueueType.CLASSIC
             && !buffer.select(each -> !current.hasConsumerOf(each)).isEmpty();
     return changing || draining ? Integer.MAX_VALUE : Math.min(1, prefetch);
   }

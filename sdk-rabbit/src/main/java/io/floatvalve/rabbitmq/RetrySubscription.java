@@ -78,7 +78,7 @@ final class RetrySubscription implements AckWriter.AckSource {
     if (queue.owner() == RetryQueue.Owner.OTHERS) {
       consumer.leaveToOthers("it is a delay queue with a dead-letter exchange of its own");
     } else {
-      consumer.open();
+      consumer.open(queue.type());
     }
     timer.add(this);
   }

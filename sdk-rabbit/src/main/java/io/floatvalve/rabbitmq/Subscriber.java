@@ -24,16 +24,9 @@ final class Subscriber {
 
   Subscriber(AmqpConnection connection, Channel channel, QueueType type) {
     this.channel = channel;
-    this.setsGlobalLimit = needsQueueType(connection) && type == QueueType.QUORUM;
+    this.setsGlobalLimit = connection.majorVersion() == 3 && type == QueueType.QUORUM;
   }
 
-  /**
-   * Returns whether the type of the queue must be known. On RabbitMQ 3, consumers of quorum queues
-   * need an additional command.
-   */
-  static boolean needsQueueType(AmqpConnection connection) {
-    return connection.majorVersion() == 3;
-  }
 
   /** Starts a consumer. Waits for the broker. */
   void consume(

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that each failed message is retried, or is still in a queue at the end. */
@@ -65,6 +66,32 @@ class RetryTest {
     assertThat(attempts.values()).containsOnly(3);
     assertThat(fixture.ready(queue)).isZero();
     assertThat(fixture.ready(queue + ".retry")).isZero();
+  }
+
+  /** The new retry queue has the type of the source, and accepts other consumer arguments. */
+  @ParameterizedTest
+  @CsvSource({"classic, quorum", "quorum, classic"})
+  void retryQueueOfAnotherType_worksBeforeAndAfterItsDeletion(String type, String retryType)
+      throws Exception {
+    String queue = fixture.queue(type);
+    fixture.declare(queue + ".retry", retryType, Map.of());
+    Set<String> done = ConcurrentHashMap.newKeySet();
+    messaging
+        .consumer(queue, Codec.text())
+        .retryDelays(SHORT)
+        .start(
+            d -> {
+              assertThat(d.attempt()).isGreaterThan(1);
+              done.add(d.value());
+            });
+    fixture.publish(queue, 0, 20);
+    await().atMost(TIMEOUT).until(done::size, size -> size == 20);
+
+    fixture.delete(queue + ".retry");
+    await().atMost(TIMEOUT).ignoreExceptions().until(() -> fixture.consumers(queue + ".retry") > 0);
+    fixture.publish(queue, 20, 40);
+
+    await().atMost(TIMEOUT).until(done::size, size -> size == 40);
   }
 
   @Test
