@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
 import com.rabbitmq.client.BlockedListener;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -40,6 +42,7 @@ final class AmqpConnection {
   }
 
   private static final int MAX_SERVER_TEXT = 60;
+  private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})");
 
   private final Connection connection;
   private final AbortableSocket socket;
@@ -141,11 +144,17 @@ final class AmqpConnection {
 
   /** Returns the broker's major version, such as 3 for RabbitMQ 3.10.8; 0 if it is unknown. */
   int majorVersion() {
-    String version = String.valueOf(connection.getServerProperties().get("version"));
-    int dot = version.indexOf('.');
-    return dot > 0 && version.substring(0, dot).matches("\\d{1,4}")
-        ? Integer.parseInt(version.substring(0, dot))
-        : 0;
+    return versionPart(1);
+  }
+
+  boolean isAtLeast(int major, int minor) {
+    return majorVersion() == major ? versionPart(2) >= minor : majorVersion() > major;
+  }
+
+  private int versionPart(int position) {
+    Matcher version =
+        VERSION.matcher(String.valueOf(connection.getServerProperties().get("version")));
+    return version.lookingAt() ? Integer.parseInt(version.group(position)) : 0;
   }
 
   Connection clientConnection() {

@@ -39,7 +39,8 @@ final class QueueSubscription implements AckWriter.AckSource {
 
   private static final Duration BLOCKED_WRITE_TIMEOUT = Duration.ofMillis(500);
   private static final long IDLE_NANOS = 200_000_000L;
-  private static final long SHORTEST_CONSUMER_TIMEOUT_NANOS = 60_000_000_000L;
+  /** The broker accepts any consumer timeout, but one below this is of no use. */
+  private static final long SHORTEST_CONSUMER_TIMEOUT_NANOS = 500_000_000L;
 
   private final AmqpConnection connection;
   private final Channel channel;
@@ -663,13 +664,14 @@ final class QueueSubscription implements AckWriter.AckSource {
 
   /**
    * Called on the reader thread of RabbitMQ's client when the queue was deleted or has moved to
-   * another node. From 4.3 on, RabbitMQ also cancels a consumer at its timeout.
+   * another node. From 4.3 on, a quorum queue also cancels a consumer at its timeout, with the
+   * same frame.
    */
   void cancelledByBroker() {
     boolean overdue;
     synchronized (lock) {
       overdue =
-          consumed.majorVersion() >= 4
+          connection.isAtLeast(4, 3) && limitsDeliveries()
               && deliveries.oldestUnsettled() instanceof ReceivedMessage oldest
               && System.nanoTime() - oldest.arrivedNanos() >= SHORTEST_CONSUMER_TIMEOUT_NANOS;
     }
