@@ -9,7 +9,7 @@ import io.floatvalve.internal.consume.SimulatedMessaging;
 import io.floatvalve.internal.publish.FakePublishBroker;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.PublishLink;
-import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveSession;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
@@ -43,8 +43,8 @@ final class MessagingCloseTest {
     }
 
     @Override
-    public ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
-      return consuming.openReceive(request, listener);
+    public ReceiveSession newReceiveSession() {
+      return consuming.newReceiveSession();
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveSession;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -187,7 +188,11 @@ final class PulsarBroker implements Broker {
   }
 
   @Override
-  public ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
+  public ReceiveSession newReceiveSession() {
+    return this::openReceive;
+  }
+
+  ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
     String from = request.addresses().stream().map(Address::name).collect(Collectors.joining(", "));
     return run(
         "consume from " + from,

@@ -163,7 +163,6 @@ final class BrokerFixture implements AutoCloseable {
         List.of(Duration.ofMillis(200)),
         null,
         1,
-        null,
         nativeSettings,
         Duration.ofSeconds(30));
   }

@@ -89,7 +89,6 @@ final class HostileServerTest {
         List.of(),
         null,
         like.generation(),
-        null,
         like.nativeSettings(),
         OPENING);
   }

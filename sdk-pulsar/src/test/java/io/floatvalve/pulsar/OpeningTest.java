@@ -56,7 +56,6 @@ final class OpeningTest {
         List.of(),
         null,
         1,
-        null,
         nativeSettings,
         timeout);
   }

@@ -92,7 +92,6 @@ final class CopyProperties {
     return withHeaders(original, headers);
   }
 
-
   /** Keeps the history of a dead letter, also if the broker or another client has stored it. */
   static BasicProperties forRenewal(GetResponse deadLetter) {
     BasicProperties original = deadLetter.getProps();

@@ -72,7 +72,6 @@ final class FailureQueues {
         && !(type() == QueueType.CLASSIC && properties.arguments().containsKey(EXPIRES));
   }
 
-
   /** Never creates the consumed queue, which belongs to the application. */
   void createIfMissing(AmqpConnection connection, String queue) throws IOException {
     if (!queue.equals(source) && !Declarations.exists(connection, queue)) {
@@ -112,8 +111,7 @@ final class FailureQueues {
       return new RetryQueue(name, type(), RetryQueue.Owner.FLOATVALVE);
     }
     QueueProperties found = QueueProperties.ask(connection, name);
-    return new RetryQueue(
-        name, found.type(), owner(found.arguments()));
+    return new RetryQueue(name, found.type(), owner(found.arguments()));
   }
 
   private RetryQueue.Owner owner(Map<String, Object> arguments) {

@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Decides the prefetch of a consumer. It depends on how many messages should wait for a handler, on
  * the limit of unacknowledged messages, and on the size of the messages. Not thread-safe.
@@ -42,10 +44,15 @@ final class PrefetchDemand {
     this.maxBytes = maxBytes;
   }
 
-  /** Copies the estimated message size from an earlier channel of the same consumer. */
-  void copyMessageSizeFrom(PrefetchDemand previous) {
-    peakBytes = previous.peakBytes;
-    sizeKnown = previous.sizeKnown;
+  /** Returns the estimated size of the largest messages, or null before the first message. */
+  @Nullable Double peakBytes() {
+    return sizeKnown ? peakBytes : null;
+  }
+
+  /** Begins with the {@link #peakBytes} of an earlier channel. */
+  void continueWith(@Nullable Double earlierPeakBytes) {
+    sizeKnown = earlierPeakBytes != null;
+    peakBytes = earlierPeakBytes == null ? 0 : earlierPeakBytes;
   }
 
   /**

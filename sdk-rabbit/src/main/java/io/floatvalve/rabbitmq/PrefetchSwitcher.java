@@ -57,7 +57,7 @@ final class PrefetchSwitcher {
   private final PrefetchDemand demand;
   private final Object lock;
   private final DeliveryTracker deliveries;
-  private final RequeuedMessages requeued = new RequeuedMessages();
+  private final RequeuedMessages requeued;
 
   private @Nullable ChannelConsumer current;
   // The consumer that is being replaced, or null.
@@ -82,8 +82,10 @@ final class PrefetchSwitcher {
       String tagPrefix,
       PrefetchDemand demand,
       Object lock,
-      DeliveryTracker deliveries) {
+      DeliveryTracker deliveries,
+      RequeuedMessages requeued) {
     this.subscription = subscription;
+    this.requeued = requeued;
     this.channel = channel;
     this.subscriber = subscriber;
     this.queue = queue;
@@ -93,11 +95,6 @@ final class PrefetchSwitcher {
     this.deliveries = deliveries;
     this.replacement = queue.replacement();
     this.shared = queue.isShared();
-  }
-
-  /** Must be called first if the consumer had an earlier channel. Caller must hold its lock. */
-  void continueAfter(PrefetchSwitcher earlier, boolean inTransit) {
-    requeued.continueAfter(earlier.requeued, earlier.deliveries.outstanding(), inTransit);
   }
 
   /** Returns how many more messages the channel must receive to keep their order. */

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,7 @@ final class QueueSubscription implements AckWriter.AckSource {
 
   private static final Duration BLOCKED_WRITE_TIMEOUT = Duration.ofMillis(500);
   private static final long IDLE_NANOS = 200_000_000L;
+
   /** The broker accepts any consumer timeout, but one below this is of no use. */
   private static final long SHORTEST_CONSUMER_TIMEOUT_NANOS = 500_000_000L;
 
@@ -63,6 +65,7 @@ final class QueueSubscription implements AckWriter.AckSource {
   private final DeliveryTracker deliveries = new DeliveryTracker();
   private final PrefetchSwitcher switcher;
   private final PrefetchDemand demand;
+  private final RequeuedMessages requeued;
   private final ArrayDeque<ReceivedMessage> waiting = new ArrayDeque<>();
   private long waitingBytes;
   private long received;
@@ -81,7 +84,7 @@ final class QueueSubscription implements AckWriter.AckSource {
   private boolean stopped;
   private boolean closed;
   private ChannelEnd end = ChannelEnd.CLOSED_BY_CLIENT;
-  private @Nullable Runnable onClosed;
+  private final List<Runnable> onClosed = new ArrayList<>(2);
 
   /** Whether {@link #close} is waiting until no message is on its way from the broker. */
   private boolean closing;
@@ -105,7 +108,8 @@ final class QueueSubscription implements AckWriter.AckSource {
       ReceiveRequest request,
       RabbitConsumerSettings settings,
       Subscriber subscriber,
-      ConsumedQueue consumed)
+      ConsumedQueue consumed,
+      SubscriptionHistory history)
       throws IOException {
     this.connection = connection;
     this.channel = channel;
@@ -121,20 +125,15 @@ final class QueueSubscription implements AckWriter.AckSource {
     this.name =
         String.format(
             "floatvalve-%08x-%d-", ThreadLocalRandom.current().nextInt(), request.generation());
+    this.firstOpened = history.firstOpened();
+    this.nextOffset = history.nextOffset();
+    this.requeued = new RequeuedMessages(history.requeued());
+    demand.continueWith(history.peakBytes());
     this.switcher =
-        new PrefetchSwitcher(this, channel, subscriber, consumed, name, demand, lock, deliveries);
+        new PrefetchSwitcher(
+            this, channel, subscriber, consumed, name, demand, lock, deliveries, requeued);
     this.canceller = new ConsumerCanceller(channel, consumed, switcher, deliveries, lock);
     this.others = new OtherConsumers(connection, queue, switcher::consumersAtBroker);
-    QueueSubscription before =
-        request.previous() instanceof ReceiveChannel last ? last.source() : null;
-    this.firstOpened = before == null ? Instant.now() : before.firstOpened;
-    if (before != null) {
-      synchronized (before.lock) {
-        nextOffset = before.nextOffset;
-        demand.copyMessageSizeFrom(before.demand);
-        switcher.continueAfter(before.switcher, before.end == ChannelEnd.OTHER_FAILURE);
-      }
-    }
     this.canRequeue = request.ordering() == Ordering.NONE && !consumed.stream();
     this.ackWriter = connection.ackWriter();
     ackWriter.add(this);
@@ -153,9 +152,15 @@ final class QueueSubscription implements AckWriter.AckSource {
     return name;
   }
 
-  /** Returns when the first channel of this consumer was opened. */
-  Instant firstOpened() {
-    return firstOpened;
+  /** Returns what the next channel must know. Meaningless while this channel is open. */
+  SubscriptionHistory history() {
+    synchronized (lock) {
+      return new SubscriptionHistory(
+          firstOpened,
+          nextOffset,
+          demand.peakBytes(),
+          requeued.afterClosing(deliveries.outstanding(), end == ChannelEnd.OTHER_FAILURE));
+    }
   }
 
   /** Meaningless while the channel is open. */
@@ -200,13 +205,13 @@ final class QueueSubscription implements AckWriter.AckSource {
   }
 
   /**
-   * Sets an action that runs when the channel is lost or closed. If the channel is already closed,
+   * Adds an action that runs when the channel is lost or closed. If the channel is already closed,
    * runs the action now.
    */
   void onClosed(Runnable action) {
     synchronized (lock) {
       if (!closed) {
-        onClosed = action;
+        onClosed.add(action);
         return;
       }
     }
@@ -422,7 +427,7 @@ final class QueueSubscription implements AckWriter.AckSource {
       }
       int requeuedForNewConsumer = stopped ? 0 : switcher.cancelOldEarly();
       ArrayDeque<ReceivedMessage> remaining = new ArrayDeque<>();
-      int requeued = 0;
+      int count = 0;
       while (!waiting.isEmpty()) {
         ReceivedMessage next = waiting.poll();
         if (remaining.size() < keep
@@ -434,13 +439,13 @@ final class QueueSubscription implements AckWriter.AckSource {
         } else {
           waitingBytes -= next.size();
           deliveries.requeue(next);
-          requeued++;
+          count++;
         }
       }
       waiting.addAll(remaining);
       waitingCount = waiting.size();
       scheduleAckWrite(0);
-      return requeued;
+      return count;
     }
   }
 
@@ -664,14 +669,15 @@ final class QueueSubscription implements AckWriter.AckSource {
 
   /**
    * Called on the reader thread of RabbitMQ's client when the queue was deleted or has moved to
-   * another node. From 4.3 on, a quorum queue also cancels a consumer at its timeout, with the
-   * same frame.
+   * another node. From 4.3 on, a quorum queue also cancels a consumer at its timeout, with the same
+   * frame.
    */
   void cancelledByBroker() {
     boolean overdue;
     synchronized (lock) {
       overdue =
-          connection.isAtLeast(4, 3) && limitsDeliveries()
+          connection.isAtLeast(4, 3)
+              && limitsDeliveries()
               && deliveries.oldestUnsettled() instanceof ReceivedMessage oldest
               && System.nanoTime() - oldest.arrivedNanos() >= SHORTEST_CONSUMER_TIMEOUT_NANOS;
     }
@@ -735,14 +741,12 @@ final class QueueSubscription implements AckWriter.AckSource {
    * redelivers them. Returns false if the channel was already closed.
    */
   private boolean markClosed(ChannelEnd cause) {
-    Runnable closeAction;
     synchronized (lock) {
       if (closed) {
         return false;
       }
       closed = true;
       end = cause;
-      closeAction = onClosed;
       if (stream && deliveries.oldestUnsettled() instanceof ReceivedMessage open) {
         nextOffset = open.streamOffset();
       }
@@ -754,14 +758,12 @@ final class QueueSubscription implements AckWriter.AckSource {
     }
     ackWriter.remove(this);
     connection.removeListener(notifier);
-    if (closeAction != null) {
-      closeAction.run();
-    }
+    onClosed.forEach(Runnable::run); // the list does not change any more
     return true;
   }
 
   /**
-   * Returns the offset at which the next channel continues a stream, or null if it is not known.
+   * Returns the offset at which the next consumer continues a stream, or null if it is not known.
    */
   @Nullable Long nextOffset() {
     synchronized (lock) {

@@ -2,13 +2,12 @@ package io.floatvalve.rabbitmq;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ShutdownSignalException;
-import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.internal.spi.PublishLink;
-import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveSession;
 import io.floatvalve.rabbitmq.RabbitMessaging.ChannelFunction;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -159,67 +158,16 @@ final class RabbitBroker implements Broker {
     }
     ConfirmHandler confirms = new ConfirmHandler(listener, request.generation());
     Routing routing =
-        nativeSettings(request.nativeSettings(), new Routing(request.address(), false));
+        request.nativeSettings() instanceof Routing given
+            ? given
+            : new Routing(request.address(), false);
     return new PublishChannelOpener(publishConnection, declarations, request, routing, confirms)
         .await();
   }
 
-  private static <S> S nativeSettings(@Nullable Object settings, S defaults) {
-    if (settings == null) {
-      return defaults;
-    }
-    Class<?> expected = defaults.getClass();
-    if (expected.isInstance(settings)) {
-      @SuppressWarnings("unchecked") // the classes are final
-      S typed = (S) settings;
-      return typed;
-    }
-    throw new BrokerException(
-        Kind.INVALID,
-        "settings for RabbitMQ must be a "
-            + expected.getCanonicalName()
-            + ", were a "
-            + settings.getClass().getName(),
-        null);
-  }
-
   @Override
-  public ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
-    if (request.addresses().size() != 1) {
-      throw new BrokerException(
-          Kind.INVALID,
-          "a RabbitMQ consumer must have exactly one queue, had " + request.addresses(),
-          null);
-    }
-    Address address = request.addresses().get(0);
-    if (address.kind() != Address.Kind.QUEUE) {
-      throw new BrokerException(
-          Kind.INVALID, "RabbitMQ consumes from queues only, not from " + address, null);
-    }
-    String refusal = PublishChannel.refusal(address);
-    if (refusal != null) {
-      throw new BrokerException(Kind.INVALID, refusal, null);
-    }
-    RabbitConsumerSettings settings =
-        nativeSettings(request.nativeSettings(), RabbitConsumerSettings.defaults());
-    refusal = FailureQueues.retryQueueRefusal(request, settings);
-    if (refusal != null) {
-      throw new BrokerException(Kind.INVALID, refusal, null);
-    }
-    Address deadLetter = request.deadLetter();
-    refusal = deadLetter == null ? null : PublishChannel.refusal(deadLetter);
-    if (refusal != null) {
-      throw new BrokerException(Kind.INVALID, "dead letters: " + refusal, null);
-    }
-    return new ReceiveChannelOpener(
-            connectionFor(address.name()),
-            retryConnection,
-            declarations,
-            request,
-            settings,
-            policies,
-            listener)
-        .awaitChannel();
+  public ReceiveSession newReceiveSession() {
+    return new ConsumerSession(this::connectionFor, retryConnection, declarations, policies);
   }
 
   /**

@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +34,6 @@ final class ReceiveChannel implements ReceiveLink {
   private final ReturnedRetries returned;
   private final Traits traits;
   private final Duration consumerTimeout;
-  private final AtomicReference<@Nullable RetrySubscription> keptRetries = new AtomicReference<>();
   private volatile boolean ended;
   private boolean retriesStarted; // only used by `prefetch`
   private boolean retryNext; // only used by `poll`
@@ -75,9 +73,6 @@ final class ReceiveChannel implements ReceiveLink {
             source.canRequeue(),
             retries != null,
             "");
-    if (retries != null && request.previous() != null) {
-      retries.start(); // also in a long pause, because a TTL or an expiry deletes unread retries
-    }
     source.onClosed(this::handleSourceClosed);
   }
 
@@ -91,40 +86,16 @@ final class ReceiveChannel implements ReceiveLink {
         : DEFAULT_TIMEOUT;
   }
 
-  /** Keeps the retries for the next channel, because a policy can delete them in their queue. */
   private void handleSourceClosed() {
     ended = true;
     if (hasTimedOut()) {
       limits.warnIfDeliveryLimitIsUnknown();
-    }
-    if (retries != null && source.end() != ChannelEnd.CLOSED_BY_CLIENT && retries.isUsable()) {
-      keptRetries.set(retries);
-    } else if (retries != null) {
-      retries.closeInBackground();
     }
     if (lease != null) {
       lease.close();
     }
     if (deadLetters != null) {
       deadLetters.close();
-    }
-  }
-
-  /** Returns the retries that have outlived this channel, once. The caller must close them. */
-  @Nullable RetrySubscription removeKeptRetries() {
-    return keptRetries.getAndSet(null);
-  }
-
-  /**
-   * Must be called when the consumer could not subscribe again. Ends the kept retries if another
-   * consumer can handle them. Waits for the broker.
-   */
-  void leaveRetriesToOthers() {
-    RetrySubscription kept = keptRetries.get();
-    if (kept != null
-        && (!kept.isUsable() || kept.hasOtherConsumers())
-        && keptRetries.compareAndSet(kept, null)) {
-      kept.closeInBackground();
     }
   }
 
@@ -337,16 +308,6 @@ final class ReceiveChannel implements ReceiveLink {
       retries.close(deadline - timeout.toNanos() / 4);
     }
     source.close(deadline);
-  }
-
-  @Override
-  public void closeAfterLoss(Duration timeout) {
-    // Also if they close in the background, or a channel that is being opened has taken them: the
-    // connection may be closed next.
-    if (retries != null) {
-      retries.stop();
-      retries.close(System.nanoTime() + timeout.toNanos());
-    }
   }
 
   @Override

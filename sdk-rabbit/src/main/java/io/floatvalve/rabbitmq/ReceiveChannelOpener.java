@@ -6,11 +6,11 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.Ordering;
-import io.floatvalve.internal.spi.ReceiveLink;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +19,19 @@ import org.jspecify.annotations.Nullable;
  * consume yet.
  */
 final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
+  /** What the earlier channels of the consumer have left. */
+  interface Earlier {
+    /** Returns null for the first channel. */
+    @Nullable SubscriptionHistory history();
+
+    /** Returns retries that can continue on this connection. The caller must close them. */
+    @Nullable RetrySubscription removeRetriesOn(AmqpConnection connection);
+
+    /** Must be called if the retries could not continue. */
+    void handRemainsTo(RetrySubscription created);
+  }
+
+  private final Earlier earlier;
   private final SharedConnection consumeConnection;
   private final SharedConnection retryConnection;
   private final ReceiveRequest request;
@@ -35,25 +48,8 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
       ReceiveRequest request,
       RabbitConsumerSettings settings,
       @Nullable HarmfulPolicies policies,
-      ReceiveLink.Listener listener) {
-    this(
-        consumeConnection,
-        retryConnection,
-        declarations,
-        request,
-        settings,
-        policies,
-        new ReceiveNotifier(listener, request.generation()));
-  }
-
-  private ReceiveChannelOpener(
-      SharedConnection consumeConnection,
-      SharedConnection retryConnection,
-      Declarations declarations,
-      ReceiveRequest request,
-      RabbitConsumerSettings settings,
-      @Nullable HarmfulPolicies policies,
-      ReceiveNotifier notifier) {
+      ReceiveNotifier notifier,
+      Earlier earlier) {
     super(
         consumeConnection,
         declarations,
@@ -66,33 +62,9 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     this.settings = settings;
     this.policies = policies;
     this.notifier = notifier;
+    this.earlier = earlier;
     this.queue = request.addresses().get(0).name();
     this.declared = settings.queue();
-  }
-
-  /** Like {@link #await}. Decides about the retries that the previous channel has kept. */
-  ReceiveChannel awaitChannel() {
-    ReceiveChannel opened;
-    try {
-      opened = await();
-    } catch (BrokerException e) {
-      if (request.previous() instanceof ReceiveChannel before) {
-        before.leaveRetriesToOthers();
-      }
-      throw e;
-    }
-    closeInBackground(removeKeptRetries()); // the new channel has not taken them
-    return opened;
-  }
-
-  private @Nullable RetrySubscription removeKeptRetries() {
-    return request.previous() instanceof ReceiveChannel before ? before.removeKeptRetries() : null;
-  }
-
-  private static void closeInBackground(@Nullable RetrySubscription retries) {
-    if (retries != null) {
-      retries.closeInBackground();
-    }
   }
 
   @Override
@@ -120,7 +92,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               properties,
               openConnection.majorVersion(),
               request.ordering() != Ordering.NONE,
-              hasOneConsumerPerChannel());
+              consumeConnection.hasOneConsumerPerChannel());
       SourceLimits limits =
           new SourceLimits(
               consumed, DeliveryLimit.ask(openConnection, queue, properties), policies);
@@ -137,7 +109,8 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               request,
               settings,
               new Subscriber(openConnection, channel, type),
-              consumed);
+              consumed,
+              Objects.requireNonNullElseGet(earlier.history(), SubscriptionHistory::beginningNow));
       retries = usesRetryQueue ? retries(openConnection, queues, source) : null;
       return new ReceiveChannel(
           request,
@@ -151,18 +124,12 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
           policies);
     } catch (IOException | RuntimeException e) {
       notifier.stop();
-      closeInBackground(retries);
+      if (retries != null) {
+        retries.closeInBackground();
+      }
       AmqpConnection.abort(channel);
       throw e;
     }
-  }
-
-  private boolean hasOneConsumerPerChannel() {
-    if (request.previous() instanceof ReceiveChannel before
-        && before.source().end() == ChannelEnd.TOO_MANY_CONSUMERS) {
-      consumeConnection.limitToOneConsumerPerChannel();
-    }
-    return consumeConnection.hasOneConsumerPerChannel();
   }
 
   private QueueProperties properties(AmqpConnection openConnection) throws IOException {
@@ -187,18 +154,10 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
   }
 
   private @Nullable StreamOffset streamOffset() {
-    StreamOffset configured = settings.streamOffset();
-    if (!(request.previous() instanceof ReceiveChannel before)) {
-      return configured;
-    }
-    Long next = before.source().nextOffset();
-    if (next != null) {
-      return new StreamOffset(next);
-    }
-    // No message has shown an offset, and the end of the stream may have moved.
-    return configured == null || configured.followsTheEnd()
-        ? StreamOffset.since(before.source().firstOpened())
-        : configured;
+    SubscriptionHistory history = earlier.history();
+    return history == null
+        ? settings.streamOffset()
+        : history.streamOffset(settings.streamOffset());
   }
 
   /**
@@ -226,17 +185,11 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
       AmqpConnection openConnection, FailureQueues queues, QueueSubscription source)
       throws IOException {
     Consumer<String> onConnectionLost = detail -> source.closeAfterFailure(true, detail);
-    ReceiveChannel before = request.previous() instanceof ReceiveChannel last ? last : null;
-    if (before != null && !before.source().wasLostWhileConsuming()) {
-      before.leaveRetriesToOthers();
-    }
-    RetrySubscription kept = removeKeptRetries();
-    // Only the channel of the source reports a lost connection, so both must use the same one.
-    if (kept != null && kept.isUsable() && kept.uses(openConnection)) {
+    RetrySubscription kept = earlier.removeRetriesOn(openConnection);
+    if (kept != null) {
       kept.continueWith(notifier, onConnectionLost);
       return kept;
     }
-    closeInBackground(kept);
     createQueueIfMissing(
         openConnection,
         queues,
@@ -251,10 +204,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
             copySender(queues),
             notifier,
             onConnectionLost);
-    RetrySubscription earlier = before == null ? null : before.retries();
-    if (earlier != null) {
-      created.continueAfter(earlier);
-    }
+    earlier.handRemainsTo(created);
     return created;
   }
 

@@ -15,15 +15,24 @@ final class RequeuedMessages {
   private boolean counted; // whether there are no more than expected
   private boolean anyReceived;
 
+  /** The state that a closed channel leaves to the next one. */
+  record Estimate(int expected, boolean counted) {
+    static final Estimate NONE = new Estimate(0, false);
+  }
+
+  RequeuedMessages(Estimate earlier) {
+    expected = earlier.expected();
+    counted = earlier.counted();
+  }
+
   /**
-   * Continues after an earlier channel of the same consumer.
+   * Returns the estimate for the next channel.
    *
-   * @param unacknowledged how many messages that channel had when it was closed
+   * @param unacknowledged how many messages this channel had when it was closed
    * @param inTransit whether further messages may have been on their way
    */
-  void continueAfter(RequeuedMessages earlier, int unacknowledged, boolean inTransit) {
-    expected = earlier.expected + unacknowledged;
-    counted = earlier.counted && !inTransit;
+  Estimate afterClosing(int unacknowledged, boolean inTransit) {
+    return new Estimate(expected + unacknowledged, counted && !inTransit);
   }
 
   void received(boolean redelivered) {

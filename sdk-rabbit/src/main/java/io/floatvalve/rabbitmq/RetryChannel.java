@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,13 +59,14 @@ final class RetryChannel implements AckWriter.AckSource {
   private boolean closed;
 
   /** Opens the channel. Waits for the broker. */
-  RetryChannel(AmqpConnection connection, String queue, QueueType type, Listener listener) throws IOException {
- this.queue = queue;
- this.type = type;
+  RetryChannel(AmqpConnection connection, String queue, QueueType type, Listener listener)
+      throws IOException {
+    this.queue = queue;
+    this.type = type;
     this.listener = listener;
     this.ackWriter = connection.ackWriter();
     this.channel = connection.newChannel();
- this.subscriber = new Subscriber(connection, channel, type);
+    this.subscriber = new Subscriber(connection, channel, type);
     ackWriter.add(this);
     // Without a default consumer, RabbitMQ's client throws for an unknown consumer tag.
     channel.setDefaultConsumer(new Deliveries());
@@ -116,10 +116,10 @@ final class RetryChannel implements AckWriter.AckSource {
   }
 
   QueueType queueType() {
- return type;
- }
+    return type;
+  }
 
- synchronized int usedPrefetch() {
+  synchronized int usedPrefetch() {
     return usedPrefetch;
   }
 
@@ -236,8 +236,7 @@ final class RetryChannel implements AckWriter.AckSource {
         usedPrefetch++;
       }
       listener.received(
-          new RetryMessage(
-              RetryChannel.this, queue, envelope, properties, body, ackWriter.now()));
+          new RetryMessage(RetryChannel.this, queue, envelope, properties, body, ackWriter.now()));
     }
 
     @Override

@@ -91,7 +91,7 @@ final class RetryConsumer implements RetryChannel.Listener {
 
   /** Opens the channel and waits for the broker. Caller must not hold the lock. */
   void open(QueueType type) throws IOException {
- RetryChannel opened = new RetryChannel(connection, queue.name(), type, this);
+    RetryChannel opened = new RetryChannel(connection, queue.name(), type, this);
     synchronized (buffer) {
       if (closed) {
         opened.close();
@@ -185,8 +185,8 @@ final class RetryConsumer implements RetryChannel.Listener {
       deleted = false;
       nodeWasDown = false;
     }
- open(QueueType.of(connection, queue.name())); // a new queue can have another type
- }
+    open(QueueType.of(connection, queue.name())); // a new queue can have another type
+  }
 
   @Override
   public void received(RetryMessage message) {

@@ -1,7 +1,7 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.internal.spi.ReceiveLink.CopyListener;
 import com.rabbitmq.client.AMQP.BasicProperties;
+import io.floatvalve.internal.spi.ReceiveLink.CopyListener;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

@@ -64,7 +64,7 @@ final class RetrySubscription implements AckWriter.AckSource {
     this.onConnectionLost = onConnectionLost;
     this.timer = connection.ackWriter();
     this.prefetches = new RetryPrefetch(maxBytes);
-    
+
     this.mover = new RetryMover(queue.name(), buffer, this::sendCopy, this::runSoon);
     this.consumer =
         new RetryConsumer(

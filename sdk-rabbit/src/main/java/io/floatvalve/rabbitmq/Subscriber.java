@@ -27,7 +27,6 @@ final class Subscriber {
     this.setsGlobalLimit = connection.majorVersion() == 3 && type == QueueType.QUORUM;
   }
 
-
   /** Starts a consumer. Waits for the broker. */
   void consume(
       String queue,

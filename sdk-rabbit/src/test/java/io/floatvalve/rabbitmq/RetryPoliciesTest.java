@@ -470,10 +470,14 @@ class RetryPoliciesTest {
   private static BasicProperties retryInTheSource(String queue, Duration delay) {
     Map<String, Object> headers =
         Map.of(
-            "x-floatvalve-retry-attempts", 2,
-            "x-floatvalve-due", System.currentTimeMillis() + delay.toMillis(),
-            "x-floatvalve-delay", delay.toMillis(),
-            "x-floatvalve-returned-to", queue);
+            "x-floatvalve-retry-attempts",
+            2,
+            "x-floatvalve-due",
+            System.currentTimeMillis() + delay.toMillis(),
+            "x-floatvalve-delay",
+            delay.toMillis(),
+            "x-floatvalve-returned-to",
+            queue);
     return new BasicProperties.Builder().headers(headers).build();
   }
 

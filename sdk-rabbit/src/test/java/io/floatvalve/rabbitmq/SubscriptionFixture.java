@@ -33,22 +33,23 @@ final class SubscriptionFixture implements AutoCloseable, ReceiveLink.Listener {
       long maxBytes,
       RabbitConsumerSettings settings,
       Ordering ordering) {
-    return broker.openReceive(
-        new ReceiveRequest(
-            List.of(Address.queue(queue)),
-            null,
-            ordering,
-            handlers,
-            4,
-            10_000,
-            maxBytes,
-            List.of(Duration.ofMillis(200)),
-            null,
-            GENERATIONS.incrementAndGet(),
-            null,
-            settings,
-            Duration.ofSeconds(30)),
-        this);
+    return broker
+        .newReceiveSession()
+        .open(
+            new ReceiveRequest(
+                List.of(Address.queue(queue)),
+                null,
+                ordering,
+                handlers,
+                4,
+                10_000,
+                maxBytes,
+                List.of(Duration.ofMillis(200)),
+                null,
+                GENERATIONS.incrementAndGet(),
+                settings,
+                Duration.ofSeconds(30)),
+            this);
   }
 
   ReceiveLink open(String queue, int handlers) {

@@ -6,6 +6,7 @@ import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveSession;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -52,7 +53,11 @@ class MemoryBroker implements Broker {
   }
 
   @Override
-  public synchronized ReceiveLink openReceive(
+  public ReceiveSession newReceiveSession() {
+    return this::openReceive;
+  }
+
+  private synchronized ReceiveLink openReceive(
       ReceiveRequest request, ReceiveLink.Listener listener) {
     String name = queueName(request.addresses().get(0), request.nativeSettings());
     MemoryQueue queue = queue(name);

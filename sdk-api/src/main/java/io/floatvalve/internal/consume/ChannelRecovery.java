@@ -6,6 +6,7 @@ import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveSession;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.util.Backoff;
 import java.util.List;
@@ -26,7 +27,7 @@ final class ChannelRecovery {
   private static final int MANY_SHORT_LIVED = 3;
 
   private final ConsumerEngine engine;
-  private final Broker broker;
+  private final ReceiveSession session;
   private final ConsumerSettings settings;
   private final ConsumerTimer timer;
   private final Executor threads; // no limit, so that all consumers can reconnect at the same time
@@ -51,7 +52,7 @@ final class ChannelRecovery {
       Executor threads,
       StartupWait startup) {
     this.engine = engine;
-    this.broker = broker;
+    this.session = broker.newReceiveSession();
     this.settings = settings;
     this.timer = timer;
     this.threads = threads;
@@ -66,6 +67,10 @@ final class ChannelRecovery {
   /** Returns the channel that was opened last, or null. The channel may be lost. */
   @Nullable ReceiveLink newest() {
     return newest;
+  }
+
+  ReceiveSession session() {
+    return session;
   }
 
   EarlierAttempts earlierAttempts() {
@@ -138,7 +143,7 @@ final class ChannelRecovery {
     ConsumerChannel next =
         new ConsumerChannel(engine, GENERATIONS.incrementAndGet(), newest == null);
     ReceiveLink link =
-        broker.openReceive(
+        session.open(
             new Broker.ReceiveRequest(
                 settings.addresses(),
                 settings.group(),
@@ -150,7 +155,6 @@ final class ChannelRecovery {
                 settings.retryDelays(),
                 settings.deadLetter(),
                 next.generation,
-                newest,
                 settings.nativeSettings(),
                 settings.timeouts().open()),
             next);

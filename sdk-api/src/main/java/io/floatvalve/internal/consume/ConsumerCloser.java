@@ -144,14 +144,13 @@ final class ConsumerCloser {
     if (!engine.setClosed()) {
       return;
     }
+    long deadline = System.nanoTime() + timeout.toNanos();
     ConsumerChannel last = engine.channel();
-    ReceiveLink newest = engine.recovery().newest();
     if (last != null && !last.isLost()) {
       last.markLost();
       last.link().close(timeout);
-    } else if (newest != null) {
-      newest.closeAfterLoss(timeout);
     }
+    engine.recovery().session().close(timeLeft(deadline));
     engine.lock.lock();
     try {
       engine.settler().settleAllAsLost();

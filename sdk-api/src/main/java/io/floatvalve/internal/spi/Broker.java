@@ -38,21 +38,12 @@ public interface Broker {
   PublishLink openPublish(PublishRequest request, PublishLink.Listener listener)
       throws BrokerException;
 
-  /**
-   * Opens a channel for consuming. The broker sends no messages before {@link
-   * ReceiveLink#setPrefetch} is called.
-   *
-   * <p>All consuming channels share one connection. Publishers use another connection, because
-   * RabbitMQ blocks publishing connections during a memory or disk alarm. The rules for timeouts
-   * and threads are the same as for {@link #openPublish}.
-   *
-   * @throws BrokerException if the channel cannot be opened. The kind is {@code INVALID} if the
-   *     settings can never work
-   */
-  default ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener)
-      throws BrokerException {
-    throw new BrokerException(
-        BrokerException.Kind.INVALID, describe() + " does not support consumers", null);
+  /** Returns the session of a new consumer. Does not wait for the network. */
+  default ReceiveSession newReceiveSession() {
+    return (request, listener) -> {
+      throw new BrokerException(
+          BrokerException.Kind.INVALID, describe() + " does not support consumers", null);
+    };
   }
 
   /**
@@ -89,8 +80,6 @@ public interface Broker {
    * @param deadLetter the queue or topic for dead letters, or null
    * @param generation a number that identifies the consuming channel in this process, at least 1.
    *     It is not the AMQP channel number
-   * @param previous the lost channel that the new channel replaces, or null. For a stream,
-   *     consuming continues after the last message of that channel
    * @param nativeSettings the adapter's own settings, or null
    * @param timeout the maximum time to open the channel. On Pulsar, also the maximum time until the
    *     broker confirms a retry or a dead letter
@@ -106,7 +95,6 @@ public interface Broker {
       List<Duration> retryDelays,
       @Nullable Address deadLetter,
       long generation,
-      @Nullable ReceiveLink previous,
       @Nullable Object nativeSettings,
       Duration timeout) {
 

@@ -217,12 +217,6 @@ public interface ReceiveLink {
   void close(Duration timeout);
 
   /**
-   * Closes what a lost channel has kept open for the next one. Called instead of {@link #close} if
-   * the consumer ends without an open channel. Blocks for at most {@code timeout}.
-   */
-  default void closeAfterLoss(Duration timeout) {}
-
-  /**
    * The capabilities of a channel.
    *
    * @param resizable whether the channel follows each {@link #setPrefetch} promptly

@@ -5,6 +5,7 @@ import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveSession;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -83,7 +84,11 @@ public final class FakeConsumeBroker implements Broker {
   }
 
   @Override
-  public ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
+  public ReceiveSession newReceiveSession() {
+    return this::openReceive;
+  }
+
+  private ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
     CountDownLatch latch = openingBlocked;
     if (latch != null && request.addresses().get(0).name().equals("silent")) {
       try {

@@ -1,0 +1,27 @@
+package io.floatvalve.internal.spi;
+
+import java.time.Duration;
+
+/** Opens the channels of one consumer, and owns what outlives a channel. Thread-safe. */
+public interface ReceiveSession {
+  /**
+   * Opens a channel for consuming. The engine calls this again only after the attempt has failed,
+   * or the channel was lost. The broker sends no messages before {@link ReceiveLink#setPrefetch} is
+   * called.
+   *
+   * <p>All consuming channels share one connection. Publishers use another connection, because
+   * RabbitMQ blocks publishing connections during a memory or disk alarm. The rules for timeouts
+   * and threads are the same as for {@link Broker#openPublish}.
+   *
+   * @throws BrokerException if the channel cannot be opened. The kind is {@code INVALID} if the
+   *     settings can never work
+   */
+  ReceiveLink open(Broker.ReceiveRequest request, ReceiveLink.Listener listener)
+      throws BrokerException;
+
+  /**
+   * Closes what was kept for the next channel. Called when the consumer ends, after its last
+   * channel was closed or lost. Blocks for at most {@code timeout}.
+   */
+  default void close(Duration timeout) {}
+}
