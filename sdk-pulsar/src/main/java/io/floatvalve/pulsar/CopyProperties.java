@@ -58,14 +58,16 @@ final class CopyProperties {
 
   /** Returns the properties of the original, with those that describe this copy. */
   static Map<String, String> of(
-      ReceivedMessage received, ReceiveLink.CopyDetails copy, String subscription) {
-    Message<byte[]> original = received.nativeMessage();
+      Message<byte[]> original,
+      boolean fromRetryTopic,
+      ReceiveLink.CopyDetails copy,
+      String subscription) {
     Map<String, String> properties = new HashMap<>(original.getProperties());
     String originTopic = original.getTopicName();
     String originId = original.getMessageId().toString();
     // A message from the retry topic is itself a copy, so its properties contain the original topic
     // and id.
-    if (received.partition().isRetryTopic()) {
+    if (fromRetryTopic) {
       originTopic =
           properties.getOrDefault(
               RETRY_ORIGIN_TOPIC, properties.getOrDefault(PLAIN_ORIGIN_TOPIC, originTopic));

@@ -162,9 +162,12 @@ final class CopySender {
       Target target,
       ReceivedMessage original,
       ReceiveLink.CopyDetails copy) {
+    boolean fromRetryTopic = original.partition().isRetryTopic();
     TypedMessageBuilder<byte[]> message =
         newCopy(producer, original.nativeMessage(), original.data())
-            .properties(CopyProperties.of(original, copy, subscription.name()));
+            .properties(
+                CopyProperties.of(
+                    original.nativeMessage(), fromRetryTopic, copy, subscription.name()));
     // The broker delays each chunk by itself. If the delay ends while the chunks are being stored,
     // the last overtakes the first, and the client drops it. So such a retry waits in the consumer.
     if (copy.delay().compareTo(target.chunks() ? timeout : Duration.ZERO) > 0) {
