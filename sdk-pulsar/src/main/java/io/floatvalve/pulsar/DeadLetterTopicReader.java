@@ -4,7 +4,6 @@ import io.floatvalve.DeadLetter;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.DeadLetterReader;
-import io.floatvalve.pulsar.PulsarBroker.Purpose;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -15,6 +14,7 @@ import org.apache.pulsar.client.api.CryptoKeyReader;
 import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.Producer;
+import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.PulsarClientException;
 import org.jspecify.annotations.Nullable;
 
@@ -37,34 +37,23 @@ final class DeadLetterTopicReader implements DeadLetterReader {
   private byte @Nullable [] data;
 
   DeadLetterTopicReader(
-      PulsarBroker broker,
+      PulsarClient copyClient,
+      PulsarClient consumeClient,
       String topic,
-      @Nullable String subscription,
+      String subscription,
       @Nullable CryptoKeyReader keys,
-      Listener listener) {
-    String what = "read the dead letters in " + topic;
-    failurePrefix = "Cannot " + what + ": ";
-    if (subscription == null) {
-      throw new BrokerException(
-          Kind.INVALID, failurePrefix + "set the subscription of the consumer that failed", null);
-    }
+      Listener listener)
+      throws ExecutionException, TimeoutException, InterruptedException {
+    failurePrefix = "Cannot " + describeReading(topic) + ": ";
     this.subscription = subscription;
     this.listener = listener;
-    producers =
-        broker.run(
-            what,
-            TIMEOUT,
-            deadline -> new ReplayProducers(broker.client(Purpose.COPY), subscription, keys));
-    backlog =
-        broker.run(
-            what,
-            TIMEOUT,
-            deadline ->
-                Backlog.open(
-                    broker.client(Purpose.CONSUME),
-                    TopicNames.persistent(topic),
-                    subscription,
-                    keys));
+    producers = new ReplayProducers(copyClient, subscription, keys);
+    backlog = Backlog.open(consumeClient, TopicNames.persistent(topic), subscription, keys);
+  }
+
+  /** Returns the words that follow "Cannot" in the message of an exception. */
+  static String describeReading(String topic) {
+    return "read the dead letters in " + topic;
   }
 
   @Override
@@ -174,6 +163,6 @@ final class DeadLetterTopicReader implements DeadLetterReader {
   }
 
   private BrokerException failure(Exception cause) {
-    return PulsarBroker.failure(failurePrefix, TIMEOUT, cause);
+    return Failures.toBrokerException(failurePrefix, TIMEOUT, cause);
   }
 }

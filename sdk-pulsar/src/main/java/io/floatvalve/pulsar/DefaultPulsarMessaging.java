@@ -116,7 +116,7 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
     return allDeadLetters(
         Objects.requireNonNull(topic, "topic"),
         (from, subscription, listener) ->
-            new DeadLetterTopicReader(broker, from, subscription, keys, listener));
+            broker.openDeadLetters(from, subscription, keys, listener));
   }
 
   @Override

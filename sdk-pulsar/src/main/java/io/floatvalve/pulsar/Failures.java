@@ -1,8 +1,11 @@
 package io.floatvalve.pulsar;
 
+import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
+import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import org.apache.pulsar.client.api.PulsarClientException;
 import org.jspecify.annotations.Nullable;
 
@@ -114,6 +117,27 @@ final class Failures {
     return cause.getCause() instanceof PulsarClientException inner && inner != cause
         ? openFailureKind(inner)
         : Kind.UNREACHABLE;
+  }
+
+  /**
+   * Returns the exception for a failed wait for the broker. Restores the interrupt flag.
+   *
+   * @param prefix the beginning of the exception's message
+   */
+  static BrokerException toBrokerException(String prefix, Duration timeout, Exception e) {
+    if (e instanceof InterruptedException) {
+      Thread.currentThread().interrupt();
+      return new BrokerException(Kind.UNREACHABLE, prefix + "interrupted while waiting", e);
+    }
+    if (e instanceof TimeoutException) {
+      return new BrokerException(
+          Kind.UNREACHABLE, prefix + "no answer within " + timeout.toMillis() + " ms", e);
+    }
+    Throwable cause = cause(e);
+    if (cause instanceof BrokerException known) {
+      return new BrokerException(known.kind(), prefix + known.getMessage(), known.getCause());
+    }
+    return new BrokerException(openFailureKind(cause), prefix + describe(cause), cause);
   }
 
   /** Returns the type and the message of an exception on one line. */

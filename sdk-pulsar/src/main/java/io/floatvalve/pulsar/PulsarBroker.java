@@ -5,6 +5,7 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveSession;
@@ -23,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import org.apache.pulsar.client.api.CryptoKeyReader;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.PulsarClientException;
@@ -224,6 +226,31 @@ final class PulsarBroker implements Broker {
         });
   }
 
+  DeadLetterReader openDeadLetters(
+      String topic,
+      @Nullable String subscription,
+      @Nullable CryptoKeyReader keys,
+      DeadLetterReader.Listener listener) {
+    String what = DeadLetterTopicReader.describeReading(topic);
+    if (subscription == null) {
+      throw new BrokerException(
+          Kind.INVALID,
+          "Cannot " + what + ": set the subscription of the consumer that failed",
+          null);
+    }
+    return run(
+        what,
+        DeadLetterReader.TIMEOUT,
+        deadline ->
+            new DeadLetterTopicReader(
+                client(Purpose.COPY),
+                client(Purpose.CONSUME),
+                topic,
+                subscription,
+                keys,
+                listener));
+  }
+
   static <T> T await(CompletableFuture<T> future, long deadline)
       throws ExecutionException, TimeoutException, InterruptedException {
     return future.get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
@@ -264,27 +291,11 @@ final class PulsarBroker implements Broker {
       unreachable = false;
       return result;
     } catch (Exception e) {
-      BrokerException failure = failure("Cannot " + what + " (" + describe() + "): ", timeout, e);
+      BrokerException failure =
+          Failures.toBrokerException("Cannot " + what + " (" + describe() + "): ", timeout, e);
       unreachable = failure.kind() == Kind.UNREACHABLE;
       throw failure;
     }
-  }
-
-  static BrokerException failure(String what, Duration timeout, Exception e) {
-    if (e instanceof InterruptedException) {
-      Thread.currentThread().interrupt();
-      return new BrokerException(Kind.UNREACHABLE, what + "interrupted while waiting", e);
-    }
-    if (e instanceof TimeoutException) {
-      return new BrokerException(
-          Kind.UNREACHABLE, what + "no answer within " + timeout.toMillis() + " ms", e);
-    }
-    Throwable cause = Failures.cause(e);
-    if (cause instanceof BrokerException known) {
-      return new BrokerException(known.kind(), what + known.getMessage(), known.getCause());
-    }
-    return new BrokerException(
-        Failures.openFailureKind(cause), what + Failures.describe(cause), cause);
   }
 
   /** Lets consumers that are opened from now on read the policies of their topics. */
