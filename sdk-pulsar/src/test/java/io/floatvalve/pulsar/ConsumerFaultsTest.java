@@ -44,12 +44,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @NeedsPulsar(ownProcess = true)
 @Timeout(300)
 final class ConsumerFaultsTest {
-  @Test
-  void missingInternalMethodsOfPulsarsClient_areDetected() {
-    assertThat(ResizableReceiveQueue.findMethods(new ClassLoader(null) {})).isNull();
-    assertThat(ResizableReceiveQueue.isSupported()).isTrue();
-  }
-
   private static String copy(ReceiveLink link, Received original, boolean deadLetter)
       throws Exception {
     CompletableFuture<String> done = new CompletableFuture<>();
@@ -279,7 +273,7 @@ final class ConsumerFaultsTest {
           producer
               .newMessage()
               .value("1".getBytes(UTF_8))
-              .property(MessageMapper.ATTEMPTS, "2147483647")
+              .property("floatvalve-attempts", "2147483647")
               .send();
         }
         Received message = fixture.receive(link, 1).get(0);

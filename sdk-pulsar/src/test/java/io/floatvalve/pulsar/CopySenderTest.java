@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pulsar.client.api.CompressionType;
 import org.apache.pulsar.client.api.Producer;
+import org.apache.pulsar.common.schema.SchemaType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -72,7 +73,7 @@ final class CopySenderTest {
           .containsEntry("x-floatvalve-failed-at", failedAt)
           .containsEntry("x-floatvalve-origin-topic", "persistent://public/default/" + topic)
           .containsKey("x-floatvalve-origin-id");
-      assertThat(MessageMapper.refusal(movedBack)).isNull();
+      assertThat(MessageMapper.refusal(movedBack, SchemaType.BYTES)).isNull();
     }
   }
 

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.CompressionType;
 import org.apache.pulsar.client.api.MessageIdAdv;
+import org.apache.pulsar.common.schema.SchemaType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,18 +98,24 @@ final class MessageMapperTest {
   void refusalReason_namesTheUnsupportedProperty() {
     Message.Builder good = Message.builder(new byte[1]).header("number", 1L);
 
-    assertThat(MessageMapper.refusal(good.build())).isNull();
+    assertThat(MessageMapper.refusal(good.build(), SchemaType.BYTES)).isNull();
     assertThat(
             MessageMapper.refusal(
-                good.build().toBuilder().expiration(Duration.ofSeconds(1)).build()))
+                good.build().toBuilder().expiration(Duration.ofSeconds(1)).build(),
+                SchemaType.BYTES))
         .contains("time to live");
-    assertThat(MessageMapper.refusal(good.build().toBuilder().header("floatvalve-x", "y").build()))
+    assertThat(
+            MessageMapper.refusal(
+                good.build().toBuilder().header("floatvalve-x", "y").build(), SchemaType.BYTES))
         .contains("floatvalve-x");
     assertThat(
             MessageMapper.refusal(
-                good.build().toBuilder().deliverAfter(Duration.ofSeconds(Long.MAX_VALUE)).build()))
+                good.build().toBuilder().deliverAfter(Duration.ofSeconds(Long.MAX_VALUE)).build(),
+                SchemaType.BYTES))
         .contains("deliverAfter");
-    assertThat(MessageMapper.refusal(good.build().toBuilder().timestamp(Instant.MIN).build()))
+    assertThat(
+            MessageMapper.refusal(
+                good.build().toBuilder().timestamp(Instant.MIN).build(), SchemaType.BYTES))
         .contains("timestamp");
   }
 

@@ -115,9 +115,9 @@ final class PulsarUnderTest implements BrokerUnderTest {
     Map<String, String> properties = message.getProperties();
     return new DeadLetter(
         MessageMapper.fromPulsar(message, message.getData()),
-        Integer.parseInt(properties.getOrDefault(CopyProperties.ATTEMPTS, "0")),
-        properties.getOrDefault(CopyProperties.REASON, ""),
-        Instant.parse(properties.getOrDefault(CopyProperties.FAILED_AT, "")));
+        Integer.parseInt(properties.getOrDefault("x-floatvalve-attempts", "0")),
+        properties.getOrDefault("x-floatvalve-reason", ""),
+        Instant.parse(properties.getOrDefault("x-floatvalve-failed-at", "")));
   }
 
   @Override
