@@ -7,6 +7,8 @@ import io.floatvalve.Health;
 import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.pulsar.internal.admin.AdminReader;
+import io.floatvalve.pulsar.internal.message.SchemaCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

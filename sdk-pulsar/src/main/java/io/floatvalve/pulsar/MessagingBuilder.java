@@ -4,6 +4,7 @@ import io.floatvalve.Event;
 import io.floatvalve.Interceptor;
 import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.pulsar.internal.client.ClientSettings;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Consumer;

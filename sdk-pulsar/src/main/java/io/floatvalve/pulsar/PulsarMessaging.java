@@ -6,6 +6,7 @@ import io.floatvalve.Event;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Messaging;
 import io.floatvalve.MessagingException;
+import io.floatvalve.pulsar.internal.message.SchemaCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

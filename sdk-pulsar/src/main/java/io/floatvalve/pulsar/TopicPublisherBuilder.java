@@ -5,6 +5,8 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.publish.Publishers;
 import io.floatvalve.internal.spi.Address;
+import io.floatvalve.pulsar.internal.message.SchemaCodec;
+import io.floatvalve.pulsar.internal.publish.ProducerSettings;
 import java.util.function.Consumer;
 import org.apache.pulsar.client.api.ProducerBuilder;
 import org.jspecify.annotations.Nullable;

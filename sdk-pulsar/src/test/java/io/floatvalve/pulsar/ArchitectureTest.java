@@ -45,9 +45,10 @@ final class ArchitectureTest {
   }
 
   @Test
-  void onlyClassesOfTheApi_arePublic() {
+  void onlyClassesOfTheApi_arePublicOutsideTheRooms() {
     Stream<JavaClass> visible =
         CLASSES.stream()
+            .filter(resideInAPackage("io.floatvalve.pulsar.internal..").negate())
             .filter(c -> c.isTopLevelClass() && c.getModifiers().contains(JavaModifier.PUBLIC));
 
     assertThat(visible)
@@ -68,6 +69,7 @@ final class ArchitectureTest {
       "org.apache.pulsar.common.schema",
       "io.floatvalve",
       "io.floatvalve.pulsar",
+      "io.floatvalve.pulsar.internal.*",
       "io.floatvalve.internal", // BrokerMessaging
       "io.floatvalve.internal.consume",
       "io.floatvalve.internal.publish",
@@ -95,7 +97,7 @@ final class ArchitectureTest {
   }
 
   /**
-   * {@link ResizableReceiveQueue} loads these classes by name. So this test searches the class
+   * {@code ResizableReceiveQueue} loads these classes by name. So this test searches the class
    * files for the name of the package.
    */
   @Test

@@ -10,6 +10,8 @@ import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.pulsar.internal.client.ClientSettings;
+import io.floatvalve.pulsar.internal.partition.SubscriptionSettings;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarTap;
@@ -39,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  * Opens consumers whose connections go through a proxy, which records the network traffic. Also
  * publishes messages for them with Pulsar's client.
  */
-final class BrokerFixture implements AutoCloseable {
-  static final Duration TIMEOUT = Duration.ofSeconds(60);
+public final class BrokerFixture implements AutoCloseable {
+  public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   static final Duration CLOSE_TIMEOUT = Duration.ofMillis(100);
 
@@ -66,7 +68,7 @@ final class BrokerFixture implements AutoCloseable {
     pulsarClient = pulsarClient(node);
   }
 
-  static synchronized PulsarClient pulsarClient(PulsarNode node) throws IOException {
+  public static synchronized PulsarClient pulsarClient(PulsarNode node) throws IOException {
     String url = node.serviceUrl(); // some tests use a separate node
     PulsarClient existing = CLIENTS.get(url);
     if (existing == null) {
@@ -87,7 +89,7 @@ final class BrokerFixture implements AutoCloseable {
     return "persistent://" + name;
   }
 
-  static ClientSettings at(String serviceUrl) {
+  public static ClientSettings at(String serviceUrl) {
     return new ClientSettings(serviceUrl, null, settings -> {});
   }
 
@@ -110,7 +112,7 @@ final class BrokerFixture implements AutoCloseable {
         .closeTimeout(CLOSE_TIMEOUT);
   }
 
-  static PulsarMessaging.Builder builder(FaultProxy proxy) {
+  public static PulsarMessaging.Builder builder(FaultProxy proxy) {
     return builder("pulsar://" + proxy.host() + ":" + proxy.port())
         .client(client -> client.listenerName(PulsarNode.PROXY_LISTENER));
   }
@@ -128,7 +130,7 @@ final class BrokerFixture implements AutoCloseable {
   }
 
   /** Returns a topic name that no other test uses. */
-  static String topic(String what) {
+  public static String topic(String what) {
     return what + "-" + NAMES.incrementAndGet();
   }
 

@@ -14,6 +14,8 @@ import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.CopyDetails;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.pulsar.internal.message.Undecryptable;
+import io.floatvalve.pulsar.internal.publish.ProducerSettings;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarFrame;

@@ -10,6 +10,7 @@ import io.floatvalve.Message;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.CopyDetails;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.pulsar.internal.message.MessageMapper;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;

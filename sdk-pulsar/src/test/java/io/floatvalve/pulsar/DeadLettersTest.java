@@ -8,6 +8,7 @@ import io.floatvalve.DeadLetters;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.PullConsumer;
+import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.util.List;

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.PullConsumer;
+import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.Readings;
@@ -40,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A retry, a dead letter and a dead letter that was moved back equal their original. */
 @NeedsPulsar(ownProcess = true)
 @Timeout(180)
-final class EqualCopiesTest {
+public final class EqualCopiesTest {
   private static final int MESSAGES = 60;
   private static final Schema<Old.Order> OLD = Schema.AVRO(Old.Order.class);
   private static final Schema<Order> NEW = Schema.AVRO(Order.class);

@@ -12,6 +12,7 @@ import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.Publisher;
 import io.floatvalve.PullConsumer;
+import io.floatvalve.pulsar.internal.message.MessageMapper;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;

@@ -9,6 +9,8 @@ import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.pulsar.internal.client.ClientSettings;
+import io.floatvalve.pulsar.internal.partition.SubscriptionSettings;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.lang.reflect.Proxy;

@@ -5,6 +5,7 @@ import io.floatvalve.Message;
 import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.pulsar.internal.message.MessageMapper;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.contract.BrokerUnderTest;

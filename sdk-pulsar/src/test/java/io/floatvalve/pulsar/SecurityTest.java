@@ -14,6 +14,7 @@ import io.floatvalve.Publisher;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.pulsar.internal.client.ClientSettings;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;

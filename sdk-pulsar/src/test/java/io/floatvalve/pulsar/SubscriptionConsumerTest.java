@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.pulsar.internal.permits.ArrivalInterceptor;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.FaultProxy.Cut;
 import io.floatvalve.testkit.NeedsPulsar;

@@ -1,0 +1,114 @@
+package io.floatvalve.pulsar.internal.admin;
+
+import io.floatvalve.pulsar.internal.client.Failures;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pulsar.client.api.Consumer;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.PulsarClientException;
+import org.apache.pulsar.client.api.SubscriptionInitialPosition;
+import org.apache.pulsar.client.api.SubscriptionType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates a subscription again if somebody has deleted it. A broker stores a message only for the
+ * subscriptions that exist when the message is published. Thread-safe.
+ */
+public final class SubscriptionKeeper {
+  /** A namespace can forbid types. The type of a subscription ends with its last consumer. */
+  private static final List<SubscriptionType> TYPES =
+      List.of(
+          SubscriptionType.Shared,
+          SubscriptionType.Failover,
+          SubscriptionType.Key_Shared,
+          SubscriptionType.Exclusive);
+
+  private final PulsarClient client;
+  private final String topic;
+  private final String subscription;
+  private boolean running; // guarded by this
+  private @Nullable CompletableFuture<Void> next; // guarded by this
+
+  public SubscriptionKeeper(PulsarClient client, String topic, String subscription) {
+    this.client = client;
+    this.topic = topic;
+    this.subscription = subscription;
+  }
+
+  /**
+   * Creates the subscription if it is missing. If a request to the broker is already running, a
+   * second request follows, because the subscription may have been deleted in the meantime.
+   */
+  public CompletableFuture<Void> createIfMissing() {
+    CompletableFuture<Void> result;
+    synchronized (this) {
+      if (running) {
+        if (next == null) {
+          next = new CompletableFuture<>();
+        }
+        return next;
+      }
+      running = true;
+      result = new CompletableFuture<>();
+    }
+    sendRequest(result);
+    return result;
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // `whenComplete` handles all failures
+  private void sendRequest(CompletableFuture<Void> result) {
+    create(client, topic, subscription)
+        .whenComplete(
+            (nothing, failure) -> {
+              CompletableFuture<Void> waiting;
+              synchronized (this) {
+                waiting = next;
+                next = null;
+                running = waiting != null;
+              }
+              if (waiting != null) {
+                sendRequest(waiting);
+              }
+              if (failure == null) {
+                result.complete(null);
+              } else {
+                result.completeExceptionally(Failures.cause(failure));
+              }
+            });
+  }
+
+  /** Creates a subscription that begins at the earliest message, unless it exists. */
+  public static CompletableFuture<Void> create(
+      PulsarClient client, String topic, String subscription) {
+    CompletableFuture<Void> result = create(client, topic, subscription, TYPES.get(0));
+    for (SubscriptionType next : TYPES.subList(1, TYPES.size())) {
+      result =
+          result.exceptionallyCompose(
+              failure ->
+                  Failures.cause(failure) instanceof PulsarClientException.NotAllowedException
+                      ? create(client, topic, subscription, next)
+                      : CompletableFuture.failedFuture(failure));
+    }
+    return result;
+  }
+
+  private static CompletableFuture<Void> create(
+      PulsarClient client, String topic, String subscription, SubscriptionType type) {
+    return client
+        .newConsumer()
+        .topic(topic)
+        .subscriptionName(subscription)
+        .subscriptionType(type)
+        .subscriptionInitialPosition(SubscriptionInitialPosition.Earliest)
+        .startPaused(true)
+        .receiverQueueSize(1)
+        .subscribeAsync()
+        .thenCompose(Consumer::closeAsync)
+        .exceptionallyCompose(
+            failure ->
+                // This exception means that the subscription exists and has consumers.
+                Failures.cause(failure) instanceof PulsarClientException.ConsumerBusyException
+                    ? CompletableFuture.completedFuture(null)
+                    : CompletableFuture.failedFuture(failure));
+  }
+}

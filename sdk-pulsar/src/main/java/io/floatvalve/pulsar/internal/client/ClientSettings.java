@@ -1,0 +1,211 @@
+package io.floatvalve.pulsar.internal.client;
+
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.pulsar.client.api.Authentication;
+import org.apache.pulsar.client.api.AuthenticationFactory;
+import org.apache.pulsar.client.api.ClientBuilder;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.PulsarClientException;
+import org.apache.pulsar.client.api.SizeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The address of the broker, and the application's settings for Pulsar's client. Immutable. */
+public final class ClientSettings {
+  /*
+   * If the broker refuses a producer, Pulsar's client tries again, and reports the reason only
+   * after the operation timeout. So this timeout must be shorter than the time for which callers
+   * wait. The backoff is short, so that the client can still try several times.
+   */
+  private static final Duration OPERATION_TIMEOUT = Duration.ofSeconds(4);
+  private static final Duration LONGEST_BACKOFF = Duration.ofSeconds(1);
+
+  /** Pulsar's client closes a connection if the broker does not answer for one to two intervals. */
+  private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(15);
+
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+  private static final Logger LOG = LoggerFactory.getLogger(ClientSettings.class);
+  private static final Set<String> RESERVED =
+      Set.of("serviceUrl", "serviceUrlProvider", "statsInterval", "memoryLimit");
+
+  private final String serviceUrl;
+  private final @Nullable Supplier<String> token;
+  private final NativeSettings<ClientBuilder> custom;
+  private final NativeSettings.Values values;
+
+  /**
+   * Creates the settings. Checks the address, and calls {@code settings} once to find errors early.
+   *
+   * @param serviceUrl {@code pulsar://host:port} or {@code pulsar+ssl://host:port}, several hosts
+   *     separated by commas
+   * @param token returns a token for each new connection; null for none
+   * @param settings changes the settings of each new Pulsar client
+   */
+  public ClientSettings(
+      String serviceUrl, @Nullable Supplier<String> token, Consumer<ClientBuilder> settings) {
+    this.serviceUrl = ServiceUrl.normalize(serviceUrl);
+    this.token = token;
+    this.custom = new NativeSettings<>(ClientBuilder.class, RESERVED, settings);
+    this.values = custom.applyTo(PulsarClient.builder());
+    if (isTls() && !verifiesHostNames()) {
+      LOG.warn(
+          "{}: host names of certificates are not verified. Anyone with a trusted certificate can"
+              + " pretend to be the broker.",
+          hosts());
+    }
+  }
+
+  /**
+   * Creates a Pulsar client. It has no memory limit, because publishers and consumers have limits
+   * of their own.
+   */
+  public PulsarClient newClient() throws PulsarClientException {
+    ClientBuilder b =
+        PulsarClient.builder()
+            .serviceUrl(serviceUrl)
+            .connectionTimeout((int) CONNECT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .operationTimeout((int) OPERATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .lookupTimeout((int) OPERATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .keepAliveInterval((int) KEEP_ALIVE_INTERVAL.toSeconds(), TimeUnit.SECONDS)
+            .maxBackoffInterval(LONGEST_BACKOFF.toMillis(), TimeUnit.MILLISECONDS)
+            .ioThreads(1)
+            .enableTlsHostnameVerification(true)
+            .allowTlsInsecureConnection(false);
+    var unused = custom.applyTo(b, this::setToken);
+    enableStatistics(b);
+    try {
+      return b.memoryLimit(0, SizeUnit.BYTES).build();
+    } catch (IllegalStateException e) {
+      // `build` fails, for example, if the process has no free file descriptors. A later attempt
+      // can succeed.
+      throw new PulsarClientException(e);
+    }
+  }
+
+  private void setToken(ClientBuilder b) {
+    if (token != null) {
+      b.authentication(AuthenticationFactory.token(token));
+    }
+  }
+
+  /**
+   * Enables the statistics of Pulsar's client, because only they contain the number of messages
+   * that the client could not read.
+   */
+  @SuppressWarnings("deprecation") // there is no replacement
+  private static void enableStatistics(ClientBuilder b) {
+    b.statsInterval(1, TimeUnit.DAYS);
+  }
+
+  /** Returns the hosts and ports of the address. They contain no secret. */
+  public String hosts() {
+    return serviceUrl.substring(serviceUrl.indexOf("://") + 3);
+  }
+
+  /** Returns one address for each host. */
+  public List<URI> addresses() {
+    String scheme = isTls() ? ServiceUrl.TLS : "pulsar://";
+    return Arrays.stream(hosts().split(","))
+        .map(each -> URI.create(scheme + each.strip()))
+        .filter(each -> each.getHost() != null)
+        .toList();
+  }
+
+  public boolean isTls() {
+    return serviceUrl.startsWith(ServiceUrl.TLS);
+  }
+
+  boolean verifiesHostNames() {
+    return values.get("enableTlsHostnameVerification", true);
+  }
+
+  /**
+   * Returns whether the application uses a proxy, a key store or another setting that {@link
+   * ConnectionCheck} does not support.
+   */
+  boolean usesUnsupportedTransport() {
+    return values.has("proxyServiceUrl")
+        || values.has("socks5ProxyAddress")
+        || values.has("useKeyStoreTls")
+        || values.has("tlsTrustStorePath")
+        || values.has("tlsKeyStorePath")
+        || values.has("sslFactoryPlugin")
+        || values.get("allowTlsInsecureConnection", false);
+  }
+
+  @Nullable Path trustedCertificates() {
+    return path("tlsTrustCertsFilePath");
+  }
+
+  /** Returns the file with the client certificate, or null. */
+  @Nullable Path certificate() {
+    return path("tlsCertificateFilePath");
+  }
+
+  /** Returns the file with the private key of {@link #certificate}, or null. */
+  @Nullable Path privateKey() {
+    return path("tlsKeyFilePath");
+  }
+
+  /** Returns what the application has passed to a method of {@link ClientBuilder}. */
+  <V> V value(String setting, V defaultValue) {
+    return values.get(setting, defaultValue);
+  }
+
+  /** Returns the {@code Authorization} header for the admin API, or an empty text. */
+  public String authorization() {
+    return token == null ? "" : "Bearer " + token.get();
+  }
+
+  private @Nullable Path path(String setting) {
+    return values.find(setting) instanceof String file && !file.isBlank() ? Path.of(file) : null;
+  }
+
+  /** Returns the authentication plugin that the application has set, or null. */
+  @Nullable Authentication authentication() {
+    return values.find("authentication") instanceof Authentication plugin ? plugin : null;
+  }
+
+  Duration connectTimeout() {
+    return values.duration("connectionTimeout", CONNECT_TIMEOUT);
+  }
+
+  /**
+   * Calls the token supplier once, to find out whether it fails. Pulsar's client would report only
+   * that the connection was lost.
+   *
+   * @throws BrokerException with the reason, if the supplier fails or returns no token
+   */
+  void checkToken() {
+    if (token == null || values.has("authentication")) {
+      return;
+    }
+    String returned;
+    try {
+      returned = token.get();
+    } catch (RuntimeException e) {
+      throw new BrokerException(
+          Kind.REFUSED, "the token supplier failed: " + Failures.describe(e), e);
+    }
+    if (returned == null || returned.isBlank()) {
+      throw new BrokerException(Kind.REFUSED, "the token supplier returned no token", null);
+    }
+  }
+
+  /** Returns a text without secrets. */
+  @Override
+  public String toString() {
+    return "ClientSettings[" + hosts() + "]";
+  }
+}

@@ -1,0 +1,193 @@
+package io.floatvalve.pulsar.internal.client;
+
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.util.TlsFailure;
+import io.floatvalve.internal.util.TlsProbe;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out why the first connection fails. If a TLS handshake fails, Pulsar's client tries again
+ * until the timeout, and then reports only the timeout. So this class opens a connection of its own
+ * while the first producer or consumer is being opened, and reports the reason at once.
+ */
+public final class ConnectionCheck {
+  private static final Duration USUAL_OPENING_TIME = Duration.ofSeconds(1);
+  private static final Duration MAX_PROBE_TIME = Duration.ofSeconds(2);
+  private static final int PLAIN_PORT = 6650;
+  private static final int TLS_PORT = 6651;
+
+  /*
+   * The commands PING and PONG: see https://pulsar.apache.org/docs/developing-binary-protocol.
+   * A frame contains the size of the rest, the size of the command, and a BaseCommand. The
+   * BaseCommand contains its type and an empty body.
+   */
+  private static final byte[] PING = {0, 0, 0, 9, 0, 0, 0, 5, 8, 18, (byte) 0x92, 1, 0};
+  private static final byte[] PONG = {0, 0, 0, 9, 0, 0, 0, 5, 8, 19, (byte) 0x9A, 1, 0};
+
+  private final ClientSettings settings;
+  private volatile boolean connectedBefore;
+
+  public ConnectionCheck(ClientSettings settings) {
+    this.settings = settings;
+  }
+
+  /** Checks the token supplier, unless a connection has succeeded before. */
+  public void checkToken() {
+    if (!connectedBefore) {
+      settings.checkToken();
+    }
+  }
+
+  /**
+   * Returns whether one of the addresses can be reached. With TLS, the broker only has to accept a
+   * connection. Without TLS, it has to answer a ping.
+   */
+  public boolean isReachable() {
+    return settings.usesUnsupportedTransport()
+        || settings.addresses().stream()
+            .anyMatch(each -> settings.isTls() ? acceptsConnections(each) : answersPing(each));
+  }
+
+  private boolean acceptsConnections(URI address) {
+    try (Socket socket = new Socket()) {
+      socket.connect(
+          new InetSocketAddress(address.getHost(), port(address)), (int) probeTimeout().toMillis());
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Waits until a producer or consumer is open. Fails at the deadline, or as soon as this class has
+   * found out why opening cannot succeed.
+   *
+   * @param deadline a value of {@link System#nanoTime}
+   */
+  public <T> T await(CompletableFuture<T> opening, long deadline)
+      throws ExecutionException, TimeoutException, InterruptedException {
+    if (connectedBefore) {
+      return opening.get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
+    }
+    // The check can complete this copy with an exception. The caller still needs the original
+    // result.
+    CompletableFuture<T> openingOrFailure = opening.thenApply(value -> value);
+    Thread probe =
+        new Thread(() -> findConnectionProblem(openingOrFailure), "floatvalve-pulsar-probe");
+    probe.setDaemon(true);
+    try {
+      probe.start();
+    } catch (OutOfMemoryError e) {
+      // The process cannot start another thread. Pulsar's client reports a failure too, but later.
+    }
+    try {
+      T value =
+          openingOrFailure.get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
+      connectedBefore = true;
+      return value;
+    } finally {
+      probe.interrupt();
+    }
+  }
+
+  private void findConnectionProblem(CompletableFuture<?> opening) {
+    // This class cannot check a proxy or a key store. Without TLS, Pulsar's client usually reports
+    // the reason itself within a second.
+    if (settings.usesUnsupportedTransport() || (!settings.isTls() && !isStillOpening(opening))) {
+      return;
+    }
+    List<String> refusals = new ArrayList<>();
+    for (URI each : settings.addresses()) {
+      String refusal = settings.isTls() ? tlsProblem(each, opening) : plainProblem(each);
+      if (refusal == null) {
+        return; // Pulsar's client may succeed with this address
+      }
+      // If there is only one address, the caller adds it to the message of the exception.
+      boolean onlyOne = settings.addresses().size() == 1;
+      refusals.add((onlyOne ? "" : each.getHost() + ":" + port(each) + ": ") + refusal);
+    }
+    var unused =
+        opening.completeExceptionally(
+            new BrokerException(Kind.INVALID, String.join("; ", refusals), null));
+  }
+
+  private int port(URI address) {
+    return address.getPort() >= 0 ? address.getPort() : settings.isTls() ? TLS_PORT : PLAIN_PORT;
+  }
+
+  private Duration probeTimeout() {
+    Duration timeout = settings.connectTimeout();
+    return timeout.compareTo(MAX_PROBE_TIME) < 0 ? timeout : MAX_PROBE_TIME;
+  }
+
+  private @Nullable String plainProblem(URI address) {
+    return TlsProbe.usesTls(address.getHost(), port(address), probeTimeout())
+        ? "this port uses TLS, use pulsar+ssl://"
+        : null;
+  }
+
+  private @Nullable String tlsProblem(URI address, CompletableFuture<?> opening) {
+    SSLContext context;
+    try {
+      context = new TlsContexts(settings).fromPemFiles();
+    } catch (GeneralSecurityException | IOException | RuntimeException e) {
+      String words = TlsFailure.explain(e);
+      return words == null
+          ? "the TLS files cannot be used: " + Failures.describe(e)
+          : "the TLS files cannot be used: " + words;
+    }
+    if (context == null) {
+      return null;
+    }
+    String refusal =
+        TlsProbe.findFailure(
+            context.getSocketFactory(),
+            address.getHost(),
+            port(address),
+            settings.verifiesHostNames(),
+            probeTimeout());
+    return refusal == null && isStillOpening(opening) && answersPing(address)
+        ? "this port does not use TLS, use pulsar://"
+        : refusal;
+  }
+
+  /** Waits up to a second. Returns whether the producer or consumer is still being opened. */
+  private static boolean isStillOpening(CompletableFuture<?> opening) {
+    try {
+      opening.get(USUAL_OPENING_TIME.toNanos(), TimeUnit.NANOSECONDS);
+      return false;
+    } catch (TimeoutException e) {
+      return true;
+    } catch (ExecutionException | InterruptedException e) {
+      return false;
+    }
+  }
+
+  /** Returns whether a broker answers a ping without TLS. No authentication is needed for that. */
+  private boolean answersPing(URI address) {
+    int millis = (int) Math.max(1, probeTimeout().toMillis());
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress(address.getHost(), port(address)), millis);
+      socket.setSoTimeout(millis);
+      socket.getOutputStream().write(PING);
+      return Arrays.equals(socket.getInputStream().readNBytes(PONG.length), PONG);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package io.floatvalve.pulsar.internal.client;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Tracks whether a Pulsar consumer is connected. It must be updated regularly, because Pulsar's
+ * client does not report lost connections. Changed only under the lock of its {@link
+ * PartitionConsumer}.
+ */
+public final class ConnectionState {
+  private static final long PERMITS_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long FORGET_LOSSES_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final int MAX_LOSSES = 5;
+
+  private static final String REPEATED_LOSS =
+      " again and again before a message arrived. A message may be too large for the heap after"
+          + " decompression: look for an OutOfMemoryError in the log";
+
+  private volatile boolean connected;
+  private volatile boolean reconnected;
+  // How many connections in a row were lost before a message arrived.
+  private volatile int losses;
+  private long disconnectedMillis; // the last value that Pulsar's client returned
+  private long changedNanos; // when the connection was last opened or lost
+
+  /**
+   * Must be called when a new Pulsar consumer has subscribed.
+   *
+   * @param disconnectedMillis when this Pulsar consumer was last disconnected, as in {@link
+   *     #detectLoss}
+   */
+  public void handleSubscribed(long disconnectedMillis, long nowNanos) {
+    this.disconnectedMillis = disconnectedMillis;
+    changedNanos = nowNanos;
+    connected = true;
+  }
+
+  /** Must be called when the Pulsar consumer is closed or replaced. */
+  public void handleClosed() {
+    connected = false;
+  }
+
+  /**
+   * Must be called when another Pulsar consumer replaces the current one. The broker then
+   * redelivers unacknowledged messages.
+   */
+  public void handleNewConsumer() {
+    reconnected = true;
+  }
+
+  /**
+   * Updates the state with new values from the Pulsar consumer. Returns whether the connection was
+   * lost since the last call.
+   *
+   * @param disconnectedMillis when the Pulsar consumer was last disconnected, in milliseconds since
+   *     1970
+   * @param lastArrivalNanos the {@link System#nanoTime} at which the last message arrived
+   */
+  public boolean detectLoss(
+      boolean connectedNow, long disconnectedMillis, long lastArrivalNanos, long nowNanos) {
+    boolean lost = disconnectedMillis != this.disconnectedMillis || (connected && !connectedNow);
+    if (lost) {
+      losses = lastArrivalNanos - changedNanos > 0 ? 1 : losses + 1;
+      this.disconnectedMillis = disconnectedMillis;
+      reconnected = true;
+      changedNanos = nowNanos;
+    }
+    if (connectedNow && !connected) {
+      changedNanos = nowNanos;
+    } else if (losses > 0 && nowNanos - changedNanos > FORGET_LOSSES_NANOS) {
+      losses = 0;
+    }
+    connected = connectedNow;
+    return lost;
+  }
+
+  /**
+   * Returns whether the Pulsar consumer is connected. Returns false if it repeatedly loses its
+   * connection before a message arrives.
+   */
+  public boolean isUp() {
+    return connected && !isRepeatedlyLost();
+  }
+
+  private boolean isRepeatedlyLost() {
+    return losses >= MAX_LOSSES;
+  }
+
+  /**
+   * Returns a text that describes the lost connection. Called after {@link #detectLoss} has
+   * returned true.
+   */
+  public String describeLoss(String topic) {
+    return "connection of " + topic + " lost" + (isRepeatedlyLost() ? REPEATED_LOSS : "");
+  }
+
+  /**
+   * Returns whether there was an earlier connection. The broker may then deliver messages that it
+   * has delivered before.
+   */
+  public boolean isReconnected() {
+    return reconnected;
+  }
+
+  /**
+   * Returns whether Pulsar's client has sent permits to the broker on the current connection. It
+   * does so within 100 ms after a reconnect.
+   */
+  public boolean hasSentPermits(long disconnectedMillis, long nowNanos) {
+    return connected
+        && disconnectedMillis == this.disconnectedMillis
+        && nowNanos - changedNanos >= (reconnected ? PERMITS_DELAY_NANOS : 0);
+  }
+}

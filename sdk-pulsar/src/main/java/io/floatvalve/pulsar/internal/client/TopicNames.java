@@ -1,0 +1,83 @@
+package io.floatvalve.pulsar.internal.client;
+
+import io.floatvalve.internal.spi.BrokerException;
+
+/** Converts topic names, and derives the names of retry topics and dead-letter topics. */
+public final class TopicNames {
+  private static final String PARTITION = "-partition-";
+
+  private TopicNames() {}
+
+  /** Returns the full name of a topic, such as {@code persistent://public/default/orders}. */
+  public static String full(String topic) {
+    if (topic.contains("://")) {
+      return topic;
+    }
+    return topic.contains("/") ? "persistent://" + topic : "persistent://public/default/" + topic;
+  }
+
+  /**
+   * Returns the full name of a persistent topic.
+   *
+   * @throws BrokerException if the topic is non-persistent
+   */
+  public static String persistent(String topic) {
+    if (topic.startsWith("non-persistent://")) {
+      throw new BrokerException(
+          BrokerException.Kind.INVALID,
+          "non-persistent topics are not supported: the broker neither stores their messages nor"
+              + " delivers them again. Use a persistent topic, or Pulsar's own client",
+          null);
+    }
+    return full(topic);
+  }
+
+  /** Returns the topic in which failed messages of a subscription wait for their next attempt. */
+  public static String retryTopic(String topic, String subscription) {
+    return withoutPartition(topic) + "-" + escape(subscription) + "-RETRY";
+  }
+
+  /** Returns the default dead-letter topic of a subscription. */
+  public static String deadLetterTopic(String topic, String subscription) {
+    return withoutPartition(topic) + "-" + escape(subscription) + "-DLQ";
+  }
+
+  /** Removes the suffix for a partition, such as {@code -partition-3}. */
+  public static String withoutPartition(String topic) {
+    int at = topic.lastIndexOf(PARTITION);
+    if (at < 0 || at + PARTITION.length() == topic.length()) {
+      return topic;
+    }
+    for (int i = at + PARTITION.length(); i < topic.length(); i++) {
+      if (!Character.isDigit(topic.charAt(i))) {
+        return topic;
+      }
+    }
+    return topic.substring(0, at);
+  }
+
+  /**
+   * Escapes a subscription's name for use in the name of a topic. Replaces each character except
+   * letters, digits and {@code -_.:} by {@code =} and its code in four hexadecimal digits.
+   */
+  static String escape(String subscription) {
+    StringBuilder escaped = new StringBuilder();
+    for (int i = 0; i < subscription.length(); i++) {
+      char c = subscription.charAt(i);
+      boolean plain =
+          (c >= 'a' && c <= 'z')
+              || (c >= 'A' && c <= 'Z')
+              || (c >= '0' && c <= '9')
+              || c == '-'
+              || c == '_'
+              || c == '.'
+              || c == ':';
+      if (plain) {
+        escaped.append(c);
+      } else {
+        escaped.append(String.format("=%04X", (int) c));
+      }
+    }
+    return escaped.toString();
+  }
+}

@@ -1,0 +1,484 @@
+package io.floatvalve.pulsar.internal.consume;
+
+import io.floatvalve.Health;
+import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.message.EntryId;
+import io.floatvalve.pulsar.internal.partition.BatchTracker;
+import io.floatvalve.pulsar.internal.partition.OrderWatch;
+import io.floatvalve.pulsar.internal.partition.PartitionConsumer;
+import io.floatvalve.pulsar.internal.partition.Partitions;
+import io.floatvalve.pulsar.internal.partition.ReceivedMessage;
+import io.floatvalve.pulsar.internal.partition.Subscription;
+import io.floatvalve.pulsar.internal.permits.ReceiveQueue;
+import io.floatvalve.pulsar.internal.retry.CopySender;
+import io.floatvalve.pulsar.internal.retry.ExpiryPolicies;
+import io.floatvalve.pulsar.internal.retry.FailureTopics;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.apache.pulsar.client.api.Message;
+import org.apache.pulsar.client.api.MessageIdAdv;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Consumes messages with one subscription, from all partitions of its topics and from its retry
+ * topic.
+ */
+public final class SubscriptionConsumer implements ReceiveLink {
+  private static final Logger LOG = LoggerFactory.getLogger(SubscriptionConsumer.class);
+  private static final long NO_ARRIVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long WAIT_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long REQUEUE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A value of {@link #notification}: the engine does not wait for a message. */
+  private static final int NOT_NEEDED = 0;
+
+  /**
+   * A value of {@link #notification}: a poll has found no message, so the engine must be notified
+   * when the next one arrives.
+   */
+  private static final int NEEDED = 1;
+
+  /**
+   * A value of {@link #notification}: a message has arrived. The engine is notified as soon as the
+   * message is in the receive queue.
+   */
+  private static final int SCHEDULED = 2;
+
+  private final Subscription subscription;
+  private final Listener listener;
+  private final ScheduledExecutorService scheduler;
+  private final FailureTopics failureTopics;
+  private final ExpiryPolicies policies;
+  private final Partitions partitions;
+  private final SubscriptionWatch watch;
+  private final List<String> restrictions = new ArrayList<>(); // not changed after `start`
+  private volatile @Nullable Traits traits;
+
+  private final Object polling = new Object();
+  private final Deque<ReceivedMessage> buffer = new ArrayDeque<>(); // guarded by polling
+  private int nextPartition; // guarded by polling
+  // After `requeueWaiting`, no messages are requested until a poll leaves at most this many in the
+  // buffer. Otherwise -1. Guarded by polling.
+  private int requestAgainAt = -1;
+  private final AtomicInteger notification = new AtomicInteger(NOT_NEEDED);
+
+  private volatile int bufferedCount;
+  private volatile boolean closed;
+  private volatile boolean stopped;
+
+  public SubscriptionConsumer(
+      Subscription subscription,
+      Listener listener,
+      ScheduledExecutorService scheduler,
+      CopySender copies,
+      ExpiryPolicies policies) {
+    this.subscription = subscription;
+    this.listener = listener;
+    this.scheduler = scheduler;
+    this.policies = policies;
+    this.partitions = new Partitions(subscription, this::handleArrivingMessage);
+    this.failureTopics = new FailureTopics(subscription, partitions, copies, policies);
+    this.watch =
+        new SubscriptionWatch(
+            subscription, partitions, listener, this::runPeriodicTasks, this::closeAndReport);
+    if (!subscription.resizable()) {
+      restrictions.add(
+          "This version of Pulsar's client does not allow Floatvalve to adapt the prefetch:"
+              + " it is small and fixed");
+    }
+  }
+
+  /** Subscribes to these partitions. */
+  public CompletableFuture<Void> open(List<String> topics) {
+    return partitions.open(topics);
+  }
+
+  public CompletableFuture<Void> openRetriesAndDeadLetters() {
+    return failureTopics.open().thenRun(() -> restrictions.addAll(failureTopics.restrictions()));
+  }
+
+  /**
+   * Starts the delivery of messages. Returns false if Pulsar's client has not granted the initial
+   * permits for all partitions yet.
+   */
+  public boolean startDelivery() {
+    return partitions.startDelivery();
+  }
+
+  public void start() {
+    traits =
+        new Traits(
+            subscription.resizable(),
+            Duration.ZERO,
+            0,
+            subscription.isSharedOrKeyShared(),
+            failureTopics.storesRetries(),
+            String.join("; ", restrictions));
+    watch.start(scheduler);
+  }
+
+  @Override
+  public Traits traits() {
+    return Objects.requireNonNull(traits, "not started");
+  }
+
+  @Override
+  public void setPrefetch(int permits, int polled) {
+    partitions.setPrefetch(permits, polled, bufferedCount);
+  }
+
+  @Override
+  public void limitUnacknowledged(int messages) {
+    partitions.limitUnacknowledged(messages);
+  }
+
+  @Override
+  public @Nullable Received poll() {
+    synchronized (polling) {
+      if (closed) {
+        return null;
+      }
+      ReceivedMessage first = buffer.poll();
+      requestAgainIfNeeded();
+      if (first != null) {
+        bufferedCount = buffer.size();
+        return first;
+      }
+      ReceivedMessage message = receiveAny();
+      if (message != null) {
+        return message;
+      }
+      notification.set(NEEDED);
+      // The poll is repeated, because a message may have arrived before `notification` was changed.
+      message = receiveAny();
+      if (message != null) {
+        notification.set(NOT_NEEDED);
+        return message;
+      }
+      for (PartitionConsumer each : partitions.all()) {
+        each.runWhenMessagesAreQueued(this::notifyEngine);
+      }
+      return null;
+    }
+  }
+
+  /** Called when a handler is free. */
+  private void requestAgainIfNeeded() {
+    assert Thread.holdsLock(polling);
+    if (buffer.size() <= requestAgainAt) {
+      requestAgainAt = -1;
+      partitions.setHandlersBusy(false);
+    }
+  }
+
+  private @Nullable ReceivedMessage receiveAny() {
+    PartitionConsumer[] all = partitions.all();
+    for (int i = 0; i < all.length; i++) {
+      int at = (nextPartition + i) % all.length;
+      if (all[at].depth() > 0) {
+        partitions.pauseIfLimitReached(1);
+        ReceivedMessage message = all[at].receiveAndTrack();
+        partitions.pauseIfLimitReached(0);
+        if (message != null) {
+          nextPartition = at + 1;
+          return message;
+        }
+      }
+    }
+    return null;
+  }
+
+  private void handleArrivingMessage(ReceiveQueue queue) {
+    if (notification.get() == NEEDED && notification.compareAndSet(NEEDED, SCHEDULED)) {
+      queue.runWhenMessagesAreQueued(this::notifyEngine);
+    }
+  }
+
+  private void notifyEngine() {
+    if (notification.getAndSet(NOT_NEEDED) != NOT_NEEDED && !closed) {
+      listener.messageAvailable();
+    }
+  }
+
+  private void runPeriodicTasks() {
+    failureTopics.refreshIfDue(System.nanoTime());
+    if (subscription.isFailover()) {
+      synchronized (polling) {
+        for (PartitionConsumer each : partitions.all()) {
+          each.dropRevokedMessages();
+        }
+      }
+    }
+    partitions.redistributePrefetch(bufferedCount);
+    partitions.pauseIfLimitReached(0);
+    if (!stopped && partitions.isPausedFor(REQUEUE_AFTER_NANOS) && waiting() > 0) {
+      // The application has reached its limit of unacknowledged messages. So waiting messages are
+      // requeued, and other consumers can handle them.
+      int unused = requeueWaiting(0);
+    }
+    if (notification.get() != NOT_NEEDED && waiting() > 0) {
+      notifyEngine();
+    }
+  }
+
+  @Override
+  public int waiting() {
+    return closed ? 0 : bufferedCount + partitions.depth();
+  }
+
+  @Override
+  public Observation observe() {
+    return partitions.observe(watch.isConnected() && !closed, bufferedCount);
+  }
+
+  @Override
+  public String name() {
+    PartitionConsumer[] all = partitions.all();
+    return all.length == 0 ? "" : all[0].name();
+  }
+
+  @Override
+  public boolean ack(Received message) {
+    ReceivedMessage received = (ReceivedMessage) message;
+    if (closed) {
+      return false;
+    }
+    if (received.markSettled()) {
+      received.partition().ack(received);
+      partitions.pauseIfLimitReached(0);
+    }
+    return true;
+  }
+
+  @Override
+  public void forget(Received revoked) {
+    ReceivedMessage received = (ReceivedMessage) revoked;
+    if (received.markSettled()) {
+      received.partition().countRequeued(1);
+    }
+  }
+
+  @Override
+  public void requeue(List<Received> messages) {
+    if (!subscription.isSharedOrKeyShared() || closed) {
+      return;
+    }
+    Map<BatchTracker.Batch, Integer> countByBatch = new HashMap<>();
+    for (Received each : messages) {
+      BatchTracker.Batch batch = ((ReceivedMessage) each).batch();
+      if (batch != null) {
+        countByBatch.merge(batch, 1, Integer::sum);
+      }
+    }
+    Map<PartitionConsumer, List<ReceivedMessage>> requeued = new LinkedHashMap<>();
+    for (Received each : messages) {
+      ReceivedMessage message = (ReceivedMessage) each;
+      BatchTracker.Batch batch = message.batch();
+      // The broker redelivers whole batches. So no redelivery of a batch is requested while
+      // handlers still process other messages of it.
+      if (batch == null || batch.unsettled() == countByBatch.getOrDefault(batch, 0)) {
+        requeued.computeIfAbsent(message.partition(), partition -> new ArrayList<>()).add(message);
+      }
+    }
+    requeued.forEach(
+        (partition, all) -> {
+          List<Message<byte[]>> redelivery = new ArrayList<>();
+          for (ReceivedMessage each : all) {
+            if (each.markSettled()) {
+              partition.countRequeued(1);
+              BatchTracker.Batch batch = each.batch();
+              if (batch != null) {
+                batch.markRequeued(1);
+              }
+              redelivery.add(each.nativeMessage());
+            }
+          }
+          partition.redeliver(redelivery);
+        });
+    partitions.pauseIfLimitReached(0);
+  }
+
+  @Override
+  public int requeueWaiting(int keep) {
+    if (!subscription.isSharedOrKeyShared() || closed || (!stopped && policies.deletesReturned())) {
+      return 0;
+    }
+    synchronized (polling) {
+      requestAgainAt = keep;
+      partitions.setHandlersBusy(true);
+      if (keep > buffer.size()) {
+        bufferedCount = keep;
+        // The following loop moves up to `keep` messages to `buffer`. They still count as
+        // prefetched.
+        partitions.redistributePrefetch(keep);
+      }
+      int requeued = 0;
+      PartitionConsumer[] all = partitions.all();
+      for (int i = 0; i < all.length; i++) {
+        PartitionConsumer partition = all[(nextPartition + i) % all.length];
+        List<Message<byte[]>> redelivery = new ArrayList<>();
+        for (int remaining = partition.depth(); remaining > 0; remaining--) {
+          Message<byte[]> message = partition.receive();
+          if (message == null) {
+            break;
+          }
+          if (buffer.size() < keep
+              || wasReturnedBefore(message)
+              || partition.isOfPartlyReceivedBatch(message)) {
+            addToBuffer(partition, message);
+          } else {
+            redelivery.add(message);
+          }
+        }
+        List<Message<byte[]>> arriving = incompleteBatch(redelivery);
+        arriving.forEach(message -> addToBuffer(partition, message));
+        arriving.clear();
+        requeued += redelivery.size();
+        partition.redeliver(redelivery);
+      }
+      bufferedCount = buffer.size();
+      if (notification.get() != NOT_NEEDED) {
+        requestAgainIfNeeded(); // a handler waits already, and polls only after a notification
+      }
+      return requeued;
+    }
+  }
+
+  /**
+   * Each return raises the count by which consumers of Pulsar's client dead-letter a message. So
+   * only a consumer that closes returns a message again.
+   */
+  private boolean wasReturnedBefore(Message<byte[]> message) {
+    return !stopped && message.getRedeliveryCount() > 0;
+  }
+
+  /** Caller must hold the lock of `polling`. */
+  private void addToBuffer(PartitionConsumer partition, Message<byte[]> message) {
+    ReceivedMessage tracked = partition.track(message);
+    if (tracked != null) {
+      buffer.add(tracked);
+    }
+  }
+
+  /**
+   * Returns the last batch of the list if some of its messages may be missing, otherwise an empty
+   * list.
+   *
+   * <p>The redelivery of an incomplete batch must not be requested: the broker redelivers whole
+   * batches, so the missing messages would arrive twice.
+   */
+  private static List<Message<byte[]>> incompleteBatch(List<Message<byte[]>> messages) {
+    int size = messages.size();
+    if (size == 0
+        || !(messages.get(size - 1).getMessageId() instanceof MessageIdAdv last)
+        || last.getBatchIndex() >= last.getBatchSize() - 1) {
+      return messages.subList(size, size);
+    }
+    EntryId batch = EntryId.ofBatch(last);
+    int first = size - 1;
+    while (first > 0 && EntryId.ofBatch(messages.get(first - 1).getMessageId()).equals(batch)) {
+      first--;
+    }
+    return messages.subList(first, size);
+  }
+
+  @Override
+  public void publishCopy(Received original, CopyDetails copy, CopyListener done) {
+    failureTopics.publishCopy((ReceivedMessage) original, copy, done);
+  }
+
+  @Override
+  public List<Health.Finding> findings() {
+    List<Health.Finding> all = new ArrayList<>(failureTopics.findings());
+    watch.finding().ifPresent(all::add);
+    OrderWatch.finding(subscription.orderAtRisk(), partitions.all(), System.nanoTime())
+        .ifPresent(all::add);
+    return all;
+  }
+
+  private synchronized void closeAndReport(String reason) {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    watch.cancel();
+    var unused = partitions.close();
+    listener.lost(false, true, reason);
+  }
+
+  @Override
+  public int flush(Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    partitions.flush();
+    boolean unused = await(deadline, () -> partitions.unconfirmedAcks() == 0);
+    return partitions.unconfirmedAcks();
+  }
+
+  @Override
+  public void stop(Duration timeout) {
+    if (stopped) {
+      return;
+    }
+    stopped = true;
+    partitions.stop();
+    long deadline = System.nanoTime() + timeout.toNanos();
+    long[] seen = {observe().received(), System.nanoTime()};
+    await(
+        deadline,
+        () -> {
+          Observation now = observe();
+          if (now.received() != seen[0]) {
+            seen[0] = now.received();
+            seen[1] = System.nanoTime();
+          }
+          return now.unusedPrefetch() <= 0 || System.nanoTime() - seen[1] >= NO_ARRIVAL_NANOS;
+        });
+  }
+
+  private static boolean await(long deadlineNanos, BooleanSupplier until) {
+    while (!until.getAsBoolean()) {
+      if (System.nanoTime() - deadlineNanos >= 0 || Thread.currentThread().isInterrupted()) {
+        return until.getAsBoolean();
+      }
+      LockSupport.parkNanos(WAIT_STEP_NANOS);
+    }
+    return true;
+  }
+
+  @Override
+  public void close(Duration timeout) {
+    closed = true;
+    watch.cancel();
+    List<CompletableFuture<Void>> closing = partitions.close();
+    closing.add(failureTopics.close());
+    try {
+      CompletableFuture.allOf(closing.toArray(CompletableFuture[]::new))
+          .get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException | RejectedExecutionException e) {
+      LOG.debug(
+          "closing a consumer failed or continues in the background: {}",
+          Failures.describe(Failures.cause(e)));
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.floatvalve.pulsar.internal.partition;
+
+import java.util.concurrent.TimeUnit;
+import org.apache.pulsar.client.api.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Provides a new {@link BatchTracker} for each connection. If somebody resets the cursor of the
+ * subscription, the broker closes the connection, and acknowledged messages must be handled again.
+ */
+final class CurrentBatches {
+  private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private long searchedNanos = System.nanoTime(); // used only by `redeliverStalled`
+  private volatile BatchTracker tracker = new BatchTracker();
+  // The time at which the previous connection was lost; 0 for the first connection. Changed by the
+  // thread that receives messages.
+  private volatile long previousLostMillis;
+
+  /** Returns the tracker of the current connection. Called by the thread that receives messages. */
+  BatchTracker current(@Nullable Consumer<?> consumer) {
+    long last = lastDisconnected(consumer);
+    if (last != previousLostMillis) {
+      previousLostMillis = last;
+      tracker = new BatchTracker();
+    }
+    return tracker;
+  }
+
+  /**
+   * Requests incomplete batches again. Pulsar's client drops a redelivered message while its
+   * acknowledgement waits to be sent, and a broker without batch index acknowledgement ignores that
+   * acknowledgement. Called by one thread, while the receive queue is empty.
+   */
+  void redeliverStalled(Consumer<?> consumer, long nowNanos) {
+    if (nowNanos - searchedNanos >= SEARCH_NANOS) {
+      searchedNanos = nowNanos;
+      tracker.findStalled().forEach(consumer::negativeAcknowledge);
+    }
+  }
+
+  /** Forgets all batches. Called by the thread that receives messages. */
+  void clear() {
+    tracker = new BatchTracker();
+  }
+
+  /** Returns whether a batch arrived on the current connection. */
+  boolean contains(BatchTracker.Batch batch, @Nullable Consumer<?> consumer) {
+    return batch.belongsTo(tracker)
+        && consumer != null
+        && lastDisconnected(consumer) == previousLostMillis;
+  }
+
+  /** Returns the number of batches that contain both acknowledged and unacknowledged messages. */
+  int countPartlyAckedBatches() {
+    return tracker.countPartlyAckedBatches();
+  }
+
+  /**
+   * Returns the time at which the previous connection was lost. It identifies the current
+   * connection.
+   */
+  private static long lastDisconnected(@Nullable Consumer<?> consumer) {
+    return consumer == null ? 0 : consumer.getLastDisconnectedTimestamp();
+  }
+}

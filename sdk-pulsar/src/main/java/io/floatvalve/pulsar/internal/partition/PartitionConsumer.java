@@ -1,0 +1,636 @@
+package io.floatvalve.pulsar.internal.partition;
+
+import io.floatvalve.pulsar.internal.client.ConnectionState;
+import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.message.EntryId;
+import io.floatvalve.pulsar.internal.message.MessageMapper;
+import io.floatvalve.pulsar.internal.message.Undecryptable;
+import io.floatvalve.pulsar.internal.permits.ArrivalInterceptor;
+import io.floatvalve.pulsar.internal.permits.ArrivalTimes;
+import io.floatvalve.pulsar.internal.permits.ReceiveQueue;
+import io.floatvalve.pulsar.internal.permits.ResizableReceiveQueue;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.pulsar.client.api.Consumer;
+import org.apache.pulsar.client.api.Message;
+import org.apache.pulsar.client.api.MessageId;
+import org.apache.pulsar.client.api.MessageIdAdv;
+import org.apache.pulsar.client.api.PulsarClientException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Consumes one partition, or a topic without partitions, with its own Pulsar consumer.
+ *
+ * <p>Pulsar's client also has a consumer for all partitions of a topic. But that consumer requests
+ * more messages from the broker even if no handler is free.
+ */
+public final class PartitionConsumer {
+  private static final Logger LOG = LoggerFactory.getLogger(PartitionConsumer.class);
+  // A Pulsar consumer that could not read some messages is replaced if no message arrives for this
+  // long.
+  private static final long NO_ARRIVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  // Used instead of `NO_ARRIVAL_NANOS` while handlers are running.
+  private static final long NO_ARRIVAL_WHILE_HANDLING_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long RECENT_ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int CHECKS_BEFORE_REPAIR = 4;
+
+  private final String topic;
+  private final boolean existedAtStart;
+  private final Subscription subscription;
+  private final java.util.function.Consumer<ReceiveQueue> onArrival;
+  private final boolean isRetryTopic;
+  private final int addressIndex;
+  private final AtomicLong received = new AtomicLong();
+  private final AtomicLong tracked = new AtomicLong(); // written by one thread at a time
+  private final AtomicLong settled = new AtomicLong();
+  private final AckSender acks;
+  private final ConnectionState connection = new ConnectionState();
+  private final UnreadableEntries unreadable = new UnreadableEntries();
+  private final CurrentBatches batches = new CurrentBatches();
+  private final FailoverRole role = new FailoverRole();
+  private final OrderWatch order;
+
+  private volatile @Nullable Consumer<byte[]> consumer;
+  private volatile @Nullable ReceiveQueue queue;
+  private volatile ArrivalTimes arrivalTimes = new ArrivalTimes(); // of the current Pulsar consumer
+  private volatile boolean resubscribing;
+  private volatile long lastArrivalNanos;
+  private volatile @Nullable String closeReason;
+
+  private boolean delayLogged; // used by the thread that receives messages
+
+  // The lock of this object guards the following fields.
+  private int prefetch;
+  private boolean prefetchSet;
+  private boolean permitsGranted;
+  private boolean resumed;
+  private boolean paused;
+  private boolean stopped;
+  private boolean closed;
+  private int checksWithLostPermits;
+
+  /**
+   * Creates a consumer that is not subscribed yet.
+   *
+   * @param existedAtStart whether the partition existed when the application's consumer was started
+   * @param onArrival called on a thread of Pulsar's client just before a message is added to the
+   *     receive queue
+   * @param prefetch how many messages to prefetch until {@link #setPrefetch} is called
+   */
+  PartitionConsumer(
+      String topic,
+      boolean existedAtStart,
+      Subscription subscription,
+      java.util.function.Consumer<ReceiveQueue> onArrival,
+      int prefetch) {
+    this.topic = topic;
+    this.existedAtStart = existedAtStart;
+    this.subscription = subscription;
+    this.onArrival = onArrival;
+    this.isRetryTopic = subscription.isRetryTopic(topic);
+    this.addressIndex = subscription.addressIndex(topic);
+    this.acks = new AckSender(topic, subscription.ackReceiptsEnabled());
+    this.order = new OrderWatch(topic, subscription.orderAtRisk());
+    this.prefetch = prefetch;
+  }
+
+  public String topic() {
+    return topic;
+  }
+
+  int addressIndex() {
+    return addressIndex;
+  }
+
+  public boolean isRetryTopic() {
+    return isRetryTopic;
+  }
+
+  /**
+   * Returns false for a retry topic without recent messages, because it needs no share of the
+   * prefetch.
+   */
+  boolean isActive() {
+    return !isRetryTopic || hasRecentMessages();
+  }
+
+  boolean hasRecentMessages() {
+    return depth() > 0 || System.nanoTime() - lastArrivalNanos < RECENT_ARRIVAL_NANOS;
+  }
+
+  /** Returns whether the broker counts redeliveries. */
+  boolean countsDeliveries() {
+    return subscription.isSharedOrKeyShared();
+  }
+
+  /** Returns the consumer's name in the broker's statistics; empty before it has subscribed. */
+  public String name() {
+    Consumer<byte[]> c = consumer;
+    return c == null ? "" : c.getConsumerName();
+  }
+
+  /** Returns whether the consumer is connected, and does not lose its connection repeatedly. */
+  public boolean isUp() {
+    return connection.isUp();
+  }
+
+  /** Returns why Pulsar's client has closed the consumer, or null if the consumer is open. */
+  public @Nullable String closeReason() {
+    return closeReason;
+  }
+
+  /** Subscribes. The broker sends no message before {@link #setPrefetch} is called. */
+  CompletableFuture<Void> open() {
+    int size;
+    synchronized (this) {
+      size = prefetch;
+    }
+    ArrivalTimes times = new ArrivalTimes();
+    return subscription
+        .subscribe(
+            topic,
+            existedAtStart,
+            size,
+            new ArrivalInterceptor(message -> recordArrival(message, times)),
+            role)
+        .thenAccept(subscribed -> useNewPulsarConsumer(subscribed, size, times));
+  }
+
+  private synchronized void useNewPulsarConsumer(
+      Consumer<byte[]> subscribed, int size, ArrivalTimes times) {
+    if (closed) {
+      var unused = subscribed.closeAsync();
+      return;
+    }
+    arrivalTimes = times;
+    queue = subscription.createReceiveQueue(subscribed, size, times);
+    consumer = subscribed;
+    long now = System.nanoTime();
+    connection.handleSubscribed(subscribed.getLastDisconnectedTimestamp(), now);
+    lastArrivalNanos = now - RECENT_ARRIVAL_NANOS; // as if the last message had arrived long ago
+    permitsGranted = false;
+    resumed = false;
+    resubscribing = false;
+    acks.resume(subscribed);
+  }
+
+  /** Called on a thread of Pulsar's client, just before a message is added to the receive queue. */
+  private void recordArrival(Message<byte[]> message, ArrivalTimes times) {
+    long now = System.nanoTime();
+    times.add(message, now);
+    lastArrivalNanos = now;
+    received.lazySet(received.get() + 1); // changed by one thread only
+    ReceiveQueue q = queue;
+    if (q != null) {
+      onArrival.accept(q);
+    }
+  }
+
+  /**
+   * Starts the delivery of messages. Returns false if Pulsar's client has not granted the initial
+   * permits yet.
+   */
+  synchronized boolean startDelivery() {
+    ReceiveQueue q = queue;
+    Consumer<byte[]> c = consumer;
+    if (q == null || c == null || resubscribing) {
+      return false;
+    }
+    if (!permitsGranted && q.hasInitialPermits()) {
+      permitsGranted = true;
+    }
+    if (permitsGranted && prefetchSet && !resumed && !stopped) {
+      q.resize(prefetch);
+      resumed = true;
+      if (!paused) {
+        c.resume();
+      }
+    }
+    return permitsGranted;
+  }
+
+  /**
+   * Pauses or resumes the requests for messages. Messages that were already requested still arrive.
+   */
+  synchronized void setPaused(boolean pause) {
+    paused = pause;
+    Consumer<byte[]> c = consumer;
+    if (c == null || !resumed || stopped) {
+      return;
+    }
+    if (pause) {
+      c.pause();
+    } else {
+      c.resume();
+    }
+  }
+
+  /**
+   * Sets how many messages to prefetch, at least 1. The broker delivers no message before the first
+   * call.
+   */
+  synchronized void setPrefetch(int messages) {
+    prefetch = messages;
+    prefetchSet = true;
+    if (startDelivery()) {
+      resizeReceiveQueue();
+    }
+  }
+
+  /** Makes the receive queue as large as the prefetch. Making it smaller can take several calls. */
+  private synchronized void resizeReceiveQueue() {
+    ReceiveQueue q = queue;
+    Consumer<byte[]> c = consumer;
+    if (q == null || c == null || !resumed || resubscribing) {
+      return;
+    }
+    int size = q.size();
+    if (prefetch < size || (prefetch > size && mayGrow(c))) {
+      q.resize(prefetch);
+    }
+  }
+
+  /** After a reconnect, Pulsar's client first sends permits for the current size of the queue. */
+  private boolean mayGrow(Consumer<byte[]> c) {
+    return connection.hasSentPermits(c.getLastDisconnectedTimestamp(), System.nanoTime());
+  }
+
+  /** Returns how many messages of the receive queue may be received. */
+  public int depth() {
+    ReceiveQueue q = queue;
+    return q == null || resubscribing || mayHaveBeenReplaced() ? 0 : q.depth();
+  }
+
+  /** Returns whether another consumer may be handling the messages of the receive queue. */
+  private boolean mayHaveBeenReplaced() {
+    Consumer<byte[]> c = consumer;
+    return subscription.isFailover()
+        && (role.hasEnded(role.queueGeneration()) || c == null || !c.isConnected());
+  }
+
+  OrderWatch order() {
+    return order;
+  }
+
+  FailoverRole role() {
+    return role;
+  }
+
+  /**
+   * Drops the messages that the broker has given to another consumer. None may be received
+   * meanwhile.
+   */
+  public void dropRevokedMessages() {
+    Consumer<byte[]> c = consumer;
+    if (c != null && role.clearOutdatedQueue(c, received.get())) {
+      batches.clear();
+      synchronized (this) {
+        connection.handleNewConsumer();
+      }
+    }
+  }
+
+  /**
+   * Receives the next message that a handler may process, and tracks it. Returns null if there is
+   * none. Called by one thread at a time.
+   */
+  public @Nullable ReceivedMessage receiveAndTrack() {
+    while (true) {
+      Message<byte[]> next = receive();
+      if (next == null) {
+        return null;
+      }
+      ReceivedMessage message = track(next);
+      if (message != null) {
+        return message;
+      }
+    }
+  }
+
+  /**
+   * Receives the next message without tracking it, or returns null. Called by one thread at a time.
+   */
+  public @Nullable Message<byte[]> receive() {
+    ReceiveQueue q = queue;
+    Consumer<byte[]> c = consumer;
+    if (q == null || c == null || resubscribing || q.depth() == 0) {
+      return null;
+    }
+    // If the thread is interrupted, `receive` throws an exception even if there is a message. So
+    // the interrupt is cleared, and set again afterwards.
+    boolean interrupted = Thread.interrupted();
+    try {
+      Message<byte[]> message = c.receive(0, TimeUnit.MILLISECONDS);
+      if (message != null && q.resizable() && q.size() > prefetch()) {
+        resizeReceiveQueue();
+      }
+      return message;
+    } catch (PulsarClientException e) {
+      if (!resubscribing && e instanceof PulsarClientException.AlreadyClosedException) {
+        closeReason = Failures.describe(e);
+      }
+      return null;
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  @SuppressWarnings("GuardedBy") // if the value is outdated, the next call resizes the queue
+  private int prefetch() {
+    return prefetch;
+  }
+
+  /**
+   * Tracks a message until it is acknowledged or redelivered. Called by one thread at a time.
+   *
+   * @return null if the message was already acknowledged on this connection, or cannot be decrypted
+   */
+  public @Nullable ReceivedMessage track(Message<byte[]> message) {
+    long arrived = arrivalTimes.remove(message);
+    int encrypted = Undecryptable.count(message);
+    if (encrypted > 0) {
+      skipUndecryptable(message, encrypted);
+      return null;
+    }
+    warnIfDelayIsIgnored(message);
+    order.record(message, arrived);
+    BatchTracker.Batch batch = null;
+    int index = -1;
+    if (message.getMessageId() instanceof MessageIdAdv id && id.getBatchSize() > 0) {
+      index = id.getBatchIndex();
+      batch = batches.current(consumer).batch(id.getLedgerId(), id.getEntryId(), id.getBatchSize());
+      if (!batch.markReceived(index)) {
+        acks.send(id);
+        return null;
+      }
+    }
+    tracked.lazySet(tracked.get() + 1);
+    return new ReceivedMessage(this, message, batch, index, arrived, connection.isReconnected());
+  }
+
+  /**
+   * Leaves an undecryptable message unacknowledged, so that a consumer with the right key can
+   * handle it later.
+   *
+   * @param count how many messages are in its batch
+   */
+  private void skipUndecryptable(Message<byte[]> message, int count) {
+    ReceiveQueue q = queue;
+    // The batch has used one permit for each message, but Pulsar's client returns only one permit.
+    unreadable.addUndecryptable(count, q == null || !q.grant(count - 1));
+    LOG.warn(
+        "{}: message {} cannot be decrypted and stays in the topic. Set a cryptoKeyReader with its"
+            + " private key and restart the consumer.",
+        topic,
+        message.getMessageId());
+  }
+
+  /**
+   * Logs one warning if the broker has ignored the delay of a message. Brokers delay messages only
+   * for Shared and Key_Shared subscriptions.
+   */
+  private void warnIfDelayIsIgnored(Message<byte[]> message) {
+    if (delayLogged || subscription.isSharedOrKeyShared()) {
+      return;
+    }
+    String deliverAt = message.getProperty(MessageMapper.DELIVER_AT);
+    if (deliverAt != null) {
+      delayLogged = true;
+      LOG.warn(
+          "{}: deliverAfter has no effect on an ordered subscription. The broker delivers delayed"
+              + " messages at once.",
+          topic);
+    }
+  }
+
+  /**
+   * Returns whether another message of the same batch was received before. Messages that were
+   * returned to the broker do not count.
+   */
+  public boolean isOfPartlyReceivedBatch(Message<byte[]> message) {
+    return message.getMessageId() instanceof MessageIdAdv id
+        && id.getBatchSize() > 0
+        && batches.current(consumer).isPartlyReceived(id.getLedgerId(), id.getEntryId());
+  }
+
+  public void ack(ReceivedMessage message) {
+    BatchTracker.Batch batch = message.batch();
+    boolean complete = batch != null && batch.markAcked(message.batchIndex());
+    settled.incrementAndGet();
+    MessageId id = message.id();
+    if (batch != null && !batches.contains(batch, consumer)) {
+      // The batch arrived on an earlier connection, and may be redelivered. So only this message is
+      // acknowledged, and not the whole batch.
+      id = EntryId.ofMessage(id);
+    } else if (complete && (message.redelivered() || connection.isReconnected())) {
+      id = EntryId.ofBatch(id);
+    }
+    acks.send(id);
+  }
+
+  /** Returns how many received messages were neither acknowledged nor returned to the broker. */
+  long unacknowledged() {
+    return tracked.get() - settled.get();
+  }
+
+  int unconfirmedAcks() {
+    return acks.unconfirmedAcks();
+  }
+
+  void flush() {
+    ReceiveQueue q = queue;
+    if (q != null && !resubscribing) {
+      q.flushAcknowledgements();
+    }
+  }
+
+  /** Must be called when tracked messages are returned to the broker. */
+  public void countRequeued(int count) {
+    settled.addAndGet(count);
+  }
+
+  public void redeliver(List<Message<byte[]>> messages) {
+    ReceiveQueue q = queue;
+    if (q != null && !messages.isEmpty()) {
+      q.redeliver(messages);
+    }
+  }
+
+  /** Stops requesting messages from the broker. */
+  synchronized void stop() {
+    stopped = true;
+    Consumer<byte[]> c = consumer;
+    if (c != null) {
+      c.pause();
+    }
+  }
+
+  CompletableFuture<Void> close() {
+    Consumer<byte[]> c;
+    synchronized (this) {
+      closed = true;
+      stopped = true;
+      connection.handleClosed();
+      c = consumer;
+    }
+    return c == null ? CompletableFuture.completedFuture(null) : c.closeAsync();
+  }
+
+  /**
+   * Checks the connection and the permits. Called about 20 times a second. Does not wait for the
+   * broker.
+   *
+   * @return a description of the lost connection, or null if the connection was not lost since the
+   *     last call
+   */
+  public synchronized @Nullable String checkConnection(long nowNanos) {
+    ReceiveQueue q = queue;
+    Consumer<byte[]> c = consumer;
+    if (q == null || c == null || resubscribing || closed) {
+      return null;
+    }
+    if (q.isClosed()) {
+      closeReason = "the client closed the consumer of " + topic;
+      connection.handleClosed();
+      return null;
+    }
+    String loss = null;
+    boolean connected = c.isConnected();
+    if (connection.detectLoss(
+        connected, c.getLastDisconnectedTimestamp(), lastArrivalNanos, nowNanos)) {
+      loss = connection.describeLoss(topic);
+      unreadable.handleReconnected(c);
+      checksWithLostPermits = 0;
+    }
+    if (!connected) {
+      return loss;
+    }
+    startDelivery();
+    resizeReceiveQueue();
+    if (stopped) {
+      return loss;
+    }
+    repairPermits(q);
+    if (connection.isReconnected() && subscription.isSharedOrKeyShared() && q.depth() == 0) {
+      batches.redeliverStalled(c, nowNanos);
+    }
+    return resubscribeAfterReadFailures(q, c, nowNanos)
+        ? "subscribed to " + topic + " again, because some messages could not be read"
+        : loss;
+  }
+
+  private void repairPermits(ReceiveQueue q) {
+    checksWithLostPermits =
+        resumed && q.unsentPermits() + q.depth() < 0 ? checksWithLostPermits + 1 : 0;
+    if (checksWithLostPermits >= CHECKS_BEFORE_REPAIR) {
+      checksWithLostPermits = 0;
+      int granted = q.replaceLostPermits();
+      if (granted > 0) {
+        LOG.warn(
+            "{}: Pulsar's client has lost permits. {} new permits were sent to the broker.",
+            topic,
+            granted);
+      }
+    }
+  }
+
+  /**
+   * Replaces the Pulsar consumer if it could not read some messages, and no other messages arrive.
+   * Pulsar's client does not return the permits of unreadable messages to the broker, so the broker
+   * may have stopped sending. A new Pulsar consumer starts with all permits.
+   */
+  @SuppressWarnings("FutureReturnValueIgnored") // a failure is stored in `closeReason`
+  private boolean resubscribeAfterReadFailures(ReceiveQueue q, Consumer<byte[]> c, long nowNanos) {
+    if (!resumed || !unreadable.hasLostPermits(c) || q.depth() > 0) {
+      return false;
+    }
+    long sinceArrival = nowNanos - lastArrivalNanos;
+    boolean idle = tracked.get() == settled.get();
+    if (sinceArrival < NO_ARRIVAL_NANOS
+        || (!idle
+            && (!subscription.isShared() || sinceArrival < NO_ARRIVAL_WHILE_HANDLING_NANOS))) {
+      return false;
+    }
+    LOG.warn("{}: {} entries could not be read; subscribing again", topic, unreadable.count(c));
+    unreadable.handleReplaced(c);
+    resubscribing = true;
+    acks.pause();
+    connection.handleClosed();
+    connection.handleNewConsumer();
+    c.closeAsync()
+        .handle((nothing, failure) -> failure)
+        .thenCompose(failure -> open())
+        .whenComplete(
+            (nothing, failure) -> {
+              if (failure != null) {
+                closeReason = Failures.describe(Failures.cause(failure));
+              }
+            });
+    return true;
+  }
+
+  /**
+   * Returns how many entries of the topic could not be read. An entry is a batch or a single
+   * message.
+   */
+  synchronized long countUnreadable() {
+    Consumer<byte[]> c = consumer;
+    return unreadable.countExceptCurrent()
+        + (c == null || resubscribing ? 0 : UnreadableEntries.countedByClient(c));
+  }
+
+  long received() {
+    return received.get();
+  }
+
+  /** See {@link ResizableReceiveQueue#markDeletePosition}. */
+  public CompletableFuture<MessageIdAdv> markDeletePosition() {
+    return queue instanceof ResizableReceiveQueue q && isUp()
+        ? q.markDeletePosition()
+        : CompletableFuture.failedFuture(new IllegalStateException("the position is unknown"));
+  }
+
+  int partlyAcked() {
+    return batches.countPartlyAckedBatches();
+  }
+
+  int size() {
+    ReceiveQueue q = queue;
+    return q == null ? 0 : q.size();
+  }
+
+  int unsentPermits() {
+    ReceiveQueue q = queue;
+    return q == null ? 0 : q.unsentPermits();
+  }
+
+  long bytes() {
+    ReceiveQueue q = queue;
+    return q == null ? 0 : q.bytes();
+  }
+
+  /**
+   * If messages are just arriving, runs an action as soon as they are in the receive queue.
+   * Otherwise, does nothing.
+   */
+  public void runWhenMessagesAreQueued(Runnable action) {
+    ReceiveQueue q = queue;
+    ArrivalTimes times = arrivalTimes;
+    if (q != null && !resubscribing && !mayHaveBeenReplaced() && !times.isEmpty()) {
+      q.runWhenMessagesAreQueued(
+          () -> {
+            if (q.depth() == 0) {
+              times.clear(); // Pulsar's client has dropped these messages
+            } else {
+              action.run();
+            }
+          });
+    }
+  }
+}

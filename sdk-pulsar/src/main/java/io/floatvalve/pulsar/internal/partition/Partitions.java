@@ -1,0 +1,303 @@
+package io.floatvalve.pulsar.internal.partition;
+
+import io.floatvalve.internal.spi.ReceiveLink.Observation;
+import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.permits.ReceiveQueue;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The consumers of all partitions of a subscription. Distributes the prefetch among them.
+ * Thread-safe.
+ */
+public final class Partitions {
+  private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+
+  private final Subscription subscription;
+  private final Consumer<ReceiveQueue> onArrival;
+  private volatile PartitionConsumer[] all = {};
+  private volatile int maxUnacknowledged = Integer.MAX_VALUE;
+
+  // The lock of this object guards the following fields.
+  private int permits; // 0 until `setPrefetch` is called
+  private int polled;
+  private int buffered;
+  private boolean paused;
+  private long pausedNanos;
+  private boolean handlersBusy;
+  private boolean stopped;
+  private boolean closed;
+
+  /**
+   * Creates an object without consumers.
+   *
+   * @param onArrival called on a thread of Pulsar's client just before a message is added to a
+   *     receive queue
+   */
+  public Partitions(Subscription subscription, Consumer<ReceiveQueue> onArrival) {
+    this.subscription = subscription;
+    this.onArrival = onArrival;
+  }
+
+  public PartitionConsumer[] all() {
+    return all;
+  }
+
+  /** Subscribes to the partitions that exist when the consumer starts. */
+  public CompletableFuture<Void> open(List<String> topics) {
+    int share = Math.max(1, subscription.firstPrefetch() / Math.max(1, topics.size()));
+    PartitionConsumer[] first = new PartitionConsumer[topics.size()];
+    for (int i = 0; i < first.length; i++) {
+      first[i] = new PartitionConsumer(topics.get(i), true, subscription, onArrival, share);
+    }
+    all = first;
+    List<CompletableFuture<Void>> opening = new ArrayList<>();
+    for (PartitionConsumer each : first) {
+      opening.add(each.open());
+    }
+    return CompletableFuture.allOf(opening.toArray(CompletableFuture[]::new));
+  }
+
+  /** Subscribes to these partitions, except those that are already consumed. */
+  public synchronized CompletableFuture<Void> add(List<String> topics) {
+    List<CompletableFuture<Void>> opening = new ArrayList<>();
+    Set<String> known = new HashSet<>();
+    for (PartitionConsumer each : all) {
+      known.add(each.topic());
+    }
+    for (String topic : topics) {
+      if (known.add(topic) && !stopped && !closed) {
+        PartitionConsumer added = new PartitionConsumer(topic, false, subscription, onArrival, 1);
+        opening.add(added.open().thenRun(() -> addConsumer(added)));
+      }
+    }
+    return CompletableFuture.allOf(opening.toArray(CompletableFuture[]::new));
+  }
+
+  private synchronized void addConsumer(PartitionConsumer added) {
+    if (closed) {
+      var unused = closeQuietly(added);
+      return;
+    }
+    List<PartitionConsumer> more = new ArrayList<>(List.of(all));
+    more.add(added);
+    all = more.toArray(PartitionConsumer[]::new);
+    added.setPaused(paused || handlersBusy);
+    if (stopped) {
+      added.stop();
+    }
+    distributePrefetch();
+  }
+
+  /**
+   * Starts the delivery of messages. Returns false if Pulsar's client has not granted the initial
+   * permits for all partitions yet.
+   */
+  public boolean startDelivery() {
+    boolean permitsGranted = true;
+    for (PartitionConsumer each : all) {
+      permitsGranted &= each.startDelivery();
+    }
+    return permitsGranted;
+  }
+
+  /**
+   * Sets how many messages all partitions together may prefetch.
+   *
+   * @param polled how many messages the engine has polled, but not passed to a handler yet
+   * @param buffered how many messages are in the buffer of {@code SubscriptionConsumer}
+   */
+  public synchronized void setPrefetch(int permits, int polled, int buffered) {
+    this.permits = permits;
+    this.polled = polled;
+    this.buffered = buffered;
+    distributePrefetch();
+  }
+
+  /**
+   * Distributes the prefetch again, because other partitions may have messages now.
+   *
+   * @param buffered how many messages are in the buffer of {@code SubscriptionConsumer}
+   */
+  public synchronized void redistributePrefetch(int buffered) {
+    this.buffered = buffered;
+    distributePrefetch();
+  }
+
+  /**
+   * Distributes the prefetch among the active partitions. Those with messages also get what the
+   * idle ones have not requested yet. Caller must hold the lock.
+   */
+  private void distributePrefetch() {
+    if (permits == 0) {
+      return;
+    }
+    List<PartitionConsumer> busy = new ArrayList<>();
+    List<PartitionConsumer> idle = new ArrayList<>();
+    // Permits cannot be withdrawn, so only equal shares stay within a fixed limit.
+    boolean fixed = maxUnacknowledged != Integer.MAX_VALUE;
+    for (PartitionConsumer each : all) {
+      if (!each.isActive()) {
+        // One permit is enough for the first new message, which makes the partition active again.
+        each.setPrefetch(1);
+      } else if (fixed || each.hasRecentMessages()) {
+        busy.add(each);
+      } else {
+        idle.add(each);
+      }
+    }
+    // The queues fill again while the engine polls, so room for blocked messages needs no permits.
+    int total = Math.max(1, Math.min(subscription.maxPrefetch(), permits - polled - buffered));
+    if (busy.isEmpty()) {
+      shareEqually(total, idle);
+      return;
+    }
+    int equalShare = total / (busy.size() + idle.size());
+    for (PartitionConsumer each : idle) {
+      each.setPrefetch(Math.max(1, Math.min(each.size(), equalShare)));
+      total -= each.size();
+    }
+    shareEqually(Math.max(total, equalShare * busy.size()), busy);
+  }
+
+  private static void shareEqually(int total, List<PartitionConsumer> partitions) {
+    int count = partitions.size();
+    for (int i = 0; i < count; i++) {
+      partitions.get(i).setPrefetch(Math.max(1, total / count + (i < total % count ? 1 : 0)));
+    }
+  }
+
+  /** Sets the limit of unacknowledged messages. At this limit, no more messages are requested. */
+  public void limitUnacknowledged(int messages) {
+    maxUnacknowledged = messages;
+    pauseIfLimitReached(0);
+  }
+
+  /**
+   * Stops requesting messages from the broker while the limit of unacknowledged messages is
+   * reached. Must be called when their number has changed, and before a message is received,
+   * because receiving makes Pulsar's client request another one.
+   *
+   * @param next how many messages the caller is about to receive
+   */
+  public void pauseIfLimitReached(int next) {
+    if (maxUnacknowledged == Integer.MAX_VALUE) {
+      return;
+    }
+    synchronized (this) {
+      long unacknowledged = next;
+      for (PartitionConsumer each : all) {
+        unacknowledged += each.unacknowledged();
+      }
+      boolean reached = unacknowledged >= maxUnacknowledged;
+      if (reached != paused) {
+        paused = reached;
+        pausedNanos = System.nanoTime();
+        applyPause();
+      }
+    }
+  }
+
+  /** While the handlers are busy, no messages are requested from the broker. */
+  public synchronized void setHandlersBusy(boolean busy) {
+    handlersBusy = busy;
+    applyPause();
+  }
+
+  private synchronized void applyPause() {
+    for (PartitionConsumer each : all) {
+      each.setPaused(paused || handlersBusy);
+    }
+  }
+
+  /** Returns whether requests for messages have been paused for at least this duration. */
+  public synchronized boolean isPausedFor(long nanos) {
+    return paused && System.nanoTime() - pausedNanos >= nanos;
+  }
+
+  /** Returns how many messages all receive queues contain. */
+  public int depth() {
+    int depth = 0;
+    for (PartitionConsumer each : all) {
+      depth += each.depth();
+    }
+    return depth;
+  }
+
+  /**
+   * Returns the measurements of all partitions together.
+   *
+   * @param buffered how many messages are in the buffer of {@code SubscriptionConsumer}
+   */
+  public Observation observe(boolean connected, int buffered) {
+    int size = buffered;
+    int waiting = buffered;
+    int unsent = 0;
+    int partly = 0;
+    long bytes = 0;
+    long received = 0;
+    long broken = 0;
+    for (PartitionConsumer each : all) {
+      if (each.isActive()) {
+        size += each.size();
+        unsent += each.unsentPermits();
+      }
+      waiting += each.depth();
+      bytes += each.bytes();
+      received += each.received();
+      broken += each.countUnreadable();
+      partly += each.partlyAcked();
+    }
+    return new Observation(
+        connected, size, waiting, bytes, size - unsent - waiting, unsent, received, broken, partly);
+  }
+
+  /** Sends the acknowledgements that Pulsar's client has collected. */
+  public void flush() {
+    for (PartitionConsumer each : all) {
+      each.flush();
+    }
+  }
+
+  public int unconfirmedAcks() {
+    int unconfirmed = 0;
+    for (PartitionConsumer each : all) {
+      unconfirmed += each.unconfirmedAcks();
+    }
+    return unconfirmed;
+  }
+
+  /** Stops requesting messages from the broker. */
+  public synchronized void stop() {
+    stopped = true;
+    for (PartitionConsumer each : all) {
+      each.stop();
+    }
+  }
+
+  /** Closes all Pulsar consumers. Does not wait. */
+  public synchronized List<CompletableFuture<Void>> close() {
+    closed = true;
+    List<CompletableFuture<Void>> closing = new ArrayList<>();
+    for (PartitionConsumer each : all) {
+      closing.add(closeQuietly(each));
+    }
+    return closing;
+  }
+
+  private static CompletableFuture<Void> closeQuietly(PartitionConsumer partition) {
+    return partition
+        .close()
+        .exceptionally(
+            failure -> {
+              LOG.debug("closing {}: {}", partition.topic(), Failures.describe(failure));
+              return null;
+            });
+  }
+}

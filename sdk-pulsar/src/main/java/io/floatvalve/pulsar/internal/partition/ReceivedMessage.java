@@ -1,0 +1,179 @@
+package io.floatvalve.pulsar.internal.partition;
+
+import io.floatvalve.Message;
+import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.pulsar.internal.message.CopyProperties;
+import io.floatvalve.pulsar.internal.message.MessageMapper;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.util.concurrent.TimeUnit;
+import org.apache.pulsar.client.api.MessageId;
+import org.apache.pulsar.client.api.MessageIdAdv;
+import org.jspecify.annotations.Nullable;
+
+/** A message from the receive queue of a Pulsar consumer. */
+public final class ReceivedMessage implements ReceiveLink.Received {
+  private static final VarHandle SETTLED;
+
+  static {
+    try {
+      SETTLED =
+          MethodHandles.lookup().findVarHandle(ReceivedMessage.class, "settled", boolean.class);
+    } catch (ReflectiveOperationException e) {
+      throw new ExceptionInInitializerError(e);
+    }
+  }
+
+  private final PartitionConsumer partition;
+  private final org.apache.pulsar.client.api.Message<byte[]> message;
+  private final BatchTracker.@Nullable Batch batch;
+  private final int batchIndex;
+  private final long arrivedNanos;
+  private final boolean redelivered;
+  private final int generation;
+
+  @SuppressWarnings("UnusedVariable") // SETTLED reads and writes it
+  private volatile boolean settled;
+
+  private byte @Nullable [] data; // guarded by this
+  private @Nullable Message converted; // guarded by this
+
+  ReceivedMessage(
+      PartitionConsumer partition,
+      org.apache.pulsar.client.api.Message<byte[]> message,
+      BatchTracker.@Nullable Batch batch,
+      int batchIndex,
+      long arrivedNanos,
+      boolean redelivered) {
+    this.partition = partition;
+    this.message = message;
+    this.batch = batch;
+    this.batchIndex = batchIndex;
+    this.arrivedNanos = arrivedNanos;
+    this.redelivered = redelivered;
+    this.generation = partition.role().queueGeneration();
+  }
+
+  public PartitionConsumer partition() {
+    return partition;
+  }
+
+  public BatchTracker.@Nullable Batch batch() {
+    return batch;
+  }
+
+  int batchIndex() {
+    return batchIndex;
+  }
+
+  public MessageId id() {
+    return message.getMessageId();
+  }
+
+  /**
+   * Marks the message as acknowledged or returned to the broker. Returns false if it was already
+   * marked.
+   */
+  public boolean markSettled() {
+    return SETTLED.compareAndSet(this, false, true);
+  }
+
+  @Override
+  public synchronized Message message() {
+    Message known = converted;
+    if (known == null) {
+      // `getData` may be called only once: a second call can return no data.
+      data = message.getData();
+      known = MessageMapper.fromPulsar(message, data);
+      converted = known;
+    }
+    return known;
+  }
+
+  /** Returns the payload. Null for a message that deletes its key from a compacted topic. */
+  public synchronized byte @Nullable [] data() {
+    Message unused = message();
+    return data;
+  }
+
+  @Override
+  public org.apache.pulsar.client.api.Message<byte[]> nativeMessage() {
+    return message;
+  }
+
+  @Override
+  public int addressIndex() {
+    return partition.addressIndex();
+  }
+
+  @Override
+  public int partitionIndex() {
+    return message.getMessageId() instanceof MessageIdAdv id ? id.getPartitionIndex() : -1;
+  }
+
+  @Override
+  public int size() {
+    return message.size();
+  }
+
+  @Override
+  public long arrivedNanos() {
+    return arrivedNanos;
+  }
+
+  @Override
+  public long publishedMillis() {
+    return message.getPublishTime();
+  }
+
+  @Override
+  public long storedMillis() {
+    return message.hasBrokerPublishTime() ? message.getBrokerPublishTime().orElse(0L) : 0;
+  }
+
+  /**
+   * Returns the number of earlier attempts. Only messages of the retry topic have earlier attempts.
+   */
+  @Override
+  public int attempts() {
+    return partition.isRetryTopic() ? CopyProperties.attempts(message) : 0;
+  }
+
+  @Override
+  public long nanosUntilDue() {
+    return partition.isRetryTopic()
+        ? TimeUnit.MILLISECONDS.toNanos(
+            CopyProperties.millisUntilDue(message, System.currentTimeMillis()))
+        : 0;
+  }
+
+  @Override
+  public int deliveryCount() {
+    return partition.countsDeliveries() ? message.getRedeliveryCount() + 1 : 0;
+  }
+
+  @Override
+  public boolean redelivered() {
+    return redelivered || message.getRedeliveryCount() > 0;
+  }
+
+  @Override
+  public boolean isRevoked() {
+    return partition.role().hasEnded(generation);
+  }
+
+  @Override
+  public Object identity() {
+    return message.getMessageId();
+  }
+
+  @Override
+  public String describe() {
+    return message.getTopicName() + " " + message.getMessageId();
+  }
+
+  @Override
+  public String toString() {
+    return describe();
+  }
+}

@@ -1,0 +1,352 @@
+package io.floatvalve.pulsar.internal.partition;
+
+import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.Broker.ReceiveRequest;
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.pulsar.internal.client.NativeSettings;
+import io.floatvalve.pulsar.internal.client.TopicNames;
+import io.floatvalve.pulsar.internal.message.EncodedSchema;
+import io.floatvalve.pulsar.internal.message.Undecryptable;
+import io.floatvalve.pulsar.internal.permits.ArrivalTimes;
+import io.floatvalve.pulsar.internal.permits.FixedReceiveQueue;
+import io.floatvalve.pulsar.internal.permits.ReceiveQueue;
+import io.floatvalve.pulsar.internal.permits.ResizableReceiveQueue;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.apache.pulsar.client.api.Consumer;
+import org.apache.pulsar.client.api.ConsumerBuilder;
+import org.apache.pulsar.client.api.ConsumerCryptoFailureAction;
+import org.apache.pulsar.client.api.ConsumerEventListener;
+import org.apache.pulsar.client.api.ConsumerInterceptor;
+import org.apache.pulsar.client.api.CryptoKeyReader;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.SubscriptionInitialPosition;
+import org.apache.pulsar.client.api.SubscriptionType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of one consumer, translated to those of Pulsar's client. Also creates the Pulsar
+ * consumers. Immutable.
+ */
+public final class Subscription {
+  // The size limits of a receive queue that cannot be resized, in messages.
+  private static final int MIN_FIXED_QUEUE = 16;
+  private static final int MAX_FIXED_QUEUE = 100;
+
+  /**
+   * How many chunked messages may be incomplete at the same time; 0 means any number. Above a
+   * limit, Pulsar's client silently drops the oldest one, and loses a permit when its last chunk
+   * arrives.
+   */
+  private static final int MAX_INCOMPLETE_MESSAGES = 0;
+
+  /**
+   * After this time, Pulsar's client acknowledges the chunks of an incomplete message, and the
+   * message is lost. The client's default of one minute is too short if a consumer is busy or a
+   * connection is lost.
+   */
+  private static final int INCOMPLETE_MESSAGE_DAYS = 1;
+
+  private static final Duration ACKNOWLEDGEMENT_DELAY = Duration.ofMillis(100);
+  private static final Duration PARTITION_SEARCH_INTERVAL = Duration.ofMinutes(1);
+
+  private final PulsarClient client;
+  private final ScheduledExecutorService scheduler;
+  private final ReceiveRequest request;
+  private final SubscriptionSettings settings;
+  private final NativeSettings.Values values;
+  private final List<String> topics;
+  private final List<String> retryTopics; // of the topic with the same index
+  private final String name;
+  private final SubscriptionType type;
+  private final String consumerName;
+  private final String deadLetterTopic;
+  private final boolean resizable;
+
+  /**
+   * Checks and translates the settings.
+   *
+   * @param resizable whether receive queues can be resized
+   * @throws BrokerException {@code INVALID} if the settings contradict each other
+   */
+  public Subscription(
+      PulsarClient client,
+      ScheduledExecutorService scheduler,
+      ReceiveRequest request,
+      SubscriptionSettings settings,
+      boolean resizable) {
+    this.client = client;
+    this.scheduler = scheduler;
+    this.request = request;
+    this.settings = settings;
+    this.resizable = resizable;
+    topics = request.addresses().stream().map(each -> TopicNames.persistent(each.name())).toList();
+    String group = request.group();
+    if (group == null) {
+      throw invalid(
+          "a subscription is missing: set subscription(...) to the name under which the broker"
+              + " remembers what was acknowledged");
+    }
+    name = group;
+    retryTopics = topics.stream().map(each -> TopicNames.retryTopic(each, group)).toList();
+    type = type(request.ordering(), settings.type());
+    Address requested = request.deadLetter();
+    deadLetterTopic =
+        requested == null
+            ? TopicNames.deadLetterTopic(topics.get(0), name)
+            : TopicNames.persistent(requested.name());
+    values = settings.custom().applyTo(client.newConsumer());
+    consumerName =
+        values.get("consumerName", "floatvalve-" + UUID.randomUUID().toString().substring(0, 8));
+  }
+
+  private static SubscriptionType type(Ordering ordering, @Nullable SubscriptionType requested) {
+    SubscriptionType required =
+        switch (ordering) {
+          case NONE -> SubscriptionType.Shared;
+          case BY_KEY -> SubscriptionType.Key_Shared;
+          case TOTAL -> SubscriptionType.Failover;
+        };
+    boolean keepsOrder =
+        switch (ordering) {
+          case NONE -> true;
+          case BY_KEY -> requested != SubscriptionType.Shared;
+          case TOTAL ->
+              requested == SubscriptionType.Failover || requested == SubscriptionType.Exclusive;
+        };
+    if (requested != null && !keepsOrder) {
+      throw invalid(
+          "a subscription of type "
+              + requested
+              + " does not keep the order that the consumer asks for: use "
+              + required);
+    }
+    return requested == null ? required : requested;
+  }
+
+  private static BrokerException invalid(String why) {
+    return new BrokerException(Kind.INVALID, why, null);
+  }
+
+  public String name() {
+    return name;
+  }
+
+  public boolean resizable() {
+    return resizable;
+  }
+
+  /**
+   * Returns whether the subscription type is Shared. Then a message can be retried later without
+   * breaking a required order.
+   */
+  public boolean isShared() {
+    return type == SubscriptionType.Shared;
+  }
+
+  /**
+   * Returns whether the subscription type is Shared or Key_Shared. The broker redelivers single
+   * messages, counts redeliveries and delays messages only for these types.
+   */
+  public boolean isSharedOrKeyShared() {
+    return type == SubscriptionType.Shared || type == SubscriptionType.Key_Shared;
+  }
+
+  /**
+   * Returns the order that depends on batches and partitions. A single active consumer receives all
+   * keys.
+   */
+  public Ordering orderAtRisk() {
+    return request.ordering() == Ordering.BY_KEY && type != SubscriptionType.Key_Shared
+        ? Ordering.NONE
+        : request.ordering();
+  }
+
+  public boolean isFailover() {
+    return type == SubscriptionType.Failover;
+  }
+
+  boolean ackReceiptsEnabled() {
+    return values.get("isAckReceiptEnabled", false);
+  }
+
+  public Duration partitionSearchInterval() {
+    return values.duration("autoUpdatePartitionsInterval", PARTITION_SEARCH_INTERVAL);
+  }
+
+  /**
+   * Returns the application's key reader, or null. It is used to decrypt messages and to encrypt
+   * their copies.
+   */
+  public @Nullable CryptoKeyReader cryptoKeyReader() {
+    return (CryptoKeyReader) values.find("cryptoKeyReader");
+  }
+
+  /** Returns how many messages all partitions together may prefetch when the consumer starts. */
+  int firstPrefetch() {
+    if (resizable) {
+      return request.prefetch();
+    }
+    int fixed = Math.max(MIN_FIXED_QUEUE, Math.min(MAX_FIXED_QUEUE, 2 * request.handlers()));
+    return Math.max(request.prefetch(), Math.min(request.maxPrefetch(), fixed));
+  }
+
+  public String deadLetterTopic() {
+    return deadLetterTopic;
+  }
+
+  /** Returns whether the application has set a dead-letter topic. */
+  public boolean hasDeadLetterTopic() {
+    return request.deadLetter() != null;
+  }
+
+  public List<String> topics() {
+    return topics;
+  }
+
+  /**
+   * Returns the topics in which failed messages wait for their next attempt. Each topic has its
+   * own, so that its retries are found after the list of topics has changed.
+   */
+  public List<String> retryTopics() {
+    return retryTopics.stream().distinct().toList();
+  }
+
+  public String retryTopicOf(ReceivedMessage message) {
+    return retryTopics.get(message.addressIndex());
+  }
+
+  /** Returns the index of the topic to which a partition or a retry topic belongs. */
+  int addressIndex(String partition) {
+    if (topics.contains(partition)) {
+      return topics.indexOf(partition);
+    }
+    String topic = TopicNames.withoutPartition(partition);
+    return Math.max(0, (isRetryTopic(topic) ? retryTopics : topics).indexOf(topic));
+  }
+
+  /**
+   * Looks up the partitions of all topics.
+   *
+   * @param create whether the broker may create missing topics
+   */
+  public CompletableFuture<List<String>> partitions(boolean create) {
+    List<CompletableFuture<List<String>>> parts = new ArrayList<>();
+    for (String topic : topics) {
+      parts.add(client.getPartitionsForTopic(topic, create));
+    }
+    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
+        .thenApply(
+            nothing -> parts.stream().flatMap(part -> part.join().stream()).distinct().toList());
+  }
+
+  /**
+   * Looks up the partitions of a retry topic.
+   *
+   * @param create whether the broker may create it
+   */
+  public CompletableFuture<List<String>> retryPartitions(String retryTopic, boolean create) {
+    return client.getPartitionsForTopic(retryTopic, create);
+  }
+
+  public List<Duration> retryDelays() {
+    return request.retryDelays();
+  }
+
+  /**
+   * Subscribes to one partition with a paused Pulsar consumer.
+   *
+   * @param existedAtStart whether the partition existed when the application's consumer was
+   *     started. A partition that was added later is read from its beginning, so that no message is
+   *     missed
+   * @param size the size of the receive queue
+   */
+  CompletableFuture<Consumer<byte[]>> subscribe(
+      String topic,
+      boolean existedAtStart,
+      int size,
+      ConsumerInterceptor<byte[]> interceptor,
+      FailoverRole role) {
+    return schemaFor(topic)
+        .thenCompose(schema -> subscribe(schema, topic, existedAtStart, size, interceptor, role));
+  }
+
+  private CompletableFuture<EncodedSchema> schemaFor(String topic) {
+    if (!isRetryTopic(topic)) {
+      return CompletableFuture.completedFuture(EncodedSchema.of(settings.schema()));
+    }
+    // Only brokers since 3.0 know consumers of any schema. Older ones also lack this kind of
+    // lookup.
+    return partitions(false)
+        .handle((found, failure) -> EncodedSchema.unregistered(settings.schema(), failure == null));
+  }
+
+  @SuppressWarnings("unchecked") // `intercept` has a generic varargs parameter
+  private CompletableFuture<Consumer<byte[]>> subscribe(
+      EncodedSchema schema,
+      String topic,
+      boolean existedAtStart,
+      int size,
+      ConsumerInterceptor<byte[]> interceptor,
+      FailoverRole role) {
+    ConsumerBuilder<byte[]> b =
+        client
+            .newConsumer(schema)
+            .maxPendingChunkedMessage(MAX_INCOMPLETE_MESSAGES)
+            .expireTimeOfIncompleteChunkedMessage(INCOMPLETE_MESSAGE_DAYS, TimeUnit.DAYS)
+            .acknowledgmentGroupTime(ACKNOWLEDGEMENT_DELAY.toNanos(), TimeUnit.NANOSECONDS)
+            .subscriptionInitialPosition(settings.position());
+    var unused = settings.custom().applyTo(b);
+    if (!existedAtStart) {
+      b.subscriptionInitialPosition(SubscriptionInitialPosition.Earliest);
+    }
+    if (isFailover()) {
+      b.consumerEventListener(
+          role.listener((ConsumerEventListener) values.find("consumerEventListener")));
+    }
+    return b.topic(topic)
+        .subscriptionName(name)
+        .subscriptionType(type)
+        .consumerName(consumerName)
+        .receiverQueueSize(size)
+        .startPaused(true)
+        .autoUpdatePartitions(false)
+        .enableBatchIndexAcknowledgment(true)
+        .negativeAckRedeliveryDelay(0, TimeUnit.MILLISECONDS)
+        .cryptoFailureAction(
+            Undecryptable.CAN_BE_RECOGNIZED
+                ? ConsumerCryptoFailureAction.CONSUME
+                : ConsumerCryptoFailureAction.FAIL)
+        .intercept(interceptor)
+        .subscribeAsync();
+  }
+
+  /** Returns whether this is a retry topic or a partition of it. */
+  public boolean isRetryTopic(String topic) {
+    return retryTopics.contains(TopicNames.withoutPartition(topic));
+  }
+
+  ReceiveQueue createReceiveQueue(Consumer<byte[]> consumer, int size, ArrivalTimes arrivals) {
+    ResizableReceiveQueue resizableQueue = resizable ? ResizableReceiveQueue.of(consumer) : null;
+    return resizableQueue == null
+        ? new FixedReceiveQueue(
+            consumer,
+            size,
+            values.duration("acknowledgmentGroupTime", ACKNOWLEDGEMENT_DELAY),
+            scheduler,
+            arrivals)
+        : resizableQueue;
+  }
+
+  /** Returns the most messages that the receive queues need together. */
+  int maxPrefetch() {
+    return request.maxPrefetch();
+  }
+}

@@ -1,0 +1,62 @@
+package io.floatvalve.pulsar.internal.partition;
+
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.pulsar.client.api.Consumer;
+import org.apache.pulsar.client.api.ConsumerStats;
+
+/**
+ * Counts the entries of one partition that Pulsar's client could not read. An entry is a batch or a
+ * single message. The client does not return the permits of these entries to the broker. Guarded by
+ * the lock of its {@link PartitionConsumer}, except for {@link #addUndecryptable}.
+ */
+final class UnreadableEntries {
+  // The number of unreadable entries that are missing in the statistics of Pulsar's client.
+  private final AtomicLong uncounted = new AtomicLong();
+  private final AtomicLong otherUndecryptable = new AtomicLong(); // not included in `uncounted`
+  private long ofEarlierConsumers; // entries of earlier Pulsar consumers
+  private long repaired; // entries whose permits the broker has received again
+
+  /** Counts each message of an entry that cannot be decrypted. */
+  void addUndecryptable(int messages, boolean permitsLost) {
+    int lost = permitsLost ? 1 : 0;
+    uncounted.addAndGet(lost);
+    otherUndecryptable.addAndGet(messages - lost);
+  }
+
+  /**
+   * Returns whether there are unreadable entries whose permits the broker has not received again.
+   */
+  boolean hasLostPermits(Consumer<?> consumer) {
+    return count(consumer) != repaired;
+  }
+
+  /** Must be called after a reconnect, because the client then grants all permits again. */
+  void handleReconnected(Consumer<?> consumer) {
+    repaired = count(consumer);
+  }
+
+  /** Must be called when the given Pulsar consumer is replaced. */
+  void handleReplaced(Consumer<?> consumer) {
+    ofEarlierConsumers += countedByClient(consumer) + uncounted.getAndSet(0);
+    repaired = 0;
+  }
+
+  /**
+   * Returns the number of unreadable entries, except for those in the statistics of the current
+   * Pulsar consumer.
+   */
+  long countExceptCurrent() {
+    return ofEarlierConsumers + uncounted.get() + otherUndecryptable.get();
+  }
+
+  /** Returns the number of unreadable entries since this Pulsar consumer was created. */
+  long count(Consumer<?> consumer) {
+    return uncounted.get() + countedByClient(consumer);
+  }
+
+  @SuppressWarnings("deprecation") // there is no other public counter
+  static long countedByClient(Consumer<?> consumer) {
+    ConsumerStats stats = consumer.getStats();
+    return stats.getTotalReceivedFailed() + stats.getNumReceiveFailed();
+  }
+}

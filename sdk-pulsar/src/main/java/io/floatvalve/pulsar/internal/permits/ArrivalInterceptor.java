@@ -1,0 +1,40 @@
+package io.floatvalve.pulsar.internal.permits;
+
+import java.util.Set;
+import org.apache.pulsar.client.api.Consumer;
+import org.apache.pulsar.client.api.ConsumerInterceptor;
+import org.apache.pulsar.client.api.Message;
+import org.apache.pulsar.client.api.MessageId;
+import org.jspecify.annotations.Nullable;
+
+/** Passes each received message to a function, on the thread that received the message. */
+public record ArrivalInterceptor(java.util.function.Consumer<Message<byte[]>> arrival)
+    implements ConsumerInterceptor<byte[]> {
+  @Override
+  public Message<byte[]> onArrival(Consumer<byte[]> consumer, Message<byte[]> message) {
+    arrival.accept(message);
+    return message;
+  }
+
+  @Override
+  public Message<byte[]> beforeConsume(Consumer<byte[]> consumer, Message<byte[]> message) {
+    return message;
+  }
+
+  @Override
+  public void onAcknowledge(
+      Consumer<byte[]> consumer, MessageId id, @Nullable Throwable exception) {}
+
+  @Override
+  public void onAcknowledgeCumulative(
+      Consumer<byte[]> consumer, MessageId id, @Nullable Throwable exception) {}
+
+  @Override
+  public void onNegativeAcksSend(Consumer<byte[]> consumer, Set<MessageId> ids) {}
+
+  @Override
+  public void onAckTimeoutSend(Consumer<byte[]> consumer, Set<MessageId> ids) {}
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,73 @@
+package io.floatvalve.pulsar.internal.permits;
+
+import java.util.List;
+import org.apache.pulsar.client.api.Message;
+
+/**
+ * The receive queue of one Pulsar consumer, and its permits. With each permit, the consumer allows
+ * the broker to send one message.
+ *
+ * <p>Thread-safe. No method waits for the network. The size of the queue is always the sum of three
+ * numbers: the permits that the broker has not used yet, {@link #unsentPermits}, and {@link
+ * #depth}.
+ */
+public sealed interface ReceiveQueue permits ResizableReceiveQueue, FixedReceiveQueue {
+  /** Returns whether {@link #resize} has an effect. */
+  boolean resizable();
+
+  /**
+   * Returns the maximum number of messages in the queue, including messages that the broker may
+   * still send.
+   */
+  int size();
+
+  /** Returns how many messages are in the queue. */
+  int depth();
+
+  /** Returns the payload bytes in the queue. */
+  long bytes();
+
+  /**
+   * Returns how many permits Pulsar's client has not sent to the broker yet. Negative after the
+   * size was reduced.
+   */
+  int unsentPermits();
+
+  /**
+   * Returns whether Pulsar's client has granted the initial permits. It does so a moment after
+   * subscribing. The queue must not be resized before that.
+   */
+  boolean hasInitialPermits();
+
+  /** Returns whether Pulsar's client has closed the consumer and will not reconnect. */
+  boolean isClosed();
+
+  /**
+   * Changes the size. A larger size applies at once. A smaller size may need several calls, because
+   * permits that the broker already has cannot be withdrawn.
+   *
+   * @param target the new size, at least 1
+   */
+  void resize(int target);
+
+  /**
+   * Replaces permits that Pulsar's client has lost. Returns the number of new permits, which can be
+   * higher than the number of lost permits; 0 if none were lost.
+   */
+  int replaceLostPermits();
+
+  /** Grants additional permits to the broker. Returns false if this is not possible. */
+  boolean grant(int permits);
+
+  /**
+   * Sends the acknowledgements that Pulsar's client has collected. May block for the client's
+   * acknowledgement delay.
+   */
+  void flushAcknowledgements();
+
+  /** Asks the broker to redeliver these messages to any consumer of the subscription. */
+  void redeliver(List<Message<byte[]>> messages);
+
+  /** Runs a task as soon as the messages that are just arriving are in the queue. Does not wait. */
+  void runWhenMessagesAreQueued(Runnable task);
+}

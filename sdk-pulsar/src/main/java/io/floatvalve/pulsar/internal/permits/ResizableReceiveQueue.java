@@ -1,0 +1,356 @@
+package io.floatvalve.pulsar.internal.permits;
+
+import io.floatvalve.pulsar.internal.message.EntryId;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Field;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.apache.pulsar.client.api.Consumer;
+import org.apache.pulsar.client.api.Message;
+import org.apache.pulsar.client.api.MessageId;
+import org.apache.pulsar.client.api.MessageIdAdv;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A receive queue whose size can change while the Pulsar consumer is running. Pulsar's client has
+ * no public method for this.
+ *
+ * <p>This is the only class that uses internal classes of Pulsar's client. It looks them up by
+ * name. If a version of the client does not have them, consumers use {@link FixedReceiveQueue}
+ * instead.
+ */
+public final class ResizableReceiveQueue implements ReceiveQueue {
+  private static final Logger LOG = LoggerFactory.getLogger(ResizableReceiveQueue.class);
+  private static final String CONSUMER = "org.apache.pulsar.client.impl.ConsumerImpl";
+  private static final String ZERO_QUEUE = "org.apache.pulsar.client.impl.ZeroQueueConsumerImpl";
+  private static final String BASE = "org.apache.pulsar.client.impl.ConsumerBase";
+  private static final String STATE = "org.apache.pulsar.client.impl.HandlerState";
+  private static final String GROUPING =
+      "org.apache.pulsar.client.impl.AcknowledgmentsGroupingTracker";
+
+  /*
+   * This field is static and final, so that the JIT compiler can inline the method handles. To call
+   * the internal methods safely, this class follows three rules:
+   *
+   * 1. Pulsar's client adds the initial permits a moment after it has subscribed. Until then, the
+   *    queue must not be resized: see `hasInitialPermits`. The consumer starts paused, so Pulsar's
+   *    client does not send these permits to the broker.
+   * 2. The size is reduced by at most `unsentPermits + depth`, so that this sum is never negative.
+   * 3. If the sum stays negative nevertheless, the client has lost permits. The method
+   *    `replaceLostPermits` grants them again.
+   *
+   * Pulsar's client synchronizes on the consumer while it resets the permits of a new connection,
+   * and while it counts a message as received. So this class synchronizes, too.
+   */
+  private static final @Nullable ClientMethods METHODS =
+      findMethods(Consumer.class.getClassLoader());
+
+  private final Consumer<?> consumer;
+
+  private ResizableReceiveQueue(Consumer<?> consumer) {
+    this.consumer = consumer;
+  }
+
+  /**
+   * Returns whether the version of Pulsar's client has all internal methods that this class needs.
+   */
+  public static boolean isSupported() {
+    return METHODS != null;
+  }
+
+  /**
+   * Returns the receive queue of a Pulsar consumer, or null if the consumer is of a class that does
+   * not support resizing.
+   */
+  public static @Nullable ResizableReceiveQueue of(Consumer<?> consumer) {
+    ClientMethods methods = METHODS;
+    return methods != null
+            && methods.consumer.isInstance(consumer)
+            && !methods.zeroQueue.isInstance(consumer)
+        ? new ResizableReceiveQueue(consumer)
+        : null;
+  }
+
+  @Override
+  public boolean resizable() {
+    return true;
+  }
+
+  @Override
+  public int size() {
+    try {
+      return (int) methods().size.invokeExact((Object) consumer);
+    } catch (Throwable e) {
+      throw unexpected(e);
+    }
+  }
+
+  @Override
+  public int depth() {
+    try {
+      return (int) methods().depth.invokeExact((Object) consumer);
+    } catch (Throwable e) {
+      throw unexpected(e);
+    }
+  }
+
+  @Override
+  public long bytes() {
+    try {
+      return (long) methods().bytes.invokeExact((Object) consumer);
+    } catch (Throwable e) {
+      throw unexpected(e);
+    }
+  }
+
+  @Override
+  public int unsentPermits() {
+    try {
+      return (int) methods().unsentPermits.invokeExact((Object) consumer);
+    } catch (Throwable e) {
+      throw unexpected(e);
+    }
+  }
+
+  @Override
+  public boolean hasInitialPermits() {
+    synchronized (consumer) {
+      return unsentPermits() >= size();
+    }
+  }
+
+  @Override
+  public boolean isClosed() {
+    try {
+      String state = String.valueOf(methods().state.invokeExact((Object) consumer));
+      return state.equals("Closed") || state.equals("Failed") || state.equals("Terminated");
+    } catch (Throwable e) {
+      throw unexpected(e);
+    }
+  }
+
+  @Override
+  public void resize(int target) {
+    synchronized (consumer) {
+      if (!consumer.isConnected()) {
+        return; // after the reconnect, Pulsar's client grants as many permits as the queue size
+      }
+      int old = size();
+      int next =
+          target >= old ? target : Math.max(target, old - Math.max(0, depth() + unsentPermits()));
+      if (next != old) {
+        try {
+          methods().resize.invokeExact((Object) consumer, next);
+        } catch (Throwable e) {
+          throw unexpected(e);
+        }
+      }
+    }
+  }
+
+  @Override
+  public int replaceLostPermits() {
+    synchronized (consumer) {
+      int lost = -(unsentPermits() + depth());
+      if (lost <= 0 || !consumer.isConnected()) {
+        return 0;
+      }
+      int grant = lost + size();
+      try {
+        methods().grant.invokeExact((Object) consumer, grant);
+      } catch (Throwable e) {
+        throw unexpected(e);
+      }
+      return grant;
+    }
+  }
+
+  @Override
+  public boolean grant(int permits) {
+    if (permits > 0) {
+      try {
+        methods().grant.invokeExact((Object) consumer, permits);
+      } catch (Throwable e) {
+        throw unexpected(e);
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public void flushAcknowledgements() {
+    try {
+      methods().flush.invokeExact(methods().grouping.invokeExact((Object) consumer));
+    } catch (Throwable e) {
+      throw unexpected(e);
+    }
+  }
+
+  @Override
+  public void redeliver(List<Message<byte[]>> messages) {
+    Set<MessageId> entries = new HashSet<>();
+    for (Message<byte[]> each : messages) {
+      MessageIdAdv id = (MessageIdAdv) each.getMessageId();
+      if (id.getFirstChunkMessageId() == null) {
+        entries.add(EntryId.ofBatch(id));
+      } else {
+        // This is a chunked message. The internal method below would request only its last chunk.
+        consumer.negativeAcknowledge(each);
+      }
+    }
+    if (entries.isEmpty()) {
+      return;
+    }
+    try {
+      methods().redeliver.invokeExact((Object) consumer, entries);
+    } catch (Throwable e) {
+      throw unexpected(e);
+    }
+  }
+
+  @Override
+  public void runWhenMessagesAreQueued(Runnable task) {
+    try {
+      ((Executor) methods().arrivals.invokeExact((Object) consumer)).execute(task);
+    } catch (RejectedExecutionException e) {
+      LOG.debug("the client is closed; no more messages arrive", e);
+    } catch (Throwable e) {
+      throw unexpected(e);
+    }
+  }
+
+  /**
+   * Requests the position up to which all messages of the subscription are acknowledged or deleted.
+   * The result fails if this version of the client or of the broker does not show it.
+   */
+  public CompletableFuture<MessageIdAdv> markDeletePosition() {
+    try {
+      Object answer =
+          methods().consumer.getMethod("internalGetLastMessageIdAsync").invoke(consumer);
+      return ((CompletableFuture<?>) answer).thenApply(ResizableReceiveQueue::positionIn);
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private static MessageIdAdv positionIn(Object answer) {
+    try {
+      Field position = answer.getClass().getDeclaredField("markDeletePosition");
+      position.setAccessible(true);
+      return (MessageIdAdv) Objects.requireNonNull(position.get(answer));
+    } catch (ReflectiveOperationException e) {
+      throw unexpected(e);
+    }
+  }
+
+  private static ClientMethods methods() {
+    ClientMethods methods = METHODS;
+    if (methods == null) {
+      throw new IllegalStateException("this version of Pulsar's client is not supported");
+    }
+    return methods;
+  }
+
+  private static RuntimeException unexpected(Throwable e) {
+    if (e instanceof RuntimeException unchecked) {
+      return unchecked;
+    }
+    if (e instanceof Error error) {
+      throw error;
+    }
+    return new IllegalStateException("an internal method of Pulsar's client failed", e);
+  }
+
+  /** Looks up the internal methods of Pulsar's client. Returns null if one is missing. */
+  static @Nullable ClientMethods findMethods(ClassLoader loader) {
+    try {
+      Class<?> consumer = Class.forName(CONSUMER, false, loader);
+      Class<?> base = Class.forName(BASE, false, loader);
+      Class<?> state = Class.forName(STATE, false, loader);
+      Class<?> grouping = Class.forName(GROUPING, false, loader);
+      MethodHandles.Lookup consumerLookup =
+          MethodHandles.privateLookupIn(consumer, MethodHandles.lookup());
+      MethodHandles.Lookup baseLookup = MethodHandles.privateLookupIn(base, MethodHandles.lookup());
+      MethodHandles.Lookup stateLookup =
+          MethodHandles.privateLookupIn(state, MethodHandles.lookup());
+      MethodType getter = MethodType.methodType(int.class);
+      MethodType getterOfObject = MethodType.methodType(int.class, Object.class);
+      MethodType setter = MethodType.methodType(void.class, int.class);
+      MethodType setterOfObject = MethodType.methodType(void.class, Object.class, int.class);
+      MethodType fieldOfObject = MethodType.methodType(Object.class, Object.class);
+      return new ClientMethods(
+          consumer,
+          Class.forName(ZERO_QUEUE, false, loader),
+          baseLookup
+              .findVirtual(base, "getCurrentReceiverQueueSize", getter)
+              .asType(getterOfObject),
+          consumerLookup.findVirtual(consumer, "numMessagesInQueue", getter).asType(getterOfObject),
+          baseLookup
+              .findVirtual(base, "getIncomingMessageSize", MethodType.methodType(long.class))
+              .asType(MethodType.methodType(long.class, Object.class)),
+          consumerLookup
+              .findVirtual(consumer, "getAvailablePermits", getter)
+              .asType(getterOfObject),
+          consumerLookup
+              .findVirtual(consumer, "setCurrentReceiverQueueSize", setter)
+              .asType(setterOfObject),
+          consumerLookup
+              .findVirtual(consumer, "increaseAvailablePermits", setter)
+              .asType(setterOfObject),
+          stateLookup
+              .findVirtual(
+                  state, "getState", MethodType.methodType(Class.forName(STATE + "$State")))
+              .asType(fieldOfObject),
+          consumerLookup
+              .findGetter(consumer, "acknowledgmentsGroupingTracker", grouping)
+              .asType(fieldOfObject),
+          MethodHandles.privateLookupIn(grouping, MethodHandles.lookup())
+              .findVirtual(grouping, "flush", MethodType.methodType(void.class))
+              .asType(MethodType.methodType(void.class, Object.class)),
+          consumerLookup
+              .findVirtual(
+                  consumer,
+                  "redeliverUnacknowledgedMessages",
+                  MethodType.methodType(void.class, Set.class))
+              .asType(MethodType.methodType(void.class, Object.class, Set.class)),
+          baseLookup
+              .findGetter(
+                  base, "internalPinnedExecutor", java.util.concurrent.ExecutorService.class)
+              .asType(MethodType.methodType(Executor.class, Object.class)));
+    } catch (ReflectiveOperationException | LinkageError | RuntimeException e) {
+      LOG.warn(
+          "This version of Pulsar's client does not allow the prefetch to be adapted. Consumers use"
+              + " a small, fixed prefetch instead ({})",
+          e.toString());
+      return null;
+    }
+  }
+
+  /**
+   * The internal methods of Pulsar's client that this class calls. Each takes the consumer as an
+   * {@code Object}, so that {@code invokeExact} needs no internal class.
+   */
+  record ClientMethods(
+      Class<?> consumer,
+      Class<?> zeroQueue,
+      MethodHandle size,
+      MethodHandle depth,
+      MethodHandle bytes,
+      MethodHandle unsentPermits,
+      MethodHandle resize,
+      MethodHandle grant,
+      MethodHandle state,
+      MethodHandle grouping,
+      MethodHandle flush,
+      MethodHandle redeliver,
+      MethodHandle arrivals) {}
+}

@@ -1,0 +1,59 @@
+package io.floatvalve.pulsar.internal.publish;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pulsar.client.api.Message;
+import org.apache.pulsar.client.api.MessageId;
+import org.apache.pulsar.client.api.Producer;
+import org.apache.pulsar.client.api.interceptor.ProducerInterceptor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the producers that Pulsar's client has opened for the partitions of a topic. Only an
+ * interceptor can see them, so a partition is known from its first message on.
+ */
+@SuppressWarnings("rawtypes") // the interface of Pulsar's client has raw types
+final class PartitionProducers implements ProducerInterceptor {
+  private final Map<String, Producer<?>> byName = new ConcurrentHashMap<>();
+  private @Nullable Producer<?> last; // used only by the thread that sends
+
+  /** Returns the producer of the message that the calling thread has just sent. */
+  Producer<?> lastUsedOr(Producer<?> fallback) {
+    return last == null ? fallback : last;
+  }
+
+  boolean isDisconnected(String partition) {
+    Producer<?> producer = byName.get(partition);
+    return producer != null && !producer.isConnected();
+  }
+
+  boolean isAnyConnected() {
+    return byName.values().stream().anyMatch(Producer::isConnected);
+  }
+
+  List<String> disconnected() {
+    return byName.keySet().stream().filter(this::isDisconnected).sorted().toList();
+  }
+
+  @Override
+  public boolean eligible(Message message) {
+    return true;
+  }
+
+  @Override
+  public Message<?> beforeSend(Producer producer, Message message) {
+    if (!producer.equals(last)) {
+      last = producer;
+      byName.put(producer.getTopic(), producer);
+    }
+    return message;
+  }
+
+  @Override
+  public void onSendAcknowledgement(
+      Producer producer, Message message, MessageId id, Throwable failure) {}
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,112 @@
+package io.floatvalve.pulsar.internal.publish;
+
+import io.floatvalve.pulsar.internal.client.NativeSettings;
+import io.floatvalve.pulsar.internal.message.EncodedSchema;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.pulsar.client.api.BatcherBuilder;
+import org.apache.pulsar.client.api.HashingScheme;
+import org.apache.pulsar.client.api.MessageRoutingMode;
+import org.apache.pulsar.client.api.ProducerAccessMode;
+import org.apache.pulsar.client.api.ProducerBuilder;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.Schema;
+import org.apache.pulsar.common.schema.SchemaInfo;
+import org.apache.pulsar.common.schema.SchemaType;
+import org.jspecify.annotations.Nullable;
+
+/** The settings of a publisher that exist only for Pulsar. */
+public final class ProducerSettings {
+  private static final Set<String> RESERVED =
+      Set.of(
+          "topic",
+          "sendTimeout",
+          "maxPendingMessages",
+          "maxPendingMessagesAcrossPartitions",
+          "blockIfQueueFull");
+
+  private static final Duration BATCH_DELAY = Duration.ofMillis(1);
+  private static final int BATCH_MESSAGES = 1_000;
+  private static final int BATCH_BYTES = 128 << 10;
+
+  private final @Nullable Schema<?> schema;
+  private final NativeSettings<ProducerBuilder<?>> custom;
+  private volatile boolean opened;
+
+  /**
+   * Creates settings.
+   *
+   * @param schema the schema to register with the topic; null for none
+   * @param settings changes the settings of Pulsar's producer, after Floatvalve has set its
+   *     defaults
+   */
+  public ProducerSettings(@Nullable Schema<?> schema, Consumer<ProducerBuilder<?>> settings) {
+    this.schema = schema;
+    this.custom = new NativeSettings<>(ProducerBuilder.class, RESERVED, settings);
+  }
+
+  /**
+   * A builder with all settings of a Pulsar producer.
+   *
+   * @param router chooses the partitions; null if the application has set another router
+   * @param batching whether the producer combines messages into batches
+   * @param exclusive whether the producer has the topic for itself
+   */
+  public record ConfiguredBuilder(
+      ProducerBuilder<byte[]> builder,
+      @Nullable PartitionRouter router,
+      boolean batching,
+      boolean exclusive,
+      PartitionProducers partitions,
+      SchemaType schemaType) {}
+
+  private SchemaType schemaType() {
+    SchemaInfo info = schema == null ? null : schema.getSchemaInfo();
+    return info == null ? SchemaType.BYTES : info.getType();
+  }
+
+  /** Must be called when a producer was opened. Only the first one may fence other producers. */
+  public void producerOpened() {
+    opened = true;
+  }
+
+  public ConfiguredBuilder configure(PulsarClient client, String topic) {
+    ProducerBuilder<byte[]> b = client.newProducer(EncodedSchema.of(schema));
+    b.batchingMaxPublishDelay(BATCH_DELAY.toMillis(), TimeUnit.MILLISECONDS)
+        .batchingMaxMessages(BATCH_MESSAGES)
+        .batchingMaxBytes(BATCH_BYTES);
+    // A batch must contain only one key, because a Key_Shared subscription never splits a batch.
+    NativeSettings.Values set =
+        custom.applyTo(b, defaults -> defaults.batcherBuilder(BatcherBuilder.KEY_BASED));
+    ProducerAccessMode access = set.get("accessMode", ProducerAccessMode.Shared);
+    boolean exclusive = access != ProducerAccessMode.Shared;
+    if (opened && access == ProducerAccessMode.ExclusiveWithFencing) {
+      b.accessMode(ProducerAccessMode.Exclusive);
+    }
+    PartitionProducers partitions = new PartitionProducers();
+    b.intercept(partitions);
+    boolean chunking = set.get("enableChunking", false);
+    // Pulsar's client does not allow chunking together with batching.
+    boolean batching = !chunking && set.get("enableBatching", true);
+    // The engine limits the unconfirmed messages, and has its own timeout. So the limits and the
+    // timeout of Pulsar's client are switched off.
+    b.topic(topic)
+        .enableBatching(batching)
+        .blockIfQueueFull(false)
+        .maxPendingMessages(0)
+        .sendTimeout(0, TimeUnit.MILLISECONDS);
+    if (set.has("messageRouter")) {
+      return new ConfiguredBuilder(b, null, batching, exclusive, partitions, schemaType());
+    }
+    PartitionRouter router =
+        new PartitionRouter(
+            set.get("messageRoutingMode", MessageRoutingMode.RoundRobinPartition),
+            set.get("hashingScheme", HashingScheme.JavaStringHash),
+            batching,
+            set.duration("batchingMaxPublishDelay", BATCH_DELAY).toMillis());
+    b.messageRoutingMode(MessageRoutingMode.CustomPartition).messageRouter(router);
+    return new ConfiguredBuilder(b, router, batching, exclusive, partitions, schemaType());
+  }
+}

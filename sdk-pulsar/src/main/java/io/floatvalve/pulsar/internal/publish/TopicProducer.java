@@ -1,0 +1,317 @@
+package io.floatvalve.pulsar.internal.publish;
+
+import io.floatvalve.Message;
+import io.floatvalve.internal.spi.PublishLink;
+import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.message.MessageMapper;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.apache.pulsar.client.api.MessageId;
+import org.apache.pulsar.client.api.MessageIdAdv;
+import org.apache.pulsar.client.api.Producer;
+import org.apache.pulsar.client.api.PulsarClientException;
+import org.apache.pulsar.common.schema.SchemaType;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Publishes to one topic with a Pulsar producer. */
+public final class TopicProducer implements PublishLink {
+  /*
+   * After a lost connection, Pulsar's client reconnects. It sends unconfirmed messages again, in
+   * order and with the same sequence ids. So the outcome of a message depends not only on the
+   * answer, but also on whether the message was first sent before or after the last connection
+   * loss:
+   *
+   *                            sent before the loss           sent after it
+   *   receipt without an id    stored the first time:         sequence id of another message:
+   *   (a duplicate)            confirmed                      unclear
+   *   the broker refuses       may be stored: unclear         refused
+   *   the client refuses       may be stored: unclear         not sent
+   */
+  private static final Logger LOG = LoggerFactory.getLogger(TopicProducer.class);
+  private static final long CHECK_MILLIS = 50;
+  private static final long CLOSE_DELAY_MILLIS = 50;
+
+  private final Producer<byte[]> producer;
+  private final @Nullable PartitionRouter router; // null if the application has set another router
+  private final boolean batching;
+  private final SchemaType schemaType;
+  private final boolean exclusive;
+  private final PartitionProducers partitions;
+  private final ProducerWatch watch;
+  private final Listener listener;
+  private final ScheduledExecutorService scheduler;
+  private final Future<?> connectionCheck;
+  private final AtomicBoolean closedAfterFailure = new AtomicBoolean();
+  private final ConfirmCollector confirms;
+  private final AtomicLong sent = new AtomicLong();
+  private volatile boolean closed;
+  private volatile boolean fenced;
+
+  /**
+   * Creates a publisher for one topic.
+   *
+   * @param lookup sends a request to the broker, to find out whether it refuses new connections
+   */
+  public TopicProducer(
+      Producer<byte[]> producer,
+      ProducerSettings.ConfiguredBuilder configured,
+      Supplier<CompletableFuture<?>> lookup,
+      Listener listener,
+      ScheduledExecutorService scheduler) {
+    this.producer = producer;
+    this.router = configured.router();
+    this.batching = configured.batching();
+    this.schemaType = configured.schemaType();
+    this.exclusive = configured.exclusive();
+    this.partitions = configured.partitions();
+    this.watch = new ProducerWatch(producer, configured, lookup, listener);
+    this.listener = listener;
+    this.scheduler = scheduler;
+    this.confirms = new ConfirmCollector(listener, scheduler, sent::get, () -> closed);
+    this.connectionCheck =
+        scheduler.scheduleWithFixedDelay(
+            this::checkConnection, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  @Override
+  public @Nullable String refusal(Message message) {
+    return MessageMapper.refusal(message, schemaType);
+  }
+
+  @Override
+  public void send(long sequence, Message message) {
+    long sentMillis = System.currentTimeMillis();
+    sent.setRelease(sequence);
+    CompletableFuture<MessageId> answer =
+        MessageMapper.toPulsar(producer, schemaType, message).sendAsync();
+    Producer<?> partition = partitions.lastUsedOr(producer);
+    var unused =
+        answer.whenComplete(
+            (id, failure) -> handleAnswer(partition, sequence, sentMillis, id, failure));
+    if (watch.hasUnavailablePartitions() && !partition.isConnected()) {
+      listener.buffered(sequence);
+    }
+  }
+
+  @Override
+  public boolean isUnavailable(int partition) {
+    return partitions.isDisconnected(producer.getTopic() + "-partition-" + partition);
+  }
+
+  @Override
+  public boolean isExclusive() {
+    return exclusive;
+  }
+
+  @Override
+  public int partition(Message message) {
+    int count = router == null ? 0 : producer.getNumOfPartitions();
+    return count > 0 && router != null
+        ? router.choose(MessageMapper.partitionKey(message), count, System.nanoTime())
+        : -1;
+  }
+
+  @Override
+  public void sendTo(int partition, long sequence, Message message) {
+    PartitionRouter chosenRouter = router;
+    if (chosenRouter == null) {
+      send(sequence, message);
+      return;
+    }
+    chosenRouter.setPartition(partition);
+    try {
+      send(sequence, message);
+    } finally {
+      chosenRouter.clearPartition();
+    }
+  }
+
+  /** Returns true, because Pulsar's client writes on its own threads and never blocks. */
+  @Override
+  public boolean sendsImmediately() {
+    return true;
+  }
+
+  /**
+   * Does nothing. Pulsar's client sends a batch after the batching delay, or after {@link
+   * #flushAsync}.
+   */
+  @Override
+  public void flush() {}
+
+  @Override
+  public void flushAsync() {
+    if (batching && !closed) {
+      var unused = producer.flushAsync();
+    }
+  }
+
+  /**
+   * Handles the answer to one message. Called by a thread of Pulsar's client, or by the thread that
+   * sends the message. Exceptions are logged here, because Pulsar's client ignores them.
+   */
+  private void handleAnswer(
+      Producer<?> partition,
+      long sequence,
+      long sentMillis,
+      @Nullable MessageId id,
+      @Nullable Throwable failure) {
+    try {
+      if (failure == null && id != null && !isDuplicate(id)) {
+        confirms.add(sequence, id);
+        return;
+      }
+      confirms.countOtherAnswer();
+      if (closed) {
+        return;
+      }
+      if (failure != null || id == null) {
+        handleFailure(sequence, mayHaveArrived(partition, sentMillis), Failures.cause(failure));
+      } else if (sentMillis < partition.getLastDisconnectedTimestamp()) {
+        listener.confirmed(sequence, false, id);
+      } else {
+        listener.outcomeUnknown(
+            sequence,
+            "the broker treats it as a duplicate: its sequence id is not higher than the last one");
+      }
+    } catch (Throwable e) {
+      LOG.error("Handling the answer to message {} failed", sequence, e);
+    }
+  }
+
+  private void handleFailure(long sequence, boolean mayHaveArrived, Throwable cause) {
+    String reason = Failures.describe(cause);
+    switch (Failures.sendFailure(cause)) {
+      case CLOSED -> closeAfterFailure(reason);
+      case TOO_LARGE -> reportNotSent(sequence, mayHaveArrived, Unsent.TOO_LARGE, reason);
+      case INVALID -> reportNotSent(sequence, mayHaveArrived, Unsent.INVALID, reason);
+      case FULL -> reportNotSent(sequence, mayHaveArrived, Unsent.NO_ROOM, reason);
+      case REFUSED -> reportRefused(sequence, mayHaveArrived, reason);
+      case ALL_REFUSED -> {
+        reportRefused(sequence, mayHaveArrived, reason);
+        if (cause instanceof PulsarClientException.ProducerFencedException) {
+          fenced = exclusive;
+          closeSoon(reason);
+        } else if (producer.getNumOfPartitions() <= 1) { // otherwise other partitions may work
+          closeSoon(reason);
+        }
+      }
+      case UNCLEAR -> listener.outcomeUnknown(sequence, reason);
+    }
+  }
+
+  private void reportNotSent(long sequence, boolean mayHaveArrived, Unsent why, String reason) {
+    if (mayHaveArrived) {
+      listener.outcomeUnknown(sequence, reason);
+    } else {
+      listener.notSent(sequence, why, reason);
+    }
+  }
+
+  private void reportRefused(long sequence, boolean mayHaveArrived, String reason) {
+    if (mayHaveArrived) {
+      listener.outcomeUnknown(sequence, reason);
+    } else {
+      listener.nacked(sequence, false, reason);
+    }
+  }
+
+  private static boolean isDuplicate(MessageId id) {
+    return id instanceof MessageIdAdv position && position.getEntryId() < 0;
+  }
+
+  /**
+   * Returns whether the connection was lost after the message was sent. Then the broker may have
+   * stored the message.
+   *
+   * @param sentMillis when the message was first sent, in milliseconds since 1970
+   */
+  private static boolean mayHaveArrived(Producer<?> partition, long sentMillis) {
+    return sentMillis <= partition.getLastDisconnectedTimestamp();
+  }
+
+  private void checkConnection() {
+    if (closed) {
+      return;
+    }
+    try {
+      String reasonToReplace = watch.check(confirms.allAnswered());
+      if (reasonToReplace != null) {
+        closeAfterFailure(reasonToReplace);
+      }
+    } catch (RuntimeException e) {
+      LOG.warn("Checking the connection of {} failed", producer.getTopic(), e);
+    }
+  }
+
+  /**
+   * Closes the producer after a moment, so that Pulsar's client can first report the failures of
+   * other messages.
+   */
+  private void closeSoon(String reason) {
+    if (closedAfterFailure.get()) {
+      return;
+    }
+    try {
+      var unused =
+          scheduler.schedule(
+              () -> closeAfterFailure(reason), CLOSE_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException e) {
+      closeAfterFailure(reason);
+    }
+  }
+
+  private void closeAfterFailure(String reason) {
+    if (!closed && closedAfterFailure.compareAndSet(false, true)) {
+      confirms.report();
+      closed = true;
+      if (fenced) {
+        listener.fenced(reason);
+      } else {
+        listener.lost(false, reason);
+      }
+      var unused = closeProducer();
+    }
+  }
+
+  @Override
+  public void close(Duration timeout) {
+    closed = true;
+    CompletableFuture<Void> closing = closeProducer();
+    try {
+      closing.get(Math.max(1, timeout.toNanos()), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.debug(
+          "closing {} continues in the background: {}", producer.getTopic(), Failures.describe(e));
+    }
+  }
+
+  @Override
+  public void abort() {
+    closed = true;
+    var unused = closeProducer();
+  }
+
+  private CompletableFuture<Void> closeProducer() {
+    connectionCheck.cancel(false);
+    return producer.closeAsync();
+  }
+
+  @Override
+  public String toString() {
+    return "TopicProducer[" + producer.getTopic() + " as " + producer.getProducerName() + "]";
+  }
+}

@@ -1,0 +1,302 @@
+package io.floatvalve.pulsar.internal.retry;
+
+import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
+import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.message.CopyProperties;
+import io.floatvalve.pulsar.internal.message.EncodedSchema;
+import io.floatvalve.pulsar.internal.message.NativeFields;
+import io.floatvalve.pulsar.internal.partition.ReceivedMessage;
+import io.floatvalve.pulsar.internal.partition.Subscription;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.pulsar.client.api.CompressionType;
+import org.apache.pulsar.client.api.Message;
+import org.apache.pulsar.client.api.MessageId;
+import org.apache.pulsar.client.api.Producer;
+import org.apache.pulsar.client.api.ProducerBuilder;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.PulsarClientException;
+import org.apache.pulsar.client.api.Schema;
+import org.apache.pulsar.client.api.TypedMessageBuilder;
+import org.apache.pulsar.common.schema.SchemaInfo;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends copies of failed messages to the retry topic and to the dead-letter topic. Thread-safe.
+ *
+ * <p>A copy has the schema and the encryption keys of the original, or it is not sent. It is
+ * compressed and, if necessary, split into chunks, so that the broker does not refuse it as too
+ * large.
+ */
+public final class CopySender {
+  /**
+   * A setting of Pulsar's producer: the subscription to create if the producer creates the topic.
+   * Without a subscription, the broker would not store the copy.
+   */
+  private static final String INITIAL_SUBSCRIPTION_SETTING = "initialSubscriptionName";
+
+  private static final Logger LOG = LoggerFactory.getLogger(CopySender.class);
+
+  /** For this long, further copies fail without another request for a refused producer. */
+  private static final Executor AFTER_REFUSAL =
+      CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS, Runnable::run);
+
+  /**
+   * By default, a broker delivers a delayed message up to one second too early, because it looks
+   * for such messages only once a second ({@code delayedDeliveryTickTimeMillis}).
+   */
+  static final Duration MAX_EARLY_DELIVERY = Duration.ofSeconds(1);
+
+  private final PulsarClient client;
+  private final Duration timeout;
+  private final Map<Target, CompletableFuture<Producer<byte[]>>> producers =
+      new ConcurrentHashMap<>();
+  private final Subscription subscription;
+  private final SubscriptionKeeper deadLetterSubscription;
+
+  /** Copies with equal targets use the same producer. */
+  private record Target(
+      String topic,
+      String source,
+      List<Byte> schema,
+      Set<String> keys,
+      boolean maySubscribe,
+      boolean chunks) {}
+
+  /**
+   * Creates a sender.
+   *
+   * @param client a Pulsar client that sends only copies, so that a throttled publisher does not
+   *     delay them
+   * @param timeout the time in which the broker must confirm a copy
+   */
+  public CopySender(PulsarClient client, Subscription subscription, Duration timeout) {
+    this.client = client;
+    this.timeout = timeout;
+    this.subscription = subscription;
+    this.deadLetterSubscription =
+        new SubscriptionKeeper(client, subscription.deadLetterTopic(), subscription.name());
+  }
+
+  /**
+   * Creates the subscription of the dead-letter topic, or renews it so that it does not expire.
+   * Without a subscription, the broker would delete the dead letters.
+   */
+  CompletableFuture<Void> keepDeadLetterSubscription() {
+    return deadLetterSubscription.createIfMissing();
+  }
+
+  String topicOf(ReceivedMessage original, ReceiveLink.CopyDetails copy) {
+    return copy.deadLetter() ? subscription.deadLetterTopic() : subscription.retryTopicOf(original);
+  }
+
+  /**
+   * Sends a copy. The result completes when the broker has confirmed the copy, and fails after the
+   * timeout.
+   */
+  CompletableFuture<MessageId> send(ReceivedMessage original, ReceiveLink.CopyDetails copy) {
+    CompletableFuture<Boolean> ready =
+        copy.deadLetter() ? prepareDeadLetterTopic() : CompletableFuture.completedFuture(true);
+    return ready
+        .thenCompose(maySubscribe -> sendWholeOrInChunks(original, copy, maySubscribe))
+        .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Only the producer knows whether a compressed copy exceeds the broker's limit. */
+  private CompletableFuture<MessageId> sendWholeOrInChunks(
+      ReceivedMessage original, ReceiveLink.CopyDetails copy, boolean maySubscribe) {
+    Function<Boolean, CompletableFuture<MessageId>> sending =
+        chunks -> {
+          Target target = target(topicOf(original, copy), original, maySubscribe, chunks);
+          return producer(target, original)
+              .thenCompose(producer -> send(producer, target, original, copy));
+        };
+    if (copy.delay().isZero()) {
+      return sending.apply(true);
+    }
+    return sending
+        .apply(false)
+        .exceptionallyCompose(
+            failure ->
+                Failures.cause(failure) instanceof PulsarClientException.InvalidMessageException
+                    ? sending.apply(true)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  /**
+   * Creates the subscription again, in case somebody has deleted it. The result is false if the
+   * role may not subscribe. The topic must then exist, because a new one would have no
+   * subscription.
+   */
+  private CompletableFuture<Boolean> prepareDeadLetterTopic() {
+    return keepDeadLetterSubscription()
+        .thenApply(nothing -> true)
+        .exceptionallyCompose(
+            failure ->
+                Failures.cause(failure) instanceof PulsarClientException.AuthorizationException
+                    ? client
+                        .getPartitionsForTopic(subscription.deadLetterTopic(), false)
+                        .thenApply(existing -> false)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static Target target(
+      String topic, ReceivedMessage original, boolean maySubscribe, boolean chunks) {
+    Message<byte[]> message = original.nativeMessage();
+    byte[] version = message.getSchemaVersion();
+    Byte[] schema = new Byte[version == null ? 0 : version.length];
+    Arrays.setAll(schema, i -> version[i]);
+    Set<String> keys = new TreeSet<>();
+    message.getEncryptionCtx().ifPresent(context -> keys.addAll(context.getKeys().keySet()));
+    return new Target(
+        topic, original.partition().topic(), List.of(schema), keys, maySubscribe, chunks);
+  }
+
+  private CompletableFuture<MessageId> send(
+      Producer<byte[]> producer,
+      Target target,
+      ReceivedMessage original,
+      ReceiveLink.CopyDetails copy) {
+    boolean fromRetryTopic = original.partition().isRetryTopic();
+    TypedMessageBuilder<byte[]> message =
+        newCopy(producer, original.nativeMessage(), original.data())
+            .properties(
+                CopyProperties.of(
+                    original.nativeMessage(), fromRetryTopic, copy, subscription.name()));
+    // The broker delays each chunk by itself. If the delay ends while the chunks are being stored,
+    // the last overtakes the first, and the client drops it. So such a retry waits in the consumer.
+    if (copy.delay().compareTo(target.chunks() ? timeout : Duration.ZERO) > 0) {
+      message.deliverAfter(copy.delay().plus(MAX_EARLY_DELIVERY).toMillis(), TimeUnit.MILLISECONDS);
+    }
+    return message
+        .sendAsync()
+        .handle(
+            (id, failure) -> {
+              if (failure == null) {
+                return id;
+              }
+              Throwable cause = Failures.cause(failure);
+              switch (Failures.sendFailure(cause)) {
+                case CLOSED, ALL_REFUSED ->
+                    closeProducer(target); // the next copy creates a new producer
+                default -> {}
+              }
+              throw new java.util.concurrent.CompletionException(cause);
+            });
+  }
+
+  private void closeProducer(Target target) {
+    CompletableFuture<Producer<byte[]>> producer = producers.remove(target);
+    if (producer != null) {
+      var unused = close(producer);
+    }
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // the result completes `created`
+  private CompletableFuture<Producer<byte[]>> producer(Target target, ReceivedMessage original) {
+    CompletableFuture<Producer<byte[]>> created = new CompletableFuture<>();
+    CompletableFuture<Producer<byte[]>> known = producers.putIfAbsent(target, created);
+    if (known != null) {
+      return known;
+    }
+    EncodedSchema.writerOf(original.nativeMessage())
+        .thenCompose(info -> create(target, info))
+        .whenComplete(
+            (producer, failure) -> {
+              if (failure != null) {
+                Executor when =
+                    CopyRefusal.explain(Failures.cause(failure)) == null
+                        ? Runnable::run
+                        : AFTER_REFUSAL;
+                when.execute(() -> producers.remove(target, created));
+                created.completeExceptionally(failure);
+              } else {
+                created.complete(producer);
+              }
+            });
+    return created;
+  }
+
+  private CompletableFuture<Producer<byte[]>> create(Target target, @Nullable SchemaInfo info) {
+    // A dead letter is stored even so, because nobody can bring a deleted schema back.
+    if (info == null && !target.schema().isEmpty() && subscription.isRetryTopic(target.topic())) {
+      return CompletableFuture.failedFuture(
+          new CopyRefusal(
+              "the schema of the message was deleted from "
+                  + target.source()
+                  + ". Keep schemas as long as their messages"));
+    }
+    ProducerBuilder<byte[]> b =
+        newProducer(client, info, timeout)
+            .loadConf(
+                target.maySubscribe()
+                    ? Map.of(INITIAL_SUBSCRIPTION_SETTING, subscription.name())
+                    : Map.of())
+            .topic(target.topic())
+            .enableChunking(target.chunks());
+    if (!target.keys().isEmpty()) {
+      var reader = subscription.cryptoKeyReader();
+      if (reader == null) {
+        return CompletableFuture.failedFuture(
+            new PulsarClientException.CryptoException(
+                "the copy of an encrypted message needs a cryptoKeyReader that also returns public"
+                    + " keys"));
+      }
+      b.cryptoKeyReader(reader);
+      target.keys().forEach(b::addEncryptionKey);
+    }
+    return b.createAsync();
+  }
+
+  /** Returns the builder of a producer for copies of messages that have this schema, or none. */
+  public static ProducerBuilder<byte[]> newProducer(
+      PulsarClient client, @Nullable SchemaInfo info, Duration timeout) {
+    return client
+        .newProducer(info == null ? EncodedSchema.of((Schema<?>) null) : EncodedSchema.of(info))
+        .enableBatching(false)
+        .compressionType(CompressionType.LZ4)
+        .maxPendingMessages(0)
+        .sendTimeout((int) Math.min(Integer.MAX_VALUE, timeout.toMillis()), TimeUnit.MILLISECONDS);
+  }
+
+  /** Returns a message with the payload, the keys and the event time of the original. */
+  public static TypedMessageBuilder<byte[]> newCopy(
+      Producer<byte[]> producer, Message<byte[]> original, byte @Nullable [] data) {
+    TypedMessageBuilder<byte[]> b = producer.newMessage().value(data);
+    new NativeFields(original).copyKeysTo(b);
+    if (original.getEventTime() > 0) {
+      b.eventTime(original.getEventTime());
+    }
+    return b;
+  }
+
+  /** Closes all producers, including those that are still being created. Does not wait. */
+  CompletableFuture<Void> close() {
+    return CompletableFuture.allOf(
+        producers.values().stream().map(CopySender::close).toArray(CompletableFuture[]::new));
+  }
+
+  private static CompletableFuture<Void> close(CompletableFuture<Producer<byte[]>> producer) {
+    return producer
+        .thenCompose(Producer::closeAsync)
+        .exceptionally(
+            failure -> {
+              LOG.debug(
+                  "closing the producer of a retry or dead-letter topic failed: {}",
+                  Failures.describe(failure));
+              return null;
+            });
+  }
+}

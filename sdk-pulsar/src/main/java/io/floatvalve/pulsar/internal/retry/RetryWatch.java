@@ -1,0 +1,83 @@
+package io.floatvalve.pulsar.internal.retry;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.apache.pulsar.client.api.MessageIdAdv;
+
+/**
+ * Notices that the broker deletes the retries of one partition before they are due. Thread-safe.
+ *
+ * <p>A message TTL ignores the delivery time, and only the admin API shows it. But it moves the
+ * mark-delete position of the subscription, which a consumer can request. No acknowledgement moves
+ * that position past a retry that is not due.
+ */
+final class RetryWatch {
+  /** Another consumer can handle a retry a little early, because clocks differ. */
+  private static final long MARGIN_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private static final long MIN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(25);
+  private static final int SAMPLES_PER_DELAY = 50;
+
+  private record Sample(MessageIdAdv id, long sentNanos, long watchedNanos) {
+    long remainingNanos(long now) {
+      return watchedNanos - (now - sentNanos);
+    }
+  }
+
+  // The broker deletes the oldest first. So a retry matters only if it outlasts all earlier ones.
+  private final Deque<Sample> samples = new ArrayDeque<>(); // guarded by this
+  private long checkedNanos; // guarded by this
+
+  synchronized void recordStored(MessageIdAdv id, Duration delay, long sentNanos) {
+    long watched = TimeUnit.NANOSECONDS.convert(delay) - MARGIN_NANOS;
+    Sample last = samples.peekLast();
+    if (last == null) {
+      checkedNanos = sentNanos;
+    }
+    long covered = last == null ? 0 : Math.max(0, last.remainingNanos(sentNanos));
+    if (watched - watched / SAMPLES_PER_DELAY > covered) {
+      samples.add(new Sample(id, sentNanos, watched));
+    }
+  }
+
+  /** Returns whether the caller must request the mark-delete position now. */
+  synchronized boolean startCheckIfDue(long now) {
+    forgetDueRetries(now);
+    Sample oldest = samples.peek();
+    if (oldest == null) {
+      return false;
+    }
+    long interval = Math.min(MAX_INTERVAL_NANOS, oldest.watchedNanos() / SAMPLES_PER_DELAY);
+    if (now - checkedNanos < Math.max(MIN_INTERVAL_NANOS, interval)) {
+      return false;
+    }
+    checkedNanos = now;
+    return true;
+  }
+
+  /** Returns the age of the youngest retry that was deleted since the last call, if any. */
+  synchronized Optional<Duration> ageOfDeleted(MessageIdAdv markDeletePosition, long now) {
+    forgetDueRetries(now);
+    Optional<Duration> age = Optional.empty();
+    while (!samples.isEmpty() && !isAfter(samples.element().id(), markDeletePosition)) {
+      age = Optional.of(Duration.ofNanos(now - samples.remove().sentNanos()));
+    }
+    return age;
+  }
+
+  private void forgetDueRetries(long now) {
+    while (!samples.isEmpty() && samples.element().remainingNanos(now) <= 0) {
+      samples.remove();
+    }
+  }
+
+  private static boolean isAfter(MessageIdAdv id, MessageIdAdv position) {
+    return id.getLedgerId() == position.getLedgerId()
+        ? id.getEntryId() > position.getEntryId()
+        : id.getLedgerId() > position.getLedgerId();
+  }
+}
