@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import io.floatvalve.testkit.Rooms;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -22,8 +23,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the public types of this module, its libraries, and the use of internal classes of
- * Pulsar's client.
+ * Checks the packages and public types of this module, its libraries, and the use of internal
+ * classes of Pulsar's client.
  */
 final class ArchitectureTest {
   private static final JavaClasses CLASSES =
@@ -42,6 +43,21 @@ final class ArchitectureTest {
                 + "|javax\\.management\\..*|javax\\.naming\\..*")
         .allowEmptyShould(false)
         .check(CLASSES);
+  }
+
+  @Test
+  void eachRoom_isSmallAndUsesOnlyRoomsBelowIt() throws IOException {
+    Rooms.check(
+        "io.floatvalve.pulsar",
+        "consume",
+        "deadletter",
+        "retry",
+        "partition",
+        "permits",
+        "publish",
+        "admin",
+        "message",
+        "client");
   }
 
   @Test
