@@ -209,8 +209,8 @@ class DocumentationTest {
   }
 
   @Test
-  void operationsPage_listsAllMetricsAndEvents() throws IOException {
-    String page = Files.readString(ROOT.resolve("docs/operations.md"));
+  void metricsPage_listsAllMetrics() throws IOException {
+    String page = Files.readString(ROOT.resolve("docs/metrics.md"));
     Set<String> listed = new TreeSet<>();
     List<String> kinds = List.of();
     for (String line : page.substring(page.indexOf("\n## Metrics\n")).split("\n")) {
@@ -234,6 +234,12 @@ class DocumentationTest {
     }
 
     assertThat(listed).isEqualTo(metrics);
+  }
+
+  @Test
+  void healthPage_listsAllEvents() throws IOException {
+    String page = Files.readString(ROOT.resolve("docs/health.md"));
+
     assertThat(Event.Type.values()).allMatch(type -> page.contains("`" + type + "`"));
   }
 }

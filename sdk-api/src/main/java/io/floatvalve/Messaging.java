@@ -42,7 +42,7 @@ public interface Messaging extends AutoCloseable {
 
   /**
    * Returns counters, gauges, and the percentiles of the last minute for each latency stage. {@code
-   * docs/operations.md} lists the names, tags and units, which do not change between versions.
+   * docs/metrics.md} lists the names, tags and units, which do not change between versions.
    */
   List<Metric> metrics();
 

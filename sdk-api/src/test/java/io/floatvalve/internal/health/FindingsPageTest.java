@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Compares the codes of findings with the released ones, and with {@code docs/operations.md}. */
+/** Compares the codes of findings with the released ones, and with {@code docs/health.md}. */
 final class FindingsPageTest {
   private static final Pattern IN_PAGE = Pattern.compile("`([a-z-]+)`");
   private static final Pattern IN_SOURCE =
@@ -21,17 +21,22 @@ final class FindingsPageTest {
   /** Alerts use these codes. Never remove one. */
   private static final List<String> RELEASED =
       List.of(
+          "backing-off",
           "batches-partly-acknowledged",
           "broker-not-delivering",
           "broker-silent",
           "connection-blocked",
+          "dead-letters-refused",
           "declaration-refused",
+          "delivery-limit-near",
           "delivery-throttled",
           "failed-messages-stuck",
           "handler-slow",
           "handlers-busy",
           "handlers-failing",
+          "handlers-idle",
           "handlers-not-started",
+          "harmful-policy",
           "in-flight-limit-low",
           "keys-draining",
           "many-redeliveries",
@@ -42,10 +47,15 @@ final class FindingsPageTest {
           "one-confirm-missing",
           "order-not-kept",
           "other-consumer-has-messages",
+          "partition-unavailable",
+          "permission-missing",
           "prefetch-used-up",
           "publishing-throttled",
           "rate-limit-near",
           "restricted",
+          "retries-in-process",
+          "retries-late",
+          "retries-not-read",
           "stalled-for-unknown-reason",
           "unacknowledged-limit",
           "waiting-for-retry");
@@ -57,7 +67,7 @@ final class FindingsPageTest {
 
   @Test
   void allFindings_areListed() throws IOException {
-    String page = Files.readString(Path.of("../docs/operations.md"));
+    String page = Files.readString(Path.of("../docs/health.md"));
     int begin = page.indexOf("\n## Findings\n");
     Set<String> listed = new TreeSet<>();
     for (String row : page.substring(begin, page.indexOf("\n## ", begin + 1)).split("\n", -1)) {
