@@ -4,7 +4,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Tracks whether a Pulsar consumer is connected. It must be updated regularly, because Pulsar's
- * client does not report lost connections. Changed only under the lock of its {@link
+ * client does not report lost connections. Changed only under the lock of its {@code
  * PartitionConsumer}.
  */
 public final class ConnectionState {
