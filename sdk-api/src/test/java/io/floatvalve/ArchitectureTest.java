@@ -40,7 +40,7 @@ final class ArchitectureTest {
    */
   private static final Set<String> ALGORITHMS =
       Set.of(
-          "AdaptiveWindow", "InFlightWindow", "PublisherState", "PeakSecond", "ThrottleDetector");
+          "PublisherState", "PeakSecond", "ThrottleDetector");
 
   /** Packages whose classes must not read a clock or use threads. */
   private static final Set<String> ALGORITHM_PACKAGES =

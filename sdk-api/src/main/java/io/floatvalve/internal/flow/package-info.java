@@ -1,4 +1,4 @@
-/** Calculates how many messages the broker may send to a consumer in advance (the prefetch). */
+/** Calculates the window of a publisher and the prefetch of a consumer. */
 @NullMarked
 package io.floatvalve.internal.flow;
 

@@ -1,5 +1,7 @@
 package io.floatvalve.internal.publish;
 
+import io.floatvalve.internal.flow.InFlightWindow;
+import io.floatvalve.internal.flow.AdaptiveWindow;
 import io.floatvalve.Event;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Confirmed;

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.publish;
 
+import io.floatvalve.internal.flow.InFlightWindow;
 import io.floatvalve.internal.health.Finding;
 import java.util.Collection;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.publish;
 
+import io.floatvalve.internal.flow.InFlightWindow;
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.publish;
 
+import io.floatvalve.internal.flow.ConnectionSharing;
 import io.floatvalve.Event;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.event.Events;

@@ -1,4 +1,4 @@
-package io.floatvalve.internal.publish;
+package io.floatvalve.internal.flow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,25 +1,24 @@
-package io.floatvalve.internal.publish;
+package io.floatvalve.internal.flow;
 
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out whether several publishers of a connection are sending. Thread-safe; a race only delays
  * the answer until the next call.
  */
-final class ConnectionSharing {
-  private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(5);
+public final class ConnectionSharing {
+  private static final long MEMORY_NANOS = 5_000_000_000L;
 
   private volatile @Nullable Object last;
   private volatile long lastNanos;
   private volatile long sharedUntilNanos;
 
-  ConnectionSharing(long now) {
+  public ConnectionSharing(long now) {
     sharedUntilNanos = now;
   }
 
   /** Records an answer of the broker. Returns whether no other publisher had one recently. */
-  boolean answeredAlone(Object publisher, long now) {
+  public boolean answeredAlone(Object publisher, long now) {
     Object previous = last;
     if (!publisher.equals(previous)) {
       last = publisher;
@@ -31,7 +30,7 @@ final class ConnectionSharing {
     return now - sharedUntilNanos >= 0;
   }
 
-  void closed(Object publisher) {
+  public void closed(Object publisher) {
     if (publisher.equals(last)) {
       last = null;
     }

@@ -1,11 +1,11 @@
-package io.floatvalve.internal.publish;
+package io.floatvalve.internal.flow;
 
-import static io.floatvalve.internal.publish.SimulatedBroker.MS;
-import static io.floatvalve.internal.publish.SimulatedBroker.SECOND;
+import static io.floatvalve.internal.flow.SimulatedBroker.MS;
+import static io.floatvalve.internal.flow.SimulatedBroker.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.floatvalve.internal.publish.SimulatedBroker.Model;
-import io.floatvalve.internal.publish.SimulatedBroker.SimulatedPublisher;
+import io.floatvalve.internal.flow.SimulatedBroker.Model;
+import io.floatvalve.internal.flow.SimulatedBroker.SimulatedPublisher;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -1,4 +1,4 @@
-package io.floatvalve.internal.publish;
+package io.floatvalve.internal.flow;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.floatvalve.internal.publish;
+package io.floatvalve.internal.flow;
 
 /**
  * Adapts the limit on unconfirmed messages to the confirm latency. The limit is called the window.
@@ -71,7 +71,7 @@ package io.floatvalve.internal.publish;
  *       wait at the broker, so the measured latency is used as the base latency.
  * </ol>
  */
-final class AdaptiveWindow {
+public final class AdaptiveWindow {
   private static final long MILLI = 1_000_000;
   private static final int FIRST_WINDOW = 16;
   // The smallest window. With fewer messages, a single slow answer would stop publishing.
@@ -159,7 +159,7 @@ final class AdaptiveWindow {
   private double latencySumNanos;
 
   /** Creates the algorithm for a new channel. {@code max} is the highest limit, at least 1. */
-  AdaptiveWindow(int max) {
+  public AdaptiveWindow(int max) {
     this.max = max;
     this.min = Math.min(MIN, max);
     this.window = Math.min(FIRST_WINDOW, max);
@@ -168,17 +168,17 @@ final class AdaptiveWindow {
   }
 
   /** Returns how many messages may be unconfirmed now; at least 1. */
-  int limit() {
+  public int limit() {
     return limit;
   }
 
   /** Returns the window. Unlike {@link #limit}, it is not lowered during measurements. */
-  int size() {
+  public int size() {
     return (int) Math.round(window);
   }
 
   /** Sets whether no other publisher of the connection is sending. */
-  void setAlone(boolean isAlone) {
+  public void setAlone(boolean isAlone) {
     alone = isAlone;
   }
 
@@ -198,7 +198,7 @@ final class AdaptiveWindow {
    * @param waiting whether messages are waiting to be sent
    * @return {@link #limit()}
    */
-  int answered(
+  public int answered(
       long now, int settledNow, double latencyNanos, long sent, long settled, boolean waiting) {
     answeredNanos = now;
     if (baseNanos < 0) {
@@ -254,7 +254,7 @@ final class AdaptiveWindow {
    * @param sent how many messages have been sent on the channel
    * @return {@link #limit()}
    */
-  int restoreIfUnanswered(long now, long sent) {
+  public int restoreIfUnanswered(long now, long sent) {
     if (phase != Phase.STEADY
         && phase != Phase.REFILL
         && now - answeredNanos > Math.max(MAX_ROUND_NANOS, 2 * targetNanos())) {

@@ -1,4 +1,4 @@
-package io.floatvalve.internal.publish;
+package io.floatvalve.internal.flow;
 
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * The unconfirmed messages of a channel by sequence number. Their number and total size are
  * limited. Not thread-safe.
  */
-final class InFlightWindow<E> {
+public final class InFlightWindow<E> {
   /*
    * The messages are in a ring array. The index is the sequence number modulo the array length, so
    * a message is found without hashing, and adding one allocates nothing.
@@ -41,7 +41,7 @@ final class InFlightWindow<E> {
    * @param limit the maximum number of messages, from 1 to 2^20
    * @param byteLimit the maximum total size of the payloads, at least 1
    */
-  InFlightWindow(int limit, long byteLimit) {
+  public InFlightWindow(int limit, long byteLimit) {
     this.byteLimit = byteLimit;
     this.limit = limit;
     span = limit * 4;
@@ -57,21 +57,21 @@ final class InFlightWindow<E> {
    *
    * @param newLimit from 1 to the limit that was passed to the constructor
    */
-  void setLimit(int newLimit) {
+  public void setLimit(int newLimit) {
     limit = newLimit;
   }
 
-  int limit() {
+  public int limit() {
     return limit;
   }
 
   /** Returns whether a message with this payload size can be added now. */
-  boolean hasRoom(int entryBytes) {
+  public boolean hasRoom(int entryBytes) {
     return size < limit && next - oldest < span && (size == 0 || bytes + entryBytes <= byteLimit);
   }
 
   /** Adds a message. Returns its sequence number, or {@link #FULL} if there is no room. */
-  long tryAdd(E entry, int entryBytes) {
+  public long tryAdd(E entry, int entryBytes) {
     if (!hasRoom(entryBytes)) {
       return FULL;
     }
@@ -87,7 +87,7 @@ final class InFlightWindow<E> {
   }
 
   /** Removes and returns a message, or returns null if it is not in the window. */
-  @Nullable E remove(long sequence) {
+  public @Nullable E remove(long sequence) {
     E entry = get(sequence);
     if (entry == null) {
       return null;
@@ -106,36 +106,36 @@ final class InFlightWindow<E> {
    * Removes and returns the oldest message. Returns null if the window is empty, or if the sequence
    * number of that message is above {@code upTo}.
    */
-  @Nullable E removeOldest(long upTo) {
+  public @Nullable E removeOldest(long upTo) {
     return oldest <= upTo ? remove(oldest) : null;
   }
 
   /** Returns a message, or null if it is not in the window. */
   @SuppressWarnings("unchecked") // only tryAdd writes entries
-  @Nullable E get(long sequence) {
+  public @Nullable E get(long sequence) {
     return sequence < oldest || sequence >= next ? null : (E) ring[(int) sequence & mask];
   }
 
   /** Returns the sequence number of the oldest message, or {@link #next} if the window is empty. */
-  long oldest() {
+  public long oldest() {
     return oldest;
   }
 
   /** Returns the sequence number that the next message will get. */
-  long next() {
+  public long next() {
     return next;
   }
 
   /** Returns the maximum difference between {@link #next} and {@link #oldest}. */
-  int span() {
+  public int span() {
     return span;
   }
 
-  int size() {
+  public int size() {
     return size;
   }
 
-  long bytes() {
+  public long bytes() {
     return bytes;
   }
 
