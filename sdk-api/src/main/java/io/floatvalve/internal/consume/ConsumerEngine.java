@@ -1,5 +1,7 @@
 package io.floatvalve.internal.consume;
 
+import io.floatvalve.internal.event.Events;
+import java.util.function.Consumer;
 import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
@@ -73,7 +75,8 @@ final class ConsumerEngine {
   private boolean closed;
   private @Nullable ConsumerLatency latency; // null before the first message
 
-  private final Consumers consumers;
+  private final Consumer<Event> events;
+  private final Consumer<ConsumerEngine> onClosed;
   private final Broker broker;
   private final ConsumerSettings settings;
   private final int maxInHandlers;
@@ -97,7 +100,8 @@ final class ConsumerEngine {
   private int idleTicks; // used by the timer only
 
   ConsumerEngine(
-      Consumers consumers,
+      Consumer<Event> events,
+      Consumer<ConsumerEngine> onClosed,
       Broker broker,
       ConsumerSettings settings,
       boolean pulls,
@@ -105,7 +109,8 @@ final class ConsumerEngine {
       Executor recoveryThreads,
       StartupWait startup) {
     long now = System.nanoTime();
-    this.consumers = consumers;
+    this.events = events;
+    this.onClosed = onClosed;
     this.broker = broker;
     this.settings = settings;
     this.maxInHandlers = settings.maxInHandlers();
@@ -194,7 +199,7 @@ final class ConsumerEngine {
   }
 
   void report(Event.Type type, String text, @Nullable Throwable cause) {
-    consumers.report(type, name(), text, cause);
+    events.accept(Events.of(type, name(), text, cause));
   }
 
   /** Opens the channel. The broker sends no messages before {@link #start}. */
@@ -265,7 +270,7 @@ final class ConsumerEngine {
   }
 
   void unregister() {
-    consumers.unregister(this);
+    onClosed.accept(this);
   }
 
   boolean isClosing() {

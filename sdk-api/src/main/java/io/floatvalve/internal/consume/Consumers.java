@@ -104,10 +104,6 @@ public final class Consumers {
     return all;
   }
 
-  void report(Event.Type type, String source, String text, @Nullable Throwable cause) {
-    events.accept(Events.of(type, source, text, cause));
-  }
-
   RunningConsumer start(ConsumerSettings settings, Dispatcher.Handler handler) {
     ConsumerEngine engine = open(settings, false);
     engine.start(
@@ -128,7 +124,7 @@ public final class Consumers {
       throw closed();
     }
     ConsumerEngine engine =
-        new ConsumerEngine(this, broker, settings, pulls, timer, recoveryThreads, startup);
+        new ConsumerEngine(events, this::unregister, broker, settings, pulls, timer, recoveryThreads, startup);
     engine.open();
     onOpen.accept(new Reader(engine));
     consumers.add(engine);
@@ -159,7 +155,7 @@ public final class Consumers {
     timer.runAfter(() -> handlerThreads.execute(task), 2_000_000);
   }
 
-  void unregister(ConsumerEngine engine) {
+  private void unregister(ConsumerEngine engine) {
     onClose.accept(new Reader(engine));
     consumers.remove(engine);
   }
