@@ -1,5 +1,6 @@
 package io.floatvalve.internal.consume;
 
+import java.util.function.LongConsumer;
 import io.floatvalve.internal.event.Events;
 import java.util.function.Consumer;
 import io.floatvalve.Event;
@@ -82,6 +83,7 @@ final class ConsumerEngine {
   private final int maxInHandlers;
   private final boolean pulls;
   private final ConsumerTimer timer;
+  private final LongConsumer timerTask = this::runTimerTasks;
   private final RateLimits rateLimits;
   private final BackPressure backPressure;
   private final PrefetchController prefetch;
@@ -205,7 +207,7 @@ final class ConsumerEngine {
   /** Opens the channel. The broker sends no messages before {@link #start}. */
   void open() {
     recovery.start();
-    timer.add(this);
+    timer.add(timerTask);
   }
 
   /** Starts to receive messages. */
@@ -265,7 +267,7 @@ final class ConsumerEngine {
     } finally {
       lock.unlock();
     }
-    timer.remove(this);
+    timer.remove(timerTask);
     return true;
   }
 
@@ -407,7 +409,7 @@ final class ConsumerEngine {
    * Starts retries, adapts the prefetch, and reports slow handlers and stalls. The timer calls this
    * method every 50 ms.
    */
-  void runTimerTasks(long now) {
+  private void runTimerTasks(long now) {
     ConsumerChannel channel = channel();
     statistics.detectThrottling(now, channel);
     failures.startDueAttempts(now);

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.consume;
 
+import java.util.function.LongConsumer;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import java.util.Optional;
 import java.util.Set;
@@ -27,10 +28,10 @@ final class ConsumerTimer {
 
   private static final long MAX_PAUSE_AGE_NANOS = 5_000_000_000L;
 
-  /** The interval between calls of {@link ConsumerEngine#runTimerTasks}. */
+  /** The interval between the runs of a task that was passed to {@link #add}. */
   static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS);
 
-  private final Set<ConsumerEngine> all = ConcurrentHashMap.newKeySet();
+  private final Set<LongConsumer> all = ConcurrentHashMap.newKeySet();
   private final ScheduledThreadPoolExecutor timer;
   private boolean ticking; // guarded by the lock of this object
   private volatile BrokerStatisticsReader statisticsReader =
@@ -52,9 +53,10 @@ final class ConsumerTimer {
     timer.setRemoveOnCancelPolicy(true);
   }
 
-  void add(ConsumerEngine consumer) {
+  /** Runs a task every 50 ms. The task gets the {@link System#nanoTime}. */
+  void add(LongConsumer task) {
     timer.prestartCoreThread(); // throws an exception if no thread can be started
-    all.add(consumer);
+    all.add(task);
     synchronized (this) {
       if (!ticking) {
         ticking = true;
@@ -63,8 +65,8 @@ final class ConsumerTimer {
     }
   }
 
-  void remove(ConsumerEngine consumer) {
-    all.remove(consumer);
+  void remove(LongConsumer task) {
+    all.remove(task);
   }
 
   /** Sets the object from which health checks read the broker's own statistics. */
@@ -116,8 +118,8 @@ final class ConsumerTimer {
   private void checkConsumers() {
     long now = System.nanoTime();
     measurePause(now);
-    for (ConsumerEngine each : all) {
-      runSafely(() -> each.runTimerTasks(now));
+    for (LongConsumer each : all) {
+      runSafely(() -> each.accept(now));
     }
     synchronized (this) {
       if (all.isEmpty()) {
