@@ -206,7 +206,7 @@ final class BatchCall<T> {
   }
 
   private boolean backsOff(Member<T> member, @Nullable Throwable failure) {
-    return member.received.engine.settings().exceptions().backsOff(failure);
+    return member.received.settler.settings().exceptions().backsOff(failure);
   }
 
   private @Nullable Throwable call(List<Member<T>> batch) {

@@ -137,9 +137,8 @@ final class ConsumerEngine {
     return settings;
   }
 
-  /** Returns the name of this consumer in events and exceptions. */
   String name() {
-    return "consumer '" + settings.name() + "'";
+    return settings.displayName();
   }
 
   int maxInHandlers() {

@@ -51,6 +51,11 @@ record ConsumerSettings(
     @Nullable Object nativeSettings) {
   private static final int MAX_IN_BATCHES = 10_000;
 
+  /** Returns the name of this consumer in events and exceptions. */
+  String displayName() {
+    return "consumer '" + name + "'";
+  }
+
   /** Returns how many messages keep all handlers busy. */
   int maxInHandlers() {
     return Math.min(concurrency * batchSize, prefetch == 0 ? MAX_IN_BATCHES : prefetch);

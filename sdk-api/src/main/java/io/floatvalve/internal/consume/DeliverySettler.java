@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * lost, its messages can no longer be acknowledged, and the broker redelivers them. When a message
  * is settled, the next one with the same key can be handled.
  */
-final class DeliverySettler {
+final class DeliverySettler implements InboundDelivery.Settler {
   private final ConsumerEngine engine;
   private final UnsettledDeliveries unsettled;
   private final KeyOrder keys;
@@ -24,11 +24,17 @@ final class DeliverySettler {
     this.keys = keys;
   }
 
+  @Override
+  public ConsumerSettings settings() {
+    return engine.settings();
+  }
+
   /**
    * Acknowledges a message. Must be called only after {@link InboundDelivery#tryDecide} has
    * returned true. Returns false if the channel was lost.
    */
-  boolean acknowledge(InboundDelivery d) {
+  @Override
+  public boolean acknowledge(InboundDelivery d) {
     Outcome outcome = sendAck(d);
     engine.lock.lock();
     try {
@@ -44,6 +50,20 @@ final class DeliverySettler {
     }
     engine.wake();
     return outcome == Outcome.ACKNOWLEDGED;
+  }
+
+  /**
+   * Reports that a handler has thrown an exception although it had already settled the message, for
+   * example with {@code ack}. The message is not retried.
+   */
+  @Override
+  public void reportFailureOfSettledMessage(InboundDelivery d, Throwable failure) {
+    engine.report(
+        Event.Type.HANDLER_FAILED,
+        "the handler failed for "
+            + d.describe()
+            + " after the message was settled or its channel was lost; the exception causes no retry",
+        failure);
   }
 
   /** Sends an acknowledgement. Caller must not hold the lock. Never throws. */
@@ -66,7 +86,8 @@ final class DeliverySettler {
    * running, this happens after it has returned. Must be called only after {@link
    * InboundDelivery#tryDecide} has returned true. Returns false if the channel was lost.
    */
-  boolean decide(InboundDelivery d, Decision decision) {
+  @Override
+  public boolean decide(InboundDelivery d, Decision decision) {
     boolean immediately;
     engine.lock.lock();
     try {

@@ -124,19 +124,6 @@ final class FailureHandler {
     timer.runAfter(() -> execute(d, decision), RETRY_NANOS);
   }
 
-  /**
-   * Reports that a handler has thrown an exception although it had already settled the message, for
-   * example with {@code ack}. The message is not retried.
-   */
-  void reportFailureOfSettledMessage(InboundDelivery d, Throwable failure) {
-    engine.report(
-        Event.Type.HANDLER_FAILED,
-        "the handler failed for "
-            + d.describe()
-            + " after the message was settled or its channel was lost; the exception causes no retry",
-        failure);
-  }
-
   private void retryOrGiveUp(InboundDelivery d, Decision decision) {
     int attempt = d.attempt();
     if (attempt < settings.maxAttempts()) {

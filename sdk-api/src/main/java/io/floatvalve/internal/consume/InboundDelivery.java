@@ -16,6 +16,17 @@ import org.jspecify.annotations.Nullable;
 /** One attempt to handle a received message. The next attempt is another object. */
 final class InboundDelivery extends UnsettledDeliveries.Entry
     implements Delivery<Object>, TracedDelivery {
+  /** Executes what the application decides about a delivery. */
+  interface Settler {
+    ConsumerSettings settings();
+
+    boolean acknowledge(InboundDelivery d);
+
+    boolean decide(InboundDelivery d, Decision decision);
+
+    void reportFailureOfSettledMessage(InboundDelivery d, Throwable failure);
+  }
+
   private static final int OPEN = 0;
   private static final int DECIDED = 1;
 
@@ -32,7 +43,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     }
   }
 
-  final ConsumerEngine engine;
+  final Settler settler;
   final ConsumerChannel channel;
   final Received received;
   final int size;
@@ -70,13 +81,13 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   volatile @Nullable Decision decision;
 
   InboundDelivery(
-      ConsumerEngine engine,
+      Settler settler,
       ConsumerChannel channel,
       Received received,
       int size,
       int localAttempts,
       long now) {
-    this.engine = engine;
+    this.settler = settler;
     this.channel = channel;
     this.received = received;
     this.size = size;
@@ -86,7 +97,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
 
   /** Creates the delivery for the next attempt of the same message. Caller must hold the lock. */
   InboundDelivery(InboundDelivery last, boolean attemptCounts) {
-    this.engine = last.engine;
+    this.settler = last.settler;
     this.channel = last.channel;
     this.received = last.received;
     this.size = last.size;
@@ -127,7 +138,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : null;
     Throwable original = cause == null ? failure : cause;
     if (!decide(Decision.failed(original))) {
-      engine.failures().reportFailureOfSettledMessage(this, original);
+      settler.reportFailureOfSettledMessage(this, original);
     }
   }
 
@@ -167,7 +178,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
 
   @Override
   public boolean ack() {
-    return tryDecide() && engine.settler().acknowledge(this);
+    return tryDecide() && settler.acknowledge(this);
   }
 
   @Override
@@ -187,9 +198,9 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   @Override
   public boolean deadLetter(String reason) {
     Objects.requireNonNull(reason, "reason");
-    if (!engine.hasDeadLetter()) {
+    if (settler.settings().deadLetter() == null) {
       throw new IllegalStateException(
-          engine.name()
+          settler.settings().displayName()
               + " has no destination for dead letters. Set deadLetter(...), or call discard(reason)");
     }
     return decide(Decision.deadLetter(reason));
@@ -206,8 +217,8 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
    * message was already settled, or if its channel was lost.
    */
   boolean decide(Decision decision) {
-    Decision ruled = engine.settings().exceptions().apply(decision);
-    return tryDecide() && engine.settler().decide(this, ruled);
+    Decision ruled = settler.settings().exceptions().apply(decision);
+    return tryDecide() && settler.decide(this, ruled);
   }
 
   @Override

@@ -327,7 +327,7 @@ final class MessageSelector {
     prefetch.received(received, size, link.waiting(), now);
     engine.arrived(received);
     int attempts = engine.recovery().earlierAttempts().remove(received, now);
-    return new InboundDelivery(engine, channel, received, size, attempts, now);
+    return new InboundDelivery(engine.settler(), channel, received, size, attempts, now);
   }
 
   /** Returns true if a message may be handled now. Otherwise it waits for an earlier message. */

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 final class Deliveries {
   private Deliveries() {}
 
-  @SuppressWarnings("NullAway") // these tests use neither the engine nor the channel
+  @SuppressWarnings("NullAway") // these tests use neither the settler nor the channel
   static InboundDelivery of(int id, @Nullable String key, int size) {
     return new InboundDelivery(null, null, new TestReceived(id, key, size), size, 0, id);
   }
