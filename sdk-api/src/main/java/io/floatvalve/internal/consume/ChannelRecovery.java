@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * channel, this class tries again, because the reason can be temporary. For example, the broker may
  * not have noticed yet that the old channel was lost.
  */
-final class ChannelRecovery {
+final class ChannelRecovery implements ConsumerChannel.Listener {
   private static final AtomicLong GENERATIONS = new AtomicLong();
   private static final long SHORT_LIFE_NANOS = 5_000_000_000L;
   private static final int MANY_SHORT_LIVED = 3;
@@ -140,8 +140,7 @@ final class ChannelRecovery {
   }
 
   private ConsumerChannel open() {
-    ConsumerChannel next =
-        new ConsumerChannel(engine, GENERATIONS.incrementAndGet(), newest == null);
+    ConsumerChannel next = new ConsumerChannel(this, GENERATIONS.incrementAndGet(), newest == null);
     ReceiveLink link =
         session.open(
             new Broker.ReceiveRequest(
@@ -219,8 +218,14 @@ final class ChannelRecovery {
         : null;
   }
 
+  @Override
+  public void messageAvailable() {
+    engine.wake();
+  }
+
   /** Called by the client library when the channel was lost. */
-  void lost(ConsumerChannel channel, String detail) {
+  @Override
+  public void lost(ConsumerChannel channel, String detail) {
     engine.statistics().recordLostChannel(detail, null);
     timer.runSoon(
         () -> {
@@ -235,7 +240,8 @@ final class ChannelRecovery {
   }
 
   /** Called by the client library when it has lost the connection and reconnects. */
-  void disconnected(String detail) {
+  @Override
+  public void disconnected(String detail) {
     engine.statistics().recordLostChannel(detail, null);
     timer.runSoon(
         () ->
@@ -246,7 +252,8 @@ final class ChannelRecovery {
   }
 
   /** Called by the client library when it has reconnected. */
-  void reconnected() {
+  @Override
+  public void reconnected() {
     timer.runSoon(() -> engine.report(Event.Type.CONNECTED, "receives messages again", null));
     engine.wake();
   }

@@ -5,7 +5,18 @@ import org.jspecify.annotations.Nullable;
 
 /** An AMQP channel or Pulsar consumer that receives messages. A lost channel is not reused. */
 final class ConsumerChannel implements ReceiveLink.Listener {
-  private final ConsumerEngine engine;
+  /** Is called on threads of the client library, so it must not take the engine's lock. */
+  interface Listener {
+    void messageAvailable();
+
+    void disconnected(String detail);
+
+    void reconnected();
+
+    void lost(ConsumerChannel channel, String detail);
+  }
+
+  private final Listener listener;
   final long generation;
   final boolean first; // true for the first channel of the consumer
   private final long createdNanos = System.nanoTime();
@@ -14,8 +25,8 @@ final class ConsumerChannel implements ReceiveLink.Listener {
   private volatile boolean connected = true;
   long countedUnreadable; // written by ConsumerStatistics, under the engine's lock
 
-  ConsumerChannel(ConsumerEngine engine, long generation, boolean first) {
-    this.engine = engine;
+  ConsumerChannel(Listener listener, long generation, boolean first) {
+    this.listener = listener;
     this.generation = generation;
     this.first = first;
   }
@@ -54,24 +65,24 @@ final class ConsumerChannel implements ReceiveLink.Listener {
 
   @Override
   public void messageAvailable() {
-    engine.wake();
+    listener.messageAvailable();
   }
 
   @Override
   public void disconnected(String detail) {
     connected = false;
-    engine.recovery().disconnected(detail);
+    listener.disconnected(detail);
   }
 
   @Override
   public void reconnected() {
     connected = true;
-    engine.recovery().reconnected();
+    listener.reconnected();
   }
 
   @Override
   public void lost(boolean connection, boolean retryable, String detail) {
     lost = true;
-    engine.recovery().lost(this, detail);
+    listener.lost(this, detail);
   }
 }

@@ -1,10 +1,8 @@
 package io.floatvalve.internal.consume;
 
-import java.util.function.LongConsumer;
-import io.floatvalve.internal.event.Events;
-import java.util.function.Consumer;
 import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
+import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;
@@ -20,6 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,5 @@
 package io.floatvalve.internal.consume;
 
-import java.util.function.LongConsumer;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import java.util.Optional;
 import java.util.Set;
@@ -8,6 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -4,7 +4,6 @@ import static io.floatvalve.internal.consume.ConsumerCloser.timeLeft;
 
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Event;
-import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.latency.LatencySnapshot;
@@ -22,7 +21,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** Creates the consumers of a connection, and runs the threads that they share. */
 public final class Consumers {
@@ -124,7 +122,8 @@ public final class Consumers {
       throw closed();
     }
     ConsumerEngine engine =
-        new ConsumerEngine(events, this::unregister, broker, settings, pulls, timer, recoveryThreads, startup);
+        new ConsumerEngine(
+            events, this::unregister, broker, settings, pulls, timer, recoveryThreads, startup);
     engine.open();
     onOpen.accept(new Reader(engine));
     consumers.add(engine);

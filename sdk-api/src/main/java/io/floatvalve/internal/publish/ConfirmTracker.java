@@ -1,7 +1,5 @@
 package io.floatvalve.internal.publish;
 
-import io.floatvalve.internal.flow.InFlightWindow;
-import io.floatvalve.internal.flow.AdaptiveWindow;
 import io.floatvalve.Event;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Confirmed;
@@ -10,6 +8,8 @@ import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.PublishOutcome.Unknown;
+import io.floatvalve.internal.flow.AdaptiveWindow;
+import io.floatvalve.internal.flow.InFlightWindow;
 import io.floatvalve.internal.spi.PublishLink;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.floatvalve.internal.publish;
 
-import io.floatvalve.internal.flow.ConnectionSharing;
 import io.floatvalve.Event;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.event.Events;
+import io.floatvalve.internal.flow.ConnectionSharing;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.spi.Broker;
