@@ -4,6 +4,7 @@ import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
+import io.floatvalve.internal.health.ConsumerStatus;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.latency.LatencySnapshot;

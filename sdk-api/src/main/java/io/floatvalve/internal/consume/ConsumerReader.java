@@ -1,5 +1,6 @@
 package io.floatvalve.internal.consume;
 
+import io.floatvalve.internal.health.ConsumerStatus;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.rate.Usage;
 

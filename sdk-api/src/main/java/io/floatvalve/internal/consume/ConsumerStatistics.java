@@ -4,6 +4,7 @@ import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Outcome;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
+import io.floatvalve.internal.health.ConsumerStatus;
 import io.floatvalve.internal.health.LastSeconds;
 import io.floatvalve.internal.health.RateWatch;
 import io.floatvalve.internal.rate.Usage;

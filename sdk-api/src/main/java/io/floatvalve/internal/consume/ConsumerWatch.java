@@ -3,13 +3,13 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.health.ConsumerSnapshot;
-import io.floatvalve.internal.health.ConsumerSnapshot.Current;
 import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
 import io.floatvalve.internal.health.ConsumerSnapshot.Limits;
 import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
 import io.floatvalve.internal.health.ConsumerSnapshot.Overdue;
 import io.floatvalve.internal.health.ConsumerSnapshot.Recent;
 import io.floatvalve.internal.health.ConsumerSnapshot.Since;
+import io.floatvalve.internal.health.ConsumerStatus;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.LastSeconds;
 import io.floatvalve.internal.health.Peaks;
@@ -211,9 +211,9 @@ final class ConsumerWatch {
     return new ConsumerSnapshot(
         engine.name(),
         broker,
-        state(status.state()),
         limits,
-        current(status),
+        status,
+        base.status,
         new Since(
             since(now, openedNanos),
             since(now, receivedNanos),
@@ -223,14 +223,7 @@ final class ConsumerWatch {
         new Recent(
             Duration.ofNanos(Math.max(1, now - base.nanos)),
             arrived - base.arrived,
-            status.polled() - base.status.polled(),
-            status.settled() - base.status.settled(),
-            Math.max(0, status.repeated() - base.status.repeated()),
-            status.allRetries() - base.status.allRetries(),
-            status.rejected() - base.status.rejected(),
-            status.copiesFailed() - base.status.copiesFailed(),
             Math.max(0, broken - base.broken),
-            busyShare(base.status, status, limits.maxHandlers()),
             Timing.of(recent, "started-handled"),
             Timing.of(all.since(samples.oneSecondAgo(now).latencies), "started-handled"),
             Timing.of(recent, "arrived-started"),
@@ -247,16 +240,6 @@ final class ConsumerWatch {
             .statisticsReader()
             .of(settings.addresses(), settings.group(), consumerName)
             .orElse(null));
-  }
-
-  private static ConsumerSnapshot.State state(ConsumerStatus.State state) {
-    return switch (state) {
-      case IDLE -> ConsumerSnapshot.State.NOT_STARTED;
-      case RUNNING -> ConsumerSnapshot.State.RUNNING;
-      case PAUSED -> ConsumerSnapshot.State.PAUSED;
-      case RECOVERING -> ConsumerSnapshot.State.RECOVERING;
-      case DRAINING, CLOSED -> ConsumerSnapshot.State.ENDING;
-    };
   }
 
   /**
@@ -286,28 +269,6 @@ final class ConsumerWatch {
         oldest.key == null ? "" : oldest.key.name(),
         Duration.ofNanos(now - oldest.startedNanos()),
         thread == null ? "" : thread.getName());
-  }
-
-  private static Current current(ConsumerStatus status) {
-    return new Current(
-        status.prefetch(),
-        status.unusedPrefetch(),
-        status.waiting() + status.delayed(),
-        status.bufferedBytes(),
-        status.waitingInEngine() + status.delayed(),
-        status.inHandlers(),
-        status.inFailureHandling() - status.delayed(),
-        status.unsettledBytes(),
-        status.partlyAcked(),
-        status.reopened(),
-        status.lastLoss(),
-        status.refusal(),
-        status.refusesPolls());
-  }
-
-  private static double busyShare(ConsumerStatus from, ConsumerStatus to, int handlers) {
-    double available = (double) Math.max(1, to.nanos() - from.nanos()) * handlers;
-    return Math.min(1, (to.busyNanos() - from.busyNanos()) / available);
   }
 
   private static Duration since(long now, long then) {

@@ -5,6 +5,7 @@ import static io.floatvalve.internal.consume.ConsumerCloser.timeLeft;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Event;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
+import io.floatvalve.internal.health.ConsumerStatus;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.rate.Usage;

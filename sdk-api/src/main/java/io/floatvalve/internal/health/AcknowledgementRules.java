@@ -27,15 +27,15 @@ final class AcknowledgementRules {
     }
     Limits limits = s.limits();
     if (limits.pulls()
-        && s.current().refusing()
-        && s.current().inHandlers() >= limits.maxHandlers()
+        && s.status().refusesPolls()
+        && s.status().inHandlers() >= limits.maxHandlers()
         && s.hasLasted(s.since().settled(), MIN_SILENCE)) {
       return Optional.of(
           limitReached(
               s,
-              s.current().inHandlers(),
+              s.status().inHandlers(),
               limits.maxHandlers(),
-              s.current().inHandlers() - limits.maxHandlers() + 1L,
+              s.status().inHandlers() - limits.maxHandlers() + 1L,
               "the limit is the prefetch of this consumer"));
     }
     return Optional.empty();
@@ -57,14 +57,14 @@ final class AcknowledgementRules {
 
   static Optional<Finding> batchesPartlyAcknowledged(ConsumerSnapshot s) {
     Overdue overdue = s.overdue();
-    if (s.current().partlyAcked() < MIN_BATCHES || overdue.count() < MIN_BATCHES) {
+    if (s.status().partlyAcked() < MIN_BATCHES || overdue.count() < MIN_BATCHES) {
       return Optional.empty();
     }
     return Optional.of(
         new Finding(
             "batches-partly-acknowledged",
             "the broker keeps "
-                + s.current().partlyAcked()
+                + s.status().partlyAcked()
                 + " whole batches because of "
                 + overdue.count()
                 + " unacknowledged messages",
@@ -95,7 +95,8 @@ final class AcknowledgementRules {
                     + " messages have been unacknowledged for more than "
                     + time(overdue.limit())
                     + ", which is far longer than usual",
-                s.recent().settled() + " others were acknowledged in the last seconds"),
+                s.recently(ConsumerStatus::settled)
+                    + " others were acknowledged in the last seconds"),
             "look for a CompletionStage that never completes, or for code that receives a message"
                 + " and does nothing with it"));
   }

@@ -2,8 +2,7 @@ package io.floatvalve.internal.health;
 
 import static io.floatvalve.internal.health.TextFormat.count;
 
-import io.floatvalve.internal.health.ConsumerSnapshot.Current;
-import io.floatvalve.internal.health.ConsumerSnapshot.State;
+import io.floatvalve.internal.health.ConsumerStatus.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +62,7 @@ final class ConsumerRules {
   }
 
   static List<Finding> find(ConsumerSnapshot s) {
-    if (s.state() == State.ENDING || s.state() == State.NOT_STARTED) {
+    if (state(s) == Explanation.State.ENDING || s.status().state() == State.IDLE) {
       return List.of();
     }
     List<Finding> found = new ArrayList<>(0);
@@ -78,35 +77,37 @@ final class ConsumerRules {
   }
 
   static Explanation.State state(ConsumerSnapshot s) {
-    return switch (s.state()) {
-      case ENDING -> Explanation.State.ENDING;
-      case NOT_STARTED, PAUSED -> Explanation.State.WAITING;
+    return switch (s.status().state()) {
+      case DRAINING, CLOSED -> Explanation.State.ENDING;
+      case IDLE, PAUSED -> Explanation.State.WAITING;
       case RECOVERING -> Explanation.State.DISCONNECTED;
       case RUNNING -> {
         boolean moved =
-            s.recent().settled() > 0
-                || s.recent().polled() > 0
+            s.recently(ConsumerStatus::settled) > 0
+                || s.recently(ConsumerStatus::polled) > 0
                 || !s.hasLasted(s.since().settled(), MIN_SILENCE);
         boolean work = hasWork(s) || s.undelivered() > 0;
         yield work
             ? moved || s.isBackingOff() ? Explanation.State.FLOWING : Explanation.State.STALLED
-            : s.recent().polled() > 0 ? Explanation.State.FLOWING : Explanation.State.IDLE;
+            : s.recently(ConsumerStatus::polled) > 0
+                ? Explanation.State.FLOWING
+                : Explanation.State.IDLE;
       }
     };
   }
 
   /** Returns whether messages wait in this process, or are being handled. */
   private static boolean hasWork(ConsumerSnapshot s) {
-    Current current = s.current();
-    return current.waiting() > 0 || current.inHandlers() > 0 || current.copying() > 0;
+    ConsumerStatus status = s.status();
+    return status.allWaiting() > 0 || status.inHandlers() > 0 || status.copying() > 0;
   }
 
   private static Optional<Finding> notConnected(ConsumerSnapshot s) {
-    boolean disconnected = s.state() == State.RECOVERING;
+    boolean disconnected = s.status().state() == State.RECOVERING;
     return disconnected
         ? Optional.of(
             CommonFindings.notConnected(
-                s.current().lastLoss(), s.current().refusal(), s.current().reopened()))
+                s.status().lastLoss(), s.status().refusal(), s.status().reopened()))
         : Optional.empty();
   }
 
@@ -124,8 +125,8 @@ final class ConsumerRules {
   }
 
   private static Optional<Finding> stalled(ConsumerSnapshot s) {
-    Current current = s.current();
-    long waiting = current.waiting() + (current.inHandlers() == 0 ? (long) current.copying() : 0);
+    ConsumerStatus status = s.status();
+    long waiting = status.allWaiting() + (status.inHandlers() == 0 ? (long) status.copying() : 0);
     BrokerStatistics view = s.view();
     if (waiting == 0
         && view != null
@@ -138,7 +139,7 @@ final class ConsumerRules {
       return Optional.empty();
     }
     boolean awaitsApplication =
-        s.limits().pulls() && (current.inHandlers() > 0 || current.waiting() > 0);
+        s.limits().pulls() && (status.inHandlers() > 0 || status.allWaiting() > 0);
     return Optional.of(
         awaitsApplication
             ? HandlerRules.slowPolling(s, waiting)

@@ -1,9 +1,9 @@
 package io.floatvalve.internal.health;
 
-import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param displayName the name for health reports, such as {@code consumer 'orders'}
  * @param broker the broker's product name and address
+ * @param earlier the status at the start of {@code recent}
  * @param handlingBefore the earlier handling times, without those of the last seconds
  * @param overdue messages that have been in handlers for much longer than usual
  * @param reported problems that the engine or the adapter has noticed itself
@@ -23,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 public record ConsumerSnapshot(
     String displayName,
     String broker,
-    State state,
     Limits limits,
-    Current current,
+    ConsumerStatus status,
+    ConsumerStatus earlier,
     Since since,
     Recent recent,
     Timing handlingBefore,
@@ -40,19 +41,6 @@ public record ConsumerSnapshot(
 
   /** A shorter wait can be caused by a burst, and is not reported. */
   public static final Duration LASTING = Duration.ofSeconds(2);
-
-  public enum State {
-    /** The consumer has no handler yet. */
-    NOT_STARTED,
-    /** The consumer receives messages. */
-    RUNNING,
-    /** The application has paused the consumer. */
-    PAUSED,
-    /** The consumer has no connection or channel, and tries to open one. */
-    RECOVERING,
-    /** The consumer is closing or closed. */
-    ENDING
-  }
 
   /**
    * The settings of a consumer.
@@ -73,42 +61,6 @@ public record ConsumerSnapshot(
       String note) {}
 
   /**
-   * The current state of the channel and its messages.
-   *
-   * @param prefetch the current prefetch limit
-   * @param unusedPrefetch how many more messages the broker may send; negative if a batch was
-   *     larger than the prefetch
-   * @param waiting messages that wait for a handler, including {@code waitingInEngine}
-   * @param bufferedBytes payload bytes of the waiting messages that the engine has not polled yet
-   * @param waitingInEngine polled messages that wait for their retry, or for an earlier message
-   *     with the same key
-   * @param copying failed messages whose copy is being published to the retry queue or the dead
-   *     letters
-   * @param unsettledBytes payload bytes of unacknowledged messages that were polled
-   * @param partlyAcked batches of which only some messages are acknowledged; -1 if unknown
-   * @param reopened how often the channel was replaced
-   * @param lastLoss why the last channel was lost, or empty
-   * @param refusal the kind of error at the last attempt to open a channel, or null if there was
-   *     none
-   * @param refusing whether {@code poll} returns nothing because too many messages are
-   *     unacknowledged
-   */
-  public record Current(
-      int prefetch,
-      int unusedPrefetch,
-      int waiting,
-      long bufferedBytes,
-      int waitingInEngine,
-      int inHandlers,
-      int copying,
-      long unsettledBytes,
-      int partlyAcked,
-      long reopened,
-      String lastLoss,
-      BrokerException.@Nullable Kind refusal,
-      boolean refusing) {}
-
-  /**
    * The time since the last occurrence of an event. If the event never occurred, the time since the
    * consumer was opened.
    *
@@ -127,15 +79,7 @@ public record ConsumerSnapshot(
    * @param length the measured period; at least {@link ConsumerSnapshot#LASTING}, except after the
    *     start
    * @param arrived messages that arrived from the broker
-   * @param polled messages that were polled from the channel
-   * @param settled messages that were acknowledged, retried or rejected
-   * @param redelivered polled messages that the broker had delivered before
-   * @param retried failed attempts after which the message is retried
-   * @param rejected messages that were dead-lettered or discarded
-   * @param copiesFailed copies to the retry queue or the dead letters that the broker did not
-   *     confirm
    * @param broken messages that could not be read
-   * @param busyShare the share of time in which the handlers were busy, from 0 to 1
    * @param handling how long handlers took
    * @param handlingLastSecond how long handlers took in about the last second
    * @param waited how long messages waited in this process for a handler
@@ -144,14 +88,7 @@ public record ConsumerSnapshot(
   public record Recent(
       Duration length,
       long arrived,
-      long polled,
-      long settled,
-      long redelivered,
-      long retried,
-      long rejected,
-      long copiesFailed,
       long broken,
-      double busyShare,
       Timing handling,
       Timing handlingLastSecond,
       Timing waited,
@@ -218,15 +155,27 @@ public record ConsumerSnapshot(
     return largest.compareTo(MIN_OVERDUE) > 0 ? largest : MIN_OVERDUE;
   }
 
+  /** Returns by how much a counter has grown in the last seconds. */
+  long recently(ToLongFunction<ConsumerStatus> counter) {
+    return Math.max(0, counter.applyAsLong(status) - counter.applyAsLong(earlier));
+  }
+
+  /** Returns the share of the last seconds in which the handlers were busy, from 0 to 1. */
+  double busyShare() {
+    double available =
+        (double) Math.max(1, status.nanos() - earlier.nanos()) * limits.maxHandlers();
+    return Math.min(1, (status.busyNanos() - earlier.busyNanos()) / available);
+  }
+
   /** Returns whether a period was long enough, not counting pauses of this process. */
   boolean hasLasted(Duration passed, Duration enough) {
     return passed.minus(longestPause).compareTo(enough) >= 0;
   }
 
   boolean looksIdle(Duration silence) {
-    return state == State.RUNNING
-        && current.waiting() == 0
-        && current.inHandlers() == 0
+    return status.state() == ConsumerStatus.State.RUNNING
+        && status.allWaiting() == 0
+        && status.inHandlers() == 0
         && hasLasted(since.arrived(), silence)
         && hasLasted(since.opened(), silence);
   }
@@ -237,7 +186,7 @@ public record ConsumerSnapshot(
   }
 
   int unsettled() {
-    return current.inHandlers() + current.waitingInEngine() + current.copying();
+    return status.inHandlers() + status.allWaitingInEngine() + status.copying();
   }
 
   /** Returns the broker's statistics of this consumer, or null if unknown. */

@@ -4,8 +4,7 @@ import static io.floatvalve.internal.health.ConsumerRules.MIN_SILENCE;
 import static io.floatvalve.internal.health.TextFormat.time;
 
 import io.floatvalve.internal.health.BrokerStatistics.Member;
-import io.floatvalve.internal.health.ConsumerSnapshot.Current;
-import io.floatvalve.internal.health.ConsumerSnapshot.State;
+import io.floatvalve.internal.health.ConsumerStatus.State;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -30,37 +29,37 @@ final class DeliveryRules {
             "the broker limits the rate of deliveries: " + evidence,
             List.of(
                 "messages arrive slowly, although the prefetch allows "
-                    + s.current().unusedPrefetch()
+                    + s.status().unusedPrefetch()
                     + " more",
                 "messages are " + time(s.recent().age().p50()) + " old when they arrive (median)"),
             "raise the dispatch rate of the topic or subscription"));
   }
 
   static Optional<Finding> prefetchUsedUp(ConsumerSnapshot s) {
-    Current current = s.current();
+    ConsumerStatus status = s.status();
     OptionalLong undelivered = s.view() == null ? OptionalLong.empty() : s.view().undelivered();
     Member own = s.own();
     OptionalLong unusedPrefetch = own == null ? OptionalLong.empty() : own.unusedPrefetch();
     boolean reported = unusedPrefetch.isPresent() && undelivered.orElse(0) > 0;
     boolean isUsedUp = reported && unusedPrefetch.getAsLong() <= 0;
-    if (s.state() != State.RUNNING
-        || current.prefetch() <= 0
-        || current.waiting() > 0
-        || current.inHandlers() + current.copying() >= s.limits().maxHandlers()
+    if (s.status().state() != State.RUNNING
+        || status.prefetch() <= 0
+        || status.allWaiting() > 0
+        || status.inHandlers() + status.copying() >= s.limits().maxHandlers()
         || !s.hasLasted(s.since().arrived(), MIN_SILENCE)
-        || (current.unusedPrefetch() > 0 && !isUsedUp)
+        || (status.unusedPrefetch() > 0 && !isUsedUp)
         || (undelivered.isPresent() && undelivered.getAsLong() == 0)
         || isBlocked(s)) {
       return Optional.empty();
     }
-    long left = isUsedUp ? unusedPrefetch.getAsLong() : current.unusedPrefetch();
+    long left = isUsedUp ? unusedPrefetch.getAsLong() : status.unusedPrefetch();
     return Optional.of(
         new Finding(
             "prefetch-used-up",
             "the broker may send "
                 + Math.max(0, left)
                 + " more messages (prefetch "
-                + current.prefetch()
+                + status.prefetch()
                 + "), although no message waits in this process"
                 + (left < 0 ? "; a batch was larger than the prefetch" : ""),
             List.of(
@@ -76,7 +75,7 @@ final class DeliveryRules {
     BrokerStatistics view = s.view();
     if (view == null
         || view.undelivered().orElse(0) == 0
-        || s.current().unusedPrefetch() <= 0
+        || s.status().unusedPrefetch() <= 0
         || !s.looksIdle(MIN_SILENCE)
         || isBlocked(s)
         || view.mayBeStandby()
@@ -96,7 +95,7 @@ final class DeliveryRules {
             "the broker has "
                 + s.undelivered()
                 + " messages and delivers none, although it may send "
-                + s.current().unusedPrefetch(),
+                + s.status().unusedPrefetch(),
             List.of(
                 "no message arrived for " + time(s.since().arrived()), "source: " + view.source()),
             "check whether the messages were published with a delay; otherwise look at the log of"

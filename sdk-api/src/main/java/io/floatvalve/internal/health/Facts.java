@@ -12,14 +12,15 @@ final class Facts {
   private Facts() {}
 
   static List<Fact> of(ConsumerSnapshot s) {
-    ConsumerSnapshot.Current current = s.current();
+    ConsumerStatus status = s.status();
     ConsumerSnapshot.Recent recent = s.recent();
     ConsumerSnapshot.Limits limits = s.limits();
     List<Fact> facts = new ArrayList<>();
     facts.add(
         new Fact(
             "processed",
-            TextFormat.rate(ConsumerRules.perSecond(recent.settled(), recent.length()))
+            TextFormat.rate(
+                    ConsumerRules.perSecond(s.recently(ConsumerStatus::settled), recent.length()))
                 + " per second, the last "
                 + TextFormat.time(s.since().settled())
                 + " ago"));
@@ -28,41 +29,40 @@ final class Facts {
     }
     facts.add(
         limits.pulls()
-            ? new Fact(
-                "received", current.inHandlers() + " of " + limits.maxHandlers() + " allowed")
+            ? new Fact("received", status.inHandlers() + " of " + limits.maxHandlers() + " allowed")
             : new Fact(
-                "handlers", current.inHandlers() + " of " + limits.maxHandlers() + " are busy"));
+                "handlers", status.inHandlers() + " of " + limits.maxHandlers() + " are busy"));
     facts.add(
         new Fact(
             "waiting",
-            TextFormat.count(current.waiting(), "message")
-                + (current.waitingInEngine() > 0
-                    ? ", for a key or a retry: " + current.waitingInEngine()
+            TextFormat.count(status.allWaiting(), "message")
+                + (status.allWaitingInEngine() > 0
+                    ? ", for a key or a retry: " + status.allWaitingInEngine()
                     : "")));
     facts.add(
         new Fact(
             "unacknowledged",
             TextFormat.count(s.unsettled(), "message")
-                + (current.partlyAcked() > 0
-                    ? ", partly acknowledged batches: " + current.partlyAcked()
+                + (status.partlyAcked() > 0
+                    ? ", partly acknowledged batches: " + status.partlyAcked()
                     : "")));
-    if (recent.retried() + recent.rejected() > 0) {
+    if (s.recently(ConsumerStatus::allRetries) + s.recently(ConsumerStatus::rejected) > 0) {
       facts.add(
           new Fact(
               "failed",
-              recent.retried()
+              s.recently(ConsumerStatus::allRetries)
                   + " retried, "
-                  + recent.rejected()
+                  + s.recently(ConsumerStatus::rejected)
                   + " dead-lettered or discarded in the last "
                   + TextFormat.time(recent.length())));
     }
-    facts.add(new Fact("prefetch", TextFormat.count(current.prefetch(), "message")));
+    facts.add(new Fact("prefetch", TextFormat.count(status.prefetch(), "message")));
     addConnection(
         facts,
-        s.state() == ConsumerSnapshot.State.RECOVERING,
+        s.status().state() == ConsumerStatus.State.RECOVERING,
         s.since().opened(),
-        current.reopened(),
-        current.lastLoss());
+        status.reopened(),
+        status.lastLoss());
     addPause(facts, s.longestPause());
     BrokerStatistics view = s.view();
     if (view != null && view.isEmpty()) {
@@ -113,7 +113,7 @@ final class Facts {
   }
 
   static List<Fact> of(PublisherSnapshot s) {
-    PublisherSnapshot.Current current = s.current();
+    PublisherStatus status = s.status();
     PublisherSnapshot.Recent recent = s.recent();
     List<Fact> facts = new ArrayList<>();
     facts.add(new Fact("confirmed", TextFormat.rate(PublisherRules.perSecond(s)) + " per second"));
@@ -129,23 +129,23 @@ final class Facts {
     facts.add(
         new Fact(
             "unconfirmed",
-            TextFormat.count(current.inFlight(), "message")
-                + (current.inFlight() > 0
-                    ? ", the oldest for " + TextFormat.time(current.oldest())
+            TextFormat.count(status.inFlight(), "message")
+                + (status.inFlight() > 0
+                    ? ", the oldest for " + TextFormat.time(status.oldestInFlight())
                     : "")));
     facts.add(
         new Fact(
             "send queue",
-            TextFormat.count(current.queued(), "message")
-                + (current.waiters() > 0 ? ", blocked callers: " + current.waiters() : "")));
+            TextFormat.count(status.queued(), "message")
+                + (status.waiters() > 0 ? ", blocked callers: " + status.waiters() : "")));
     addConnection(
         facts,
-        s.state() == PublisherSnapshot.State.RECOVERING,
+        s.status().state() == PublisherStatus.State.RECOVERING,
         s.since().opened(),
-        current.reopened(),
-        current.lastLoss());
-    if (!current.blockedReason().isEmpty()) {
-      facts.add(new Fact("blocked", current.blockedReason()));
+        status.reopened(),
+        status.lastLoss());
+    if (!status.flowReason().isEmpty()) {
+      facts.add(new Fact("blocked", status.flowReason()));
     }
     addPause(facts, s.longestPause());
     BrokerStatistics view = s.view();

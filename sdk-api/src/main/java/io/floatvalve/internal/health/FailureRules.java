@@ -6,10 +6,8 @@ import static io.floatvalve.internal.health.ConsumerRules.MIN_SILENCE;
 import static io.floatvalve.internal.health.TextFormat.count;
 import static io.floatvalve.internal.health.TextFormat.time;
 
-import io.floatvalve.internal.health.ConsumerSnapshot.Current;
 import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
-import io.floatvalve.internal.health.ConsumerSnapshot.Recent;
-import io.floatvalve.internal.health.ConsumerSnapshot.State;
+import io.floatvalve.internal.health.ConsumerStatus.State;
 import java.util.List;
 import java.util.Optional;
 
@@ -52,16 +50,17 @@ final class FailureRules {
   }
 
   static Optional<Finding> manyRedeliveries(ConsumerSnapshot s) {
-    Recent recent = s.recent();
-    long all = recent.polled() + Math.max(0, recent.retried() - recent.redelivered());
-    long repeated = Math.max(recent.redelivered(), Math.min(all, recent.retried()));
+    long retried = s.recently(ConsumerStatus::allRetries);
+    long redelivered = s.recently(ConsumerStatus::repeated);
+    long all = s.recently(ConsumerStatus::polled) + Math.max(0, retried - redelivered);
+    long repeated = Math.max(redelivered, Math.min(all, retried));
     // After a reconnection, the broker redelivers all unacknowledged messages. These redeliveries
     // are ignored.
     boolean openLongEnough = s.hasLasted(s.since().opened(), LONG_SILENCE);
     if (repeated < MIN_MESSAGES || 2 * repeated < all || !openLongEnough) {
       return Optional.empty();
     }
-    boolean byHandlers = 4 * (recent.retried() + recent.rejected()) >= repeated;
+    boolean byHandlers = 4 * (retried + s.recently(ConsumerStatus::rejected)) >= repeated;
     if (byHandlers && isFailing(s)) {
       // The rule `handlersFailing` reports this problem.
       return Optional.empty();
@@ -76,7 +75,7 @@ final class FailureRules {
                 + (byHandlers
                     ? " because handlers fail or request a retry"
                     : ", for an unknown reason"),
-            List.of(recent.retried() + " retries"),
+            List.of(retried + " retries"),
             byHandlers
                 ? "look in the log for the exception that the handler throws"
                 : "look for another consumer of the same queue or subscription that reconnects"
@@ -86,17 +85,18 @@ final class FailureRules {
   static Optional<Finding> failedMessagesStuck(ConsumerSnapshot s) {
     // Attempts to move a message can be rare. So a long time without a settled message also counts.
     boolean failing =
-        s.recent().copiesFailed() > 0 || s.hasLasted(s.since().settled(), LONG_SILENCE);
-    if (!failing || s.current().copying() == 0) {
+        s.recently(ConsumerStatus::copiesFailed) > 0
+            || s.hasLasted(s.since().settled(), LONG_SILENCE);
+    if (!failing || s.status().copying() == 0) {
       return Optional.empty();
     }
     return Optional.of(
         new Finding(
             "failed-messages-stuck",
-            count(s.current().copying(), "failed message")
+            count(s.status().copying(), "failed message")
                 + " cannot be moved to the retry queue or the dead letters",
             List.of(
-                s.recent().copiesFailed()
+                s.recently(ConsumerStatus::copiesFailed)
                     + " attempts to move them failed within "
                     + time(s.recent().length())),
             "look in the log for the broker's reason: the queue or topic may be missing, full, or"
@@ -104,17 +104,17 @@ final class FailureRules {
   }
 
   static Optional<Finding> waitingForRetry(ConsumerSnapshot s) {
-    Current current = s.current();
-    if (s.state() != State.RUNNING
-        || current.waitingInEngine() == 0
-        || current.inHandlers() + current.copying() > 0
+    ConsumerStatus status = s.status();
+    if (s.status().state() != State.RUNNING
+        || status.allWaitingInEngine() == 0
+        || status.inHandlers() + status.copying() > 0
         || !s.hasLasted(s.since().settled(), MIN_SILENCE)) {
       return Optional.empty();
     }
     return Optional.of(
         new Finding(
             "waiting-for-retry",
-            count(current.waitingInEngine(), "message")
+            count(status.allWaitingInEngine(), "message")
                 + " waiting for a retry, or behind a message that waits for one",
             List.of("no message was processed for " + time(s.since().settled())),
             "look in the log for the exception that the handler throws; shorten retryDelays or set"

@@ -9,10 +9,9 @@ import static io.floatvalve.internal.health.TextFormat.percent;
 import static io.floatvalve.internal.health.TextFormat.rate;
 import static io.floatvalve.internal.health.TextFormat.time;
 
-import io.floatvalve.internal.health.ConsumerSnapshot.Current;
 import io.floatvalve.internal.health.ConsumerSnapshot.Overdue;
 import io.floatvalve.internal.health.ConsumerSnapshot.Recent;
-import io.floatvalve.internal.health.ConsumerSnapshot.State;
+import io.floatvalve.internal.health.ConsumerStatus.State;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -29,7 +28,7 @@ final class HandlerRules {
   private HandlerRules() {}
 
   static Optional<Finding> handlersNotStarted(ConsumerSnapshot s) {
-    if (s.state() != State.RUNNING || !s.hasLasted(s.notStarted().since(), MIN_SILENCE)) {
+    if (s.status().state() != State.RUNNING || !s.hasLasted(s.notStarted().since(), MIN_SILENCE)) {
       return Optional.empty();
     }
     String error = s.notStarted().error();
@@ -42,16 +41,16 @@ final class HandlerRules {
                 error.isEmpty()
                     ? "the executor threw no exception"
                     : "the executor rejects handlers with " + error,
-                count(s.current().waiting(), "message") + " waiting for a handler"),
+                count(s.status().allWaiting(), "message") + " waiting for a handler"),
             error.isEmpty()
                 ? "check whether all threads of the executor are busy, or whether it drops tasks"
                 : "check whether the executor was shut down or its queue is full"));
   }
 
   static Optional<Finding> memoryLimit(ConsumerSnapshot s) {
-    Current current = s.current();
+    ConsumerStatus status = s.status();
     double limit = CommonFindings.NEAR_LIMIT_SHARE * s.limits().maxBytes();
-    if ((current.bufferedBytes() < limit && current.unsettledBytes() < limit) || !isSaturated(s)) {
+    if ((status.bufferedBytes() < limit && status.unsettledBytes() < limit) || !isSaturated(s)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -60,11 +59,11 @@ final class HandlerRules {
             "the memory limit of "
                 + bytes(s.limits().maxBytes())
                 + " is nearly reached: "
-                + bytes(current.bufferedBytes())
+                + bytes(status.bufferedBytes())
                 + " wait for a handler, "
-                + bytes(current.unsettledBytes())
+                + bytes(status.unsettledBytes())
                 + " are in handlers or wait for their key or retry",
-            List.of(current.waiting() + " messages wait for a handler"),
+            List.of(status.allWaiting() + " messages wait for a handler"),
             "make the handlers faster, add consumers, or raise memoryLimit if the heap allows it"));
   }
 
@@ -85,11 +84,11 @@ final class HandlerRules {
                     + (isSlower(s) ? ", was " + time(s.handlingBefore().p50()) + " before" : "")
                 : overdue.message() + " has been in its handler for " + time(overdue.age()),
             List.of(
-                s.current().inHandlers()
+                s.status().inHandlers()
                     + " of "
                     + s.limits().maxHandlers()
                     + " handlers are busy, messages that wait: "
-                    + s.current().waiting(),
+                    + s.status().allWaiting(),
                 "the last message was processed "
                     + time(s.since().settled())
                     + " ago"
@@ -109,12 +108,12 @@ final class HandlerRules {
             + time(s.since().settled()),
         List.of(
             count(waiting, "message") + " waiting",
-            s.current().inHandlers() + " polled and not acknowledged"),
+            s.status().inHandlers() + " polled and not acknowledged"),
         "take a thread dump to see what the thread that calls poll waits for");
   }
 
   static Optional<Finding> handlersBusy(ConsumerSnapshot s) {
-    if (!isSaturated(s) || isSlow(s) || s.recent().busyShare() < BUSY_SHARE) {
+    if (!isSaturated(s) || isSlow(s) || s.busyShare() < BUSY_SHARE) {
       return Optional.empty();
     }
     Recent recent = s.recent();
@@ -124,13 +123,14 @@ final class HandlerRules {
             "all "
                 + s.limits().maxHandlers()
                 + " handlers are busy ("
-                + percent(recent.busyShare())
+                + percent(s.busyShare())
                 + " of the time) at "
-                + rate(ConsumerRules.perSecond(recent.settled(), recent.length()))
+                + rate(
+                    ConsumerRules.perSecond(s.recently(ConsumerStatus::settled), recent.length()))
                 + " messages per second, and more messages wait",
             List.of(
                 "a message takes " + time(recent.handling().p50()) + " (median)",
-                s.current().waiting()
+                s.status().allWaiting()
                     + " messages wait in this process, for "
                     + time(recent.waited().p50())
                     + " each",
@@ -141,20 +141,20 @@ final class HandlerRules {
 
   /** Returns whether messages wait because the handlers are busy. */
   static boolean isSaturated(ConsumerSnapshot s) {
-    long waiting = s.current().waiting() + s.undelivered();
-    if (s.state() != State.RUNNING || s.limits().pulls() || waiting == 0) {
+    long waiting = s.status().allWaiting() + s.undelivered();
+    if (s.status().state() != State.RUNNING || s.limits().pulls() || waiting == 0) {
       return false;
     }
     double enough = s.undelivered() >= s.limits().maxHandlers() ? BUSY_SHARE : ALWAYS_BUSY_SHARE;
     boolean noBreak =
-        s.recent().busyShare() >= enough
+        s.busyShare() >= enough
             && s.recent().length().compareTo(ConsumerSnapshot.LASTING) >= 0
             && s.longestPause().compareTo(SHORT_SILENCE) < 0;
     return noBreak
         || (s.hasLasted(s.since().queueEmpty(), ConsumerSnapshot.LASTING)
-            && (s.recent().busyShare() >= BUSY_SHARE
-                || s.current().inHandlers() >= s.limits().maxHandlers()
-                || s.current().waitingInEngine() >= MIN_MESSAGES));
+            && (s.busyShare() >= BUSY_SHARE
+                || s.status().inHandlers() >= s.limits().maxHandlers()
+                || s.status().allWaitingInEngine() >= MIN_MESSAGES));
   }
 
   private static boolean isSlow(ConsumerSnapshot s) {

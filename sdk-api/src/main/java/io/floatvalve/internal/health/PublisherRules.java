@@ -5,9 +5,8 @@ import static io.floatvalve.internal.health.TextFormat.rate;
 import static io.floatvalve.internal.health.TextFormat.time;
 import static io.floatvalve.internal.health.TextFormat.timeOrUnknown;
 
-import io.floatvalve.internal.health.PublisherSnapshot.Current;
 import io.floatvalve.internal.health.PublisherSnapshot.Recent;
-import io.floatvalve.internal.health.PublisherSnapshot.State;
+import io.floatvalve.internal.health.PublisherStatus.State;
 import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +44,7 @@ final class PublisherRules {
   private PublisherRules() {}
 
   static List<Finding> find(PublisherSnapshot s) {
-    if (s.state() == State.ENDING) {
+    if (state(s) == Explanation.State.ENDING) {
       return List.of();
     }
     List<Finding> found = new ArrayList<>(0);
@@ -61,20 +60,20 @@ final class PublisherRules {
     if (found.isEmpty() && state(s) == Explanation.State.STALLED) {
       found.add(
           CommonFindings.stalledForUnknownReason(
-              s.current().queued() + s.current().inFlight(), s.since().answered()));
+              s.status().queued() + s.status().inFlight(), s.since().answered()));
     }
     return found;
   }
 
   static Explanation.State state(PublisherSnapshot s) {
-    return switch (s.state()) {
-      case ENDING -> Explanation.State.ENDING;
+    return switch (s.status().state()) {
+      case CLOSING, CLOSED -> Explanation.State.ENDING;
       case RECOVERING -> Explanation.State.DISCONNECTED;
       case BLOCKED -> Explanation.State.STALLED;
       case OPEN ->
           s.recent().confirmed() > 0
               ? Explanation.State.FLOWING
-              : s.current().inFlight() == 0 && s.current().queued() == 0
+              : s.status().inFlight() == 0 && s.status().queued() == 0
                   ? Explanation.State.IDLE
                   : isLate(s, s.since().answered())
                       ? Explanation.State.STALLED
@@ -83,78 +82,75 @@ final class PublisherRules {
   }
 
   private static Optional<Finding> notConnected(PublisherSnapshot s) {
-    if (s.current().refusal() == BrokerException.Kind.CLOSED) {
+    if (s.status().refusal() == BrokerException.Kind.CLOSED) {
       return Optional.of(
           new Finding(
               "not-connected",
-              s.current().lastLoss(),
+              s.status().lastLoss(),
               List.of("this publisher sends nothing more"),
               "close it, and open a new one when this process may write again"));
     }
-    return s.state() == State.RECOVERING
+    return s.status().state() == State.RECOVERING
         ? Optional.of(
             CommonFindings.notConnected(
-                s.current().lastLoss(), s.current().refusal(), s.current().reopened()))
+                s.status().lastLoss(), s.status().refusal(), s.status().reopened()))
         : Optional.empty();
   }
 
   private static Optional<Finding> connectionBlocked(PublisherSnapshot s) {
-    if (s.state() != State.BLOCKED) {
+    if (s.status().state() != State.BLOCKED) {
       return Optional.empty();
     }
-    Current current = s.current();
+    PublisherStatus status = s.status();
     return Optional.of(
         new Finding(
             "connection-blocked",
             "the broker has blocked the connection for "
                 + time(s.since().blocked())
                 + ": "
-                + current.blockedReason(),
+                + status.flowReason(),
             List.of(
-                "waiting to be sent: " + current.queued() + ", unconfirmed: " + current.inFlight()),
+                "waiting to be sent: " + status.queued() + ", unconfirmed: " + status.inFlight()),
             "free the memory or disk space that the broker lacks; publishing then continues by"
                 + " itself"));
   }
 
   /** Returns whether the oldest message is unconfirmed, although many later ones are confirmed. */
   private static boolean isOneConfirmMissing(PublisherSnapshot s) {
-    Current current = s.current();
-    return s.state() == State.OPEN
-        && current.inFlight() > 0
-        && current.confirmedAfterOldest() >= 3L * current.inFlight()
-        && isLate(s, current.oldest());
+    PublisherStatus status = s.status();
+    return s.status().state() == State.OPEN
+        && status.inFlight() > 0
+        && status.confirmedAfterOldest() >= 3L * status.inFlight()
+        && isLate(s, status.oldestInFlight());
   }
 
   private static Optional<Finding> oneConfirmMissing(PublisherSnapshot s) {
     if (!isOneConfirmMissing(s)) {
       return Optional.empty();
     }
-    Current current = s.current();
+    PublisherStatus status = s.status();
     return Optional.of(
         new Finding(
             "one-confirm-missing",
             "one message has been unconfirmed for "
-                + time(current.oldest())
+                + time(status.oldestInFlight())
                 + ", while later ones are confirmed",
             List.of(
-                current.confirmedAfterOldest()
+                status.confirmedAfterOldest()
                     + " later messages are confirmed; at most "
-                    + current.span()
+                    + status.span()
                     + " may be sent after an unconfirmed message",
-                current.inFlight()
-                    + " are unconfirmed and "
-                    + current.queued()
-                    + " wait to be sent",
+                status.inFlight() + " are unconfirmed and " + status.queued() + " wait to be sent",
                 "confirms usually take " + time(s.confirmSinceStart().p99()) + " (p99)"),
             "look at the queue or partition that this message went to"));
   }
 
   private static Optional<Finding> brokerSilent(PublisherSnapshot s) {
-    Current current = s.current();
-    if (s.state() != State.OPEN
-        || current.inFlight() == 0
+    PublisherStatus status = s.status();
+    if (s.status().state() != State.OPEN
+        || status.inFlight() == 0
         || isOneConfirmMissing(s)
-        || !isLate(s, current.oldest())
+        || !isLate(s, status.oldestInFlight())
         || !isLate(s, s.since().answered())) {
       return Optional.empty();
     }
@@ -165,9 +161,12 @@ final class PublisherRules {
                 + time(s.since().answered())
                 + ", although the connection is open",
             List.of(
-                "unconfirmed: " + current.inFlight() + ", the oldest for " + time(current.oldest()),
+                "unconfirmed: "
+                    + status.inFlight()
+                    + ", the oldest for "
+                    + time(status.oldestInFlight()),
                 "confirms usually take " + timeOrUnknown(s.confirmSinceStart().p99()) + " (p99)",
-                current.queued() + " messages wait to be sent"),
+                status.queued() + " messages wait to be sent"),
             "look at the log and the load of the broker, and at the network"));
   }
 
@@ -176,13 +175,13 @@ final class PublisherRules {
   }
 
   private static Optional<Finding> publishingThrottled(PublisherSnapshot s, boolean ifSuspected) {
-    Current current = s.current();
+    PublisherStatus status = s.status();
     OptionalLong reported = s.view() == null ? OptionalLong.empty() : s.view().publishThrottled();
-    boolean hasMessages = current.inFlight() > 0 || current.queued() > 0;
+    boolean hasMessages = status.inFlight() > 0 || status.queued() > 0;
     boolean confirmed =
         (reported.orElse(0) > 0 && hasMessages) || s.throttle().level() == Throttle.Level.CONFIRMED;
     boolean uncertain = !confirmed && !s.throttle().isLikely();
-    if (s.state() != State.OPEN || (uncertain && !ifSuspected)) {
+    if (s.status().state() != State.OPEN || (uncertain && !ifSuspected)) {
       return Optional.empty();
     }
     String evidence =
@@ -198,16 +197,16 @@ final class PublisherRules {
                 + evidence,
             List.of(
                 rate(perSecond(s)) + " messages are confirmed per second",
-                current.queued() + " wait to be sent, " + current.inFlight() + " are unconfirmed"),
+                status.queued() + " wait to be sent, " + status.inFlight() + " are unconfirmed"),
             "set a rateLimit below the limit of the broker, or ask for a higher limit"));
   }
 
   private static Optional<Finding> inFlightLimitLow(PublisherSnapshot s) {
-    Current current = s.current();
+    PublisherStatus status = s.status();
     Recent recent = s.recent();
-    if (s.state() != State.OPEN
-        || current.window() < current.maxWindow()
-        || current.queued() == 0
+    if (s.status().state() != State.OPEN
+        || status.window() < s.maxWindow()
+        || status.queued() == 0
         || !s.hasLasted(s.since().windowNotFull(), MIN_WAIT)
         || recent.confirm().count() < MIN_CONFIRMS
         || recent.confirm().p50().compareTo(s.confirmSinceStart().min().multipliedBy(2)) > 0
@@ -218,7 +217,7 @@ final class PublisherRules {
         new Finding(
             "in-flight-limit-low",
             "maxInFlight of "
-                + current.window()
+                + status.window()
                 + " has limited publishing to "
                 + rate(perSecond(s))
                 + " messages per second for "
@@ -229,7 +228,7 @@ final class PublisherRules {
                     + " (median) and at least "
                     + time(s.confirmSinceStart().min())
                     + ", so the broker is not the limit",
-                current.queued() + " messages wait to be sent"),
+                status.queued() + " messages wait to be sent"),
             "raise maxInFlight"));
   }
 

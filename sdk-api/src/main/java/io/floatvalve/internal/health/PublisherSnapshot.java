@@ -1,6 +1,5 @@
 package io.floatvalve.internal.health;
 
-import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -9,6 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param displayName the name for health reports, such as {@code publisher 'orders'}
  * @param broker the broker's product name and address
+ * @param maxWindow the largest limit on unconfirmed messages
  * @param confirmSinceStart how long confirms took since the publisher was opened
  * @param longestPause the longest pause of this process in the last seconds, such as a garbage
  *     collection; zero if there was none
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 public record PublisherSnapshot(
     String displayName,
     String broker,
-    State state,
-    Current current,
+    PublisherStatus status,
+    int maxWindow,
     Since since,
     Recent recent,
     Timing confirmSinceStart,
@@ -28,51 +28,6 @@ public record PublisherSnapshot(
     Throttle throttle,
     @Nullable Peaks peaks,
     @Nullable BrokerStatistics view) {
-
-  public enum State {
-    OPEN,
-    /** The broker has blocked the connection. */
-    BLOCKED,
-    /** The publisher has no connection or channel, and tries to open one. */
-    RECOVERING,
-    /** The publisher is closing or closed. */
-    ENDING
-  }
-
-  /**
-   * The current state of the channel and its messages.
-   *
-   * @param queued messages that wait to be sent
-   * @param maxQueued how many may wait
-   * @param waiters callers that are blocked because the send queue is full
-   * @param inFlight unconfirmed messages
-   * @param window the current limit on {@code inFlight}
-   * @param maxWindow the largest value of {@code window}
-   * @param confirmedAfterOldest confirmed messages that were sent after the oldest unconfirmed one
-   * @param span the largest allowed value of {@code confirmedAfterOldest + inFlight}
-   * @param oldest the time since the oldest unconfirmed message was sent; zero if there is none
-   * @param blockedReason the broker's reason for blocking the connection, or empty
-   * @param generation the number of the channel
-   * @param reopened how often the channel was replaced
-   * @param lastLoss why the last channel was lost, or empty
-   * @param refusal the kind of error at the last attempt to open a channel, or null if there was
-   *     none
-   */
-  public record Current(
-      long queued,
-      int maxQueued,
-      int waiters,
-      int inFlight,
-      int window,
-      int maxWindow,
-      long confirmedAfterOldest,
-      long span,
-      Duration oldest,
-      String blockedReason,
-      long generation,
-      long reopened,
-      String lastLoss,
-      BrokerException.@Nullable Kind refusal) {}
 
   /**
    * The time since the last occurrence of an event. If the event never occurred, the time since the

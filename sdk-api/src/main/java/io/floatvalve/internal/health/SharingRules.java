@@ -70,7 +70,7 @@ final class SharingRules {
                 batchTooLarge
                     ? "the other consumer received a batch that was larger than its prefetch"
                     : "the prefetch of this consumer allows "
-                        + s.current().unusedPrefetch()
+                        + s.status().unusedPrefetch()
                         + " more messages"),
             batchTooLarge
                 ? "publish smaller batches, because the broker sends each batch to a single"
@@ -100,7 +100,7 @@ final class SharingRules {
                 + " consumers without keeping the order",
             List.of(
                 "this consumer received "
-                    + count(s.recent().polled(), "message")
+                    + count(s.recently(ConsumerStatus::polled), "message")
                     + " in the last seconds"),
             "let the broker deliver to one consumer at a time (Pulsar: Key_Shared or Failover;"
                 + " RabbitMQ: single active consumer)"));

@@ -5,9 +5,9 @@ import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.LastSeconds;
 import io.floatvalve.internal.health.Peaks;
 import io.floatvalve.internal.health.PublisherSnapshot;
-import io.floatvalve.internal.health.PublisherSnapshot.Current;
 import io.floatvalve.internal.health.PublisherSnapshot.Recent;
 import io.floatvalve.internal.health.PublisherSnapshot.Since;
+import io.floatvalve.internal.health.PublisherStatus;
 import io.floatvalve.internal.health.StallDetector;
 import io.floatvalve.internal.health.Throttle;
 import io.floatvalve.internal.health.Timing;
@@ -103,7 +103,7 @@ final class PublishWatch {
       PublisherStatus status,
       String displayName,
       String broker,
-      Current current,
+      int maxWindow,
       long longestPause,
       Throttle throttle,
       @Nullable Peaks peaks,
@@ -117,13 +117,8 @@ final class PublishWatch {
     return new PublisherSnapshot(
         displayName,
         broker,
-        switch (status.state()) {
-          case RECOVERING -> PublisherSnapshot.State.RECOVERING;
-          case OPEN -> PublisherSnapshot.State.OPEN;
-          case BLOCKED -> PublisherSnapshot.State.BLOCKED;
-          case CLOSING, CLOSED -> PublisherSnapshot.State.ENDING;
-        },
-        current,
+        status,
+        maxWindow,
         new Since(
             sinceNanos(now, status.connectedNanos()),
             sinceNanos(now, answeredNanos),

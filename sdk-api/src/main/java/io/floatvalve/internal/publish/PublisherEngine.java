@@ -6,6 +6,7 @@ import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.internal.health.Explanation;
+import io.floatvalve.internal.health.PublisherStatus;
 import io.floatvalve.internal.health.RateWatch;
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.latency.LatencySnapshot;

@@ -5,7 +5,7 @@ import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.health.Peaks;
-import io.floatvalve.internal.health.PublisherSnapshot.Current;
+import io.floatvalve.internal.health.PublisherStatus;
 import io.floatvalve.internal.health.RateWatch;
 import io.floatvalve.internal.health.Throttle;
 import io.floatvalve.internal.rate.Usage;
@@ -137,30 +137,12 @@ final class PublisherReport {
                 status,
                 engine.toString(),
                 publishers.broker().describe(),
-                current(status),
+                settings.maxInFlight(),
                 publishers.longestPause(now),
                 throttle,
                 peaks,
                 view));
     return outage.map(explanation::withCause).orElse(explanation);
-  }
-
-  private Current current(PublisherStatus status) {
-    return new Current(
-        status.queued(),
-        Admission.MAX_QUEUED,
-        status.waiters(),
-        status.inFlight(),
-        status.window(),
-        settings.maxInFlight(),
-        status.confirmedAfterOldest(),
-        status.span(),
-        status.oldestInFlight(),
-        status.flowReason(),
-        status.generation(),
-        status.reopened(),
-        status.lastLoss(),
-        status.refusal());
   }
 
   /** Returns the recent message rates, to compare them with the rate limits. */

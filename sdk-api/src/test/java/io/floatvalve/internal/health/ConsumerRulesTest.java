@@ -476,7 +476,7 @@ final class ConsumerRulesTest {
         situation(
             "the connection is lost",
             consumer -> {
-              consumer.state = ConsumerSnapshot.State.RECOVERING;
+              consumer.state = ConsumerStatus.State.RECOVERING;
               consumer.prefetch = 0;
               consumer.unusedPrefetch = 0;
               consumer.arrived = TEN_SECONDS;
@@ -536,7 +536,7 @@ final class ConsumerRulesTest {
             "the consumer is paused",
             consumer -> {
               consumer.idle(TEN_SECONDS);
-              consumer.state = ConsumerSnapshot.State.PAUSED;
+              consumer.state = ConsumerStatus.State.PAUSED;
               consumer.waiting = 64;
               consumer.unusedPrefetch = 0;
               consumer.queueEmpty = TEN_SECONDS;
@@ -545,7 +545,7 @@ final class ConsumerRulesTest {
             "the consumer is closing",
             consumer -> {
               consumer.overloaded(TEN_SECONDS);
-              consumer.state = ConsumerSnapshot.State.ENDING;
+              consumer.state = ConsumerStatus.State.DRAINING;
             }));
   }
 
@@ -655,9 +655,9 @@ final class ConsumerRulesTest {
     ConsumerSnapshotBuilder begun = new ConsumerSnapshotBuilder().idle(millis(100));
     begun.inHandlers = 3;
     ConsumerSnapshotBuilder paused = new ConsumerSnapshotBuilder();
-    paused.state = ConsumerSnapshot.State.PAUSED;
+    paused.state = ConsumerStatus.State.PAUSED;
     ConsumerSnapshotBuilder lost = new ConsumerSnapshotBuilder();
-    lost.state = ConsumerSnapshot.State.RECOVERING;
+    lost.state = ConsumerStatus.State.RECOVERING;
 
     assertThat(new ConsumerSnapshotBuilder().explain().state())
         .isEqualTo(Explanation.State.FLOWING);
@@ -710,7 +710,7 @@ final class ConsumerRulesTest {
   @Test
   void adviceForALostConnection_dependsOnTheBrokersError() {
     ConsumerSnapshotBuilder consumer = new ConsumerSnapshotBuilder();
-    consumer.state = ConsumerSnapshot.State.RECOVERING;
+    consumer.state = ConsumerStatus.State.RECOVERING;
     consumer.lastLoss = "404 NOT_FOUND - no queue 'orders'";
     assertThat(consumer.explain().findings().get(0).remedy()).contains("address");
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConsumerSnapshotBuilder {
   private String note = "";
-  ConsumerSnapshot.State state = ConsumerSnapshot.State.RUNNING;
+  ConsumerStatus.State state = ConsumerStatus.State.RUNNING;
   int maxHandlers = 16;
   boolean pulls;
   long maxBytes = 32L << 20;
@@ -99,34 +99,14 @@ final class ConsumerSnapshotBuilder {
     return new ConsumerSnapshot(
         "orders as 'g'",
         "a broker at localhost",
-        state,
         new ConsumerSnapshot.Limits(maxHandlers, pulls, maxBytes, ordering, handlerWarning, note),
-        new ConsumerSnapshot.Current(
-            prefetch,
-            unusedPrefetch,
-            waiting,
-            bufferedBytes,
-            waitingInEngine,
-            inHandlers,
-            copying,
-            unsettledBytes,
-            partlyAcked,
-            reopened,
-            lastLoss,
-            refusal,
-            refusesPolls),
+        status(1),
+        status(0),
         new ConsumerSnapshot.Since(opened, polled, arrived, settled, queueEmpty),
         new ConsumerSnapshot.Recent(
             length,
             messages,
-            messages,
-            messages,
-            redelivered,
-            retried,
-            rejected,
-            copiesFailed,
             broken,
-            busyShare,
             handling,
             latestHandling,
             timing(messages, 1),
@@ -140,6 +120,45 @@ final class ConsumerSnapshotBuilder {
         throttle,
         peaks,
         view == null ? null : view.build());
+  }
+
+  /** Returns the status after so many periods of {@code length}. */
+  private ConsumerStatus status(int periods) {
+    long nanos = periods * length.toNanos();
+    return new ConsumerStatus(
+        nanos,
+        state,
+        /* generation= */ 1,
+        prefetch,
+        unusedPrefetch,
+        waiting,
+        bufferedBytes,
+        waitingInEngine,
+        inHandlers,
+        maxHandlers,
+        copying,
+        unsettledBytes,
+        Duration.ZERO,
+        periods * messages,
+        periods * redelivered,
+        /* acknowledged= */ 0,
+        periods * retried,
+        /* retriedLocally= */ 0,
+        periods * rejected,
+        /* discarded= */ 0,
+        /* requeued= */ 0,
+        /* channelLost= */ 0,
+        periods * copiesFailed,
+        partlyAcked,
+        periods * broken,
+        reopened,
+        lastLoss,
+        refusal,
+        /* delayed= */ 0,
+        periods * messages,
+        periods * redelivered,
+        Math.round(busyShare * nanos * maxHandlers),
+        refusesPolls);
   }
 
   Explanation explain() {

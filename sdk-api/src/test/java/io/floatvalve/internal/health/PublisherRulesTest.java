@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -27,7 +28,7 @@ final class PublisherRulesTest {
    * load.
    */
   private static final class PublisherSnapshotBuilder {
-    PublisherSnapshot.State state = PublisherSnapshot.State.OPEN;
+    PublisherStatus.State state = PublisherStatus.State.OPEN;
     long queued;
     int inFlight = 40;
     int window = 100;
@@ -73,22 +74,36 @@ final class PublisherRulesTest {
       return new PublisherSnapshot(
           "publisher to orders",
           "a broker at localhost",
-          state,
-          new PublisherSnapshot.Current(
+          new PublisherStatus(
+              /* nanos= */ 0,
+              state,
+              PublisherStatus.Flow.UNKNOWN,
+              blockedReason,
+              /* generation= */ 3,
               queued,
-              1_000,
-              0,
+              /* queuedBytes= */ 0,
               inFlight,
+              /* inFlightBytes= */ 0,
               window,
-              maxWindow,
+              oldest,
+              Map.of(),
+              Map.of(),
+              0,
+              0,
+              0,
+              0,
+              0,
+              0,
+              /* reopened= */ 0,
+              "",
+              null,
+              /* waiters= */ 0,
               laterConfirms,
               maxSpan,
-              oldest,
-              blockedReason,
-              3,
+              /* windowFull= */ false,
               0,
-              "",
-              null),
+              0),
+          maxWindow,
           new PublisherSnapshot.Since(Duration.ofMinutes(5), answered, blocked, windowNotFull),
           new PublisherSnapshot.Recent(
               TWO_SECONDS, recentConfirms, refused, 0, 0, confirm, timing(recentConfirms, 1)),
@@ -160,7 +175,7 @@ final class PublisherRulesTest {
             "the connection is blocked",
             publisher -> {
               publisher.simulateMissingConfirms(TEN_SECONDS);
-              publisher.state = PublisherSnapshot.State.BLOCKED;
+              publisher.state = PublisherStatus.State.BLOCKED;
               publisher.blockedReason = "low on memory";
               publisher.blocked = TEN_SECONDS;
             },
@@ -168,7 +183,7 @@ final class PublisherRulesTest {
         situation(
             "the connection is lost",
             publisher -> {
-              publisher.state = PublisherSnapshot.State.RECOVERING;
+              publisher.state = PublisherStatus.State.RECOVERING;
               publisher.inFlight = 0;
             },
             "not-connected"),
@@ -251,7 +266,7 @@ final class PublisherRulesTest {
             "the publisher is closing",
             publisher -> {
               publisher.simulateMissingConfirms(TEN_SECONDS);
-              publisher.state = PublisherSnapshot.State.ENDING;
+              publisher.state = PublisherStatus.State.CLOSING;
             }));
   }
 
@@ -309,7 +324,7 @@ final class PublisherRulesTest {
   @Test
   void blockedConnection_isReportedWithReasonAndTime() {
     PublisherSnapshotBuilder builder = new PublisherSnapshotBuilder();
-    builder.state = PublisherSnapshot.State.BLOCKED;
+    builder.state = PublisherStatus.State.BLOCKED;
     builder.blockedReason = "low on memory";
     builder.blocked = Duration.ofMillis(3_200);
 

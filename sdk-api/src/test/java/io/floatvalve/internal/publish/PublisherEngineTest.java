@@ -15,6 +15,7 @@ import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.PublishOutcome.Unconfirmed;
 import io.floatvalve.PublishOutcome.Unknown;
+import io.floatvalve.internal.health.PublisherStatus;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.StartupWait;

@@ -7,6 +7,7 @@ import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.Seeds;
+import io.floatvalve.internal.health.PublisherStatus;
 import io.floatvalve.internal.spi.PublishLink;
 import java.time.Duration;
 import java.util.ArrayList;

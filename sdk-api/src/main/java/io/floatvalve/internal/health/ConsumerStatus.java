@@ -1,4 +1,4 @@
-package io.floatvalve.internal.consume;
+package io.floatvalve.internal.health;
 
 import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
@@ -86,6 +86,23 @@ public record ConsumerStatus(
   /** Returns how often another attempt was scheduled for a failed message. */
   public long allRetries() {
     return retried + retriedLocally;
+  }
+
+  /** Returns how many messages wait for a handler or for their next attempt. */
+  int allWaiting() {
+    return waiting + delayed;
+  }
+
+  /**
+   * Returns how many polled messages wait for their retry, or for an earlier one with their key.
+   */
+  int allWaitingInEngine() {
+    return waitingInEngine + delayed;
+  }
+
+  /** Returns how many failed messages are being published as a retry or dead letter. */
+  int copying() {
+    return inFailureHandling - delayed;
   }
 
   public enum State {

@@ -1,4 +1,4 @@
-package io.floatvalve.internal.publish;
+package io.floatvalve.internal.health;
 
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.PublishOutcome.Reason;
@@ -71,7 +71,7 @@ public record PublisherStatus(
     long connectedNanos,
     long blockedNanos) {
 
-  long count(Kind kind) {
+  public long count(Kind kind) {
     return outcomes.getOrDefault(kind, 0L);
   }
 
@@ -79,7 +79,7 @@ public record PublisherStatus(
    * Returns how many messages the broker has confirmed, nacked or returned, also after the publish
    * timeout.
    */
-  long answers() {
+  public long answers() {
     return count(Kind.CONFIRMED)
         + count(Kind.RETURNED)
         + count(Kind.NACKED)
@@ -88,7 +88,7 @@ public record PublisherStatus(
   }
 
   /** Returns whether messages are queued or unconfirmed, and the publisher is not closing. */
-  boolean hasWork() {
+  public boolean hasWork() {
     return state != State.CLOSING && state != State.CLOSED && queued + inFlight > 0;
   }
 
