@@ -5,11 +5,9 @@ import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
 import io.floatvalve.internal.health.ConsumerStatus;
-import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.rate.RateLimits;
-import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink.Observation;
@@ -79,7 +77,6 @@ final class ConsumerEngine {
 
   private final Consumer<Event> events;
   private final Consumer<ConsumerEngine> onClosed;
-  private final Broker broker;
   private final ConsumerSettings settings;
   private final int maxInHandlers;
   private final boolean pulls;
@@ -93,7 +90,7 @@ final class ConsumerEngine {
   private final DeliverySettler settler;
   private final FailureHandler failures;
   private final ConsumerStatistics statistics;
-  private final ConsumerWatch watch;
+  private final ConsumerReport report;
   private final IdleHandlers idleHandlers;
   private final SlowHandlers slowHandlers;
   private final ChannelRecovery recovery;
@@ -114,7 +111,6 @@ final class ConsumerEngine {
     long now = System.nanoTime();
     this.events = events;
     this.onClosed = onClosed;
-    this.broker = broker;
     this.settings = settings;
     this.maxInHandlers = settings.maxInHandlers();
     this.pulls = pulls;
@@ -127,9 +123,9 @@ final class ConsumerEngine {
     this.settler = new DeliverySettler(this, unsettled, keys);
     this.failures = new FailureHandler(this, settings, timer);
     this.statistics = new ConsumerStatistics(this, settings, now);
-    this.watch = new ConsumerWatch(this, settings, timer, statistics, now);
     this.idleHandlers = new IdleHandlers(settings, selector, keys);
-    this.slowHandlers = new SlowHandlers(this, settings.timeouts().handlerWarning());
+    this.slowHandlers = new SlowHandlers(lock, unsettled, settings.timeouts().handlerWarning());
+    this.report = new ConsumerReport(this, broker, timer, slowHandlers, now);
     this.recovery = new ChannelRecovery(this, broker, settings, timer, recoveryThreads, startup);
     this.closer = new ConsumerCloser(this, unsettled);
   }
@@ -422,11 +418,11 @@ final class ConsumerEngine {
     }
     active = false;
     idleTicks = 0;
-    slowHandlers.reportSlowHandlers(now);
+    slowHandlers.warnings(now).forEach(text -> report(Event.Type.HANDLER_SLOW, text, null));
     reportBackingOff(now);
     Observation observation = observe(channel);
     sampleIdleHandlers(now, current, observation);
-    watch.detectStall(now, channel, observation);
+    report.detectStall(now, channel, observation);
     if (channel != null && observation != null && current != null) {
       prefetch.adapt(now, channel, observation, current);
       if (observation.waiting() > 0) {
@@ -493,20 +489,12 @@ final class ConsumerEngine {
     return all;
   }
 
-  private static @Nullable Observation observe(@Nullable ConsumerChannel channel) {
+  static @Nullable Observation observe(@Nullable ConsumerChannel channel) {
     return channel == null || channel.isLost() ? null : channel.link().observe();
   }
 
-  ConsumerStatus status() {
-    ConsumerChannel channel = channel();
-    return statistics.status(channel, observe(channel));
-  }
-
-  Explanation explain() {
-    ConsumerChannel channel = channel();
-    Observation observation = observe(channel);
-    return Explanation.of(
-        watch.snapshot(System.nanoTime(), broker.describe(), channel, observation));
+  ConsumerReport reader() {
+    return report;
   }
 
   LatencySnapshot latency() {
@@ -518,9 +506,5 @@ final class ConsumerEngine {
       lock.unlock();
     }
     return recorded.snapshot();
-  }
-
-  Usage usage() {
-    return statistics.usage();
   }
 }

@@ -5,10 +5,7 @@ import static io.floatvalve.internal.consume.ConsumerCloser.timeLeft;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Event;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
-import io.floatvalve.internal.health.ConsumerStatus;
 import io.floatvalve.internal.health.Explanation;
-import io.floatvalve.internal.latency.LatencySnapshot;
-import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.StartupWait;
@@ -74,32 +71,10 @@ public final class Consumers {
     onClose = closed;
   }
 
-  private record Reader(ConsumerEngine engine) implements ConsumerReader {
-    @Override
-    public String name() {
-      return engine.settings().name();
-    }
-
-    @Override
-    public ConsumerStatus status() {
-      return engine.status();
-    }
-
-    @Override
-    public Usage usage() {
-      return engine.usage();
-    }
-
-    @Override
-    public LatencySnapshot latency() {
-      return engine.latency();
-    }
-  }
-
   /** Describes the state and the problems of each consumer. */
   public List<Explanation> explain() {
     List<Explanation> all = new ArrayList<>();
-    consumers.forEach(each -> all.add(each.explain()));
+    consumers.forEach(each -> all.add(each.reader().explain()));
     return all;
   }
 
@@ -126,7 +101,7 @@ public final class Consumers {
         new ConsumerEngine(
             events, this::unregister, broker, settings, pulls, timer, recoveryThreads, startup);
     engine.open();
-    onOpen.accept(new Reader(engine));
+    onOpen.accept(engine.reader());
     consumers.add(engine);
     if (closed) {
       engine.closer().closeWithin(settings.timeouts().consumerClose());
@@ -156,7 +131,7 @@ public final class Consumers {
   }
 
   private void unregister(ConsumerEngine engine) {
-    onClose.accept(new Reader(engine));
+    onClose.accept(engine.reader());
     consumers.remove(engine);
   }
 

@@ -1,41 +1,74 @@
 package io.floatvalve.internal.consume;
 
-import io.floatvalve.Event;
+import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
+import io.floatvalve.internal.health.ConsumerSnapshot.Overdue;
 import io.floatvalve.internal.health.TextFormat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
 
-/** Reports handlers that have been running for longer than {@code handlerWarning}. */
+/** Finds handlers that have been running for too long. */
 final class SlowHandlers {
-  private final ConsumerEngine engine;
+  private final ReentrantLock lock;
+  private final UnsettledDeliveries unsettled;
   private final long warningNanos;
   private long checkedNanos = System.nanoTime();
 
-  SlowHandlers(ConsumerEngine engine, Duration handlerWarning) {
-    this.engine = engine;
+  SlowHandlers(ReentrantLock lock, UnsettledDeliveries unsettled, Duration handlerWarning) {
+    this.lock = lock;
+    this.unsettled = unsettled;
     this.warningNanos = handlerWarning.toNanos();
   }
 
   /**
-   * Reports each slow handler once, and again whenever its running time has doubled. Called by the
-   * timer.
+   * Describes each slow handler once, and again whenever its running time has doubled. Called by
+   * the timer.
    */
-  void reportSlowHandlers(long now) {
+  List<String> warnings(long now) {
     List<String> slow = new ArrayList<>(0);
-    engine.lock.lock();
+    lock.lock();
     try {
-      for (InboundDelivery d = engine.unsettled().oldest(); d != null; d = d.next()) {
+      for (InboundDelivery d = unsettled.oldest(); d != null; d = d.next()) {
         long age = now - d.startedNanos();
         if (d.inHandler() && warningStep(age) > warningStep(checkedNanos - d.startedNanos())) {
           slow.add(describe(d, age));
         }
       }
     } finally {
-      engine.lock.unlock();
+      lock.unlock();
     }
     checkedNanos = now;
-    slow.forEach(text -> engine.report(Event.Type.HANDLER_SLOW, text, null));
+    return slow;
+  }
+
+  /**
+   * Returns how many messages have been in a handler for longer than the limit, and the oldest of
+   * them.
+   */
+  Overdue overdue(long now, Duration limit) {
+    assert lock.isHeldByCurrentThread();
+    int count = 0;
+    InboundDelivery oldest = null;
+    for (InboundDelivery d = unsettled.oldest(); d != null; d = d.next()) {
+      if (d.stage() == Stage.HANDLING && now - d.startedNanos() >= limit.toNanos()) {
+        count++;
+        if (oldest == null) {
+          oldest = d;
+        }
+      }
+    }
+    if (oldest == null) {
+      return Overdue.NONE;
+    }
+    Thread thread = oldest.thread();
+    return new Overdue(
+        count,
+        limit,
+        oldest.received.describe(),
+        oldest.key == null ? "" : oldest.key.name(),
+        Duration.ofNanos(now - oldest.startedNanos()),
+        thread == null ? "" : thread.getName());
   }
 
   private long warningStep(long age) {

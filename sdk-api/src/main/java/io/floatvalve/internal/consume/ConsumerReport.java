@@ -1,0 +1,195 @@
+package io.floatvalve.internal.consume;
+
+import io.floatvalve.Event;
+import io.floatvalve.internal.health.ConsumerSnapshot;
+import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
+import io.floatvalve.internal.health.ConsumerSnapshot.Limits;
+import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
+import io.floatvalve.internal.health.ConsumerSnapshot.Overdue;
+import io.floatvalve.internal.health.ConsumerStatus;
+import io.floatvalve.internal.health.Explanation;
+import io.floatvalve.internal.health.Peaks;
+import io.floatvalve.internal.health.TextFormat;
+import io.floatvalve.internal.health.Throttle;
+import io.floatvalve.internal.health.Timing;
+import io.floatvalve.internal.latency.LatencySnapshot;
+import io.floatvalve.internal.rate.Usage;
+import io.floatvalve.internal.spi.Broker;
+import io.floatvalve.internal.spi.ReceiveLink.Observation;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the state and the counters of a consumer, for metrics and health checks. The lock of this
+ * object guards the watch. To prevent deadlocks, no thread takes it while it holds the engine's
+ * lock.
+ */
+final class ConsumerReport implements ConsumerReader {
+  private final ConsumerEngine engine;
+  private final ConsumerSettings settings;
+  private final Broker broker;
+  private final ConsumerTimer timer;
+  private final ConsumerStatistics statistics;
+  private final SlowHandlers slowHandlers;
+  private final ConsumerWatch watch;
+
+  ConsumerReport(
+      ConsumerEngine engine,
+      Broker broker,
+      ConsumerTimer timer,
+      SlowHandlers slowHandlers,
+      long now) {
+    this.engine = engine;
+    this.settings = engine.settings();
+    this.broker = broker;
+    this.timer = timer;
+    this.statistics = engine.statistics();
+    this.slowHandlers = slowHandlers;
+    this.watch = new ConsumerWatch(statistics.status(null, null), now);
+  }
+
+  @Override
+  public String name() {
+    return settings.name();
+  }
+
+  @Override
+  public ConsumerStatus status() {
+    ConsumerChannel channel = engine.channel();
+    return statistics.status(channel, ConsumerEngine.observe(channel));
+  }
+
+  @Override
+  public Usage usage() {
+    return statistics.usage();
+  }
+
+  @Override
+  public LatencySnapshot latency() {
+    return engine.latency();
+  }
+
+  Explanation explain() {
+    ConsumerChannel channel = engine.channel();
+    Observation observation = ConsumerEngine.observe(channel);
+    return Explanation.of(snapshot(System.nanoTime(), channel, observation));
+  }
+
+  /**
+   * Reads the counters, and reports an event if messages wait but none is processed. Called by the
+   * timer: 20 times a second while messages arrive, otherwise once a second.
+   */
+  void detectStall(long now, @Nullable ConsumerChannel channel, @Nullable Observation observation) {
+    Duration stalled = sample(now, channel, observation);
+    if (!stalled.isZero()) {
+      Explanation explanation = explain(); // check again: a handler may have finished
+      if (explanation.state() == Explanation.State.STALLED) {
+        engine.report(
+            Event.Type.STALLED,
+            "no message was processed for " + TextFormat.time(stalled) + "\n" + explanation.text(),
+            null);
+      } else {
+        reportStallLater();
+      }
+    }
+  }
+
+  private synchronized void reportStallLater() {
+    watch.stall().reportLater();
+  }
+
+  private synchronized Duration sample(
+      long now, @Nullable ConsumerChannel channel, @Nullable Observation observation) {
+    engine.lock.lock();
+    try {
+      var unused = readStatus(now, channel, observation);
+      ConsumerLatency latency = engine.latencyRecorderOrNull();
+      if (latency != null) {
+        latency.measureClockDifference();
+      }
+    } finally {
+      engine.lock.unlock();
+    }
+    watch.sample(now, this::recentLatencies);
+    return watch
+        .stall()
+        .durationToReport(
+            now, settings.timeouts().stallWarning().toNanos(), timer.longestPause(now));
+  }
+
+  private LatencySnapshot recentLatencies() {
+    ConsumerLatency recorded;
+    engine.lock.lock();
+    try {
+      recorded = engine.latencyRecorderOrNull();
+    } finally {
+      engine.lock.unlock();
+    }
+    return recorded == null ? LatencySnapshot.empty() : recorded.snapshot();
+  }
+
+  /** Reads the counters, and records when they last changed. */
+  private ConsumerStatus readStatus(
+      long now, @Nullable ConsumerChannel channel, @Nullable Observation observation) {
+    assert engine.lock.isHeldByCurrentThread();
+    ConsumerStatus status = statistics.status(channel, observation);
+    boolean connected = channel != null && channel.isConnected();
+    watch.update(
+        now, status, connected, observation, engine.prefetch().foundNoMessageSinceLastCall());
+    return status;
+  }
+
+  private synchronized ConsumerSnapshot snapshot(
+      long now, @Nullable ConsumerChannel channel, @Nullable Observation observation) {
+    LatencySnapshot all = recentLatencies();
+    Timing allHandling = Timing.of(all, "started-handled");
+    ConsumerEngine.Receiver receiver = engine.receiver();
+    boolean pulls = receiver == null || engine.isPullConsumer();
+    var limits =
+        new Limits(
+            engine.maxInHandlers(),
+            pulls,
+            settings.memoryLimit(),
+            settings.ordering(),
+            settings.timeouts().handlerWarning(),
+            observation == null || channel == null ? "" : channel.link().traits().note());
+    String consumerName = observation == null || channel == null ? "" : channel.link().name();
+    ConsumerStatus status;
+    Throttle throttle;
+    Peaks peaks;
+    Failing failing;
+    Overdue overdue;
+    engine.lock.lock();
+    try {
+      status = readStatus(now, channel, observation);
+      throttle = statistics.rates().throttle(now);
+      peaks = statistics.rates().peaks(now);
+      failing = statistics.failing(now);
+      overdue =
+          slowHandlers.overdue(
+              now, ConsumerSnapshot.overdueLimit(allHandling, limits.handlerWarning()));
+    } finally {
+      engine.lock.unlock();
+    }
+    return new ConsumerSnapshot(
+        engine.name(),
+        broker.describe(),
+        limits,
+        status,
+        watch.earlierStatus(now),
+        watch.since(now),
+        watch.recent(now, all),
+        watch.earlierHandling(now),
+        overdue,
+        failing,
+        engine.reportedFindings(now),
+        receiver == null ? NotStarted.NONE : receiver.notStarted(now),
+        Duration.ofNanos(timer.longestPause(now)),
+        throttle,
+        peaks,
+        timer
+            .statisticsReader()
+            .of(settings.addresses(), settings.group(), consumerName)
+            .orElse(null));
+  }
+}
