@@ -84,7 +84,12 @@ final class Ledger {
    * is counted only if the message is missing.
    */
   synchronized void excuse(int number, String reason) {
-    excuses.putIfAbsent(number, reason);
+    excuses.putIfAbsent(number, "excused (" + reason + ")");
+  }
+
+  /** Allows a message to be missing that a plain client would keep, because the manual says so. */
+  synchronized void knownLimit(int number, String name) {
+    excuses.putIfAbsent(number, "lost to a known limit (" + name + ")");
   }
 
   /** Counts something that has happened, for the report. */
@@ -109,8 +114,7 @@ final class Ledger {
   synchronized Map<String, Integer> counts() {
     Map<String, Integer> all = new TreeMap<>(counts);
     for (int number : missing()) {
-      String excuse = excuses.get(number);
-      all.merge(excuse == null ? "lost" : "excused (" + excuse + ")", 1, Integer::sum);
+      all.merge(excuses.getOrDefault(number, "lost"), 1, Integer::sum);
     }
     return all;
   }

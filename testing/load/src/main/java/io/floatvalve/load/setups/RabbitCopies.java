@@ -37,6 +37,16 @@ final class RabbitCopies {
     return stored;
   }
 
+  /** Returns when the first copy was sent, confirmed or not, or {@code Long.MAX_VALUE}. */
+  static long firstSentTo(String queue, List<AmqpTap.Event> frames) {
+    return frames.stream()
+        .filter(frame -> frame.is("basic.publish"))
+        .filter(frame -> queue.equals(frame.arguments().get("routing-key")))
+        .mapToLong(AmqpTap.Event::nanoTime)
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
   private void read(AmqpTap.Event frame) {
     boolean fromBroker = frame.direction() != FaultProxy.Direction.TO_BROKER;
     if (frame.is("basic.publish")) {

@@ -23,11 +23,51 @@ record RabbitDrop(int number, String queue, String reason, long nanos) {
   private static final Duration NOTICE = Duration.ofSeconds(1);
 
   /**
-   * Returns why a plain client would have lost the message too, or null if Floatvalve has lost it.
+   * What the episode has seen before the drop.
    *
    * @param ends how the deliveries of the message from this queue have ended
+   * @param firstCopyNanos when Floatvalve first published to the source, or {@code Long.MAX_VALUE}
+   * @param controlLostIt whether {@link RabbitControl} has lost this message for the same reason
    */
-  @Nullable String excuse(List<End> ends, RabbitSetup setup, Interruptions interruptions) {
+  record Evidence(List<End> ends, long firstCopyNanos, boolean controlLostIt) {}
+
+  /**
+   * Returns why a plain client would have lost the message too, or null if Floatvalve has lost it.
+   */
+  @Nullable String excuse(Evidence seen, RabbitSetup setup, Interruptions interruptions) {
+    if (followsOurCopy(seen)) {
+      return null;
+    }
+    String excuse = excuseByReason(seen.ends(), setup, interruptions);
+    boolean likeControl =
+        queue.equals(SOURCE) && seen.controlLostIt() && !seen.ends().contains(End.REQUEUED);
+    return excuse == null && likeControl ? "like the same message of a plain client" : excuse;
+  }
+
+  /**
+   * Returns whether the message was lost because the consumer subscribed again after a consumer
+   * timeout, under a delivery limit that it could not know. The manual names this limit.
+   */
+  boolean followsSubscribingAgain(Evidence seen, RabbitSetup setup) {
+    Integer limit = setup.deliveryLimit();
+    List<End> ends = seen.ends();
+    return reason.equals("delivery_limit")
+        && queue.equals(SOURCE)
+        && !setup.management()
+        && limit != null
+        && ends.size() > limit
+        && ends.subList(0, ends.size() - 1).contains(End.CONSUMER_TIMEOUT)
+        && !ends.contains(End.REQUEUED)
+        && !followsOurCopy(seen);
+  }
+
+  /** A plain client adds nothing to its source. A copy there can be dropped, or push others out. */
+  boolean followsOurCopy(Evidence seen) {
+    return queue.equals(SOURCE) && seen.firstCopyNanos() < nanos;
+  }
+
+  private @Nullable String excuseByReason(
+      List<End> ends, RabbitSetup setup, Interruptions interruptions) {
     return switch (reason) {
       case "delivery_limit" -> excuseRequeues(ends, setup.deliveryLimit(), interruptions);
       case "expired" ->

@@ -222,6 +222,7 @@ final class RabbitEpisode {
     RabbitDeliveries deliveries = new RabbitDeliveries(tap.events(), interruptions);
     Map<Integer, String> causes = new HashMap<>();
     Map<Integer, Long> retries = RabbitCopies.storedIn(RETRY, tap.events());
+    long firstCopy = RabbitCopies.firstSentTo(SOURCE, tap.events());
     // A message is lost with its last copy, so only the deliveries and the drop of that one count.
     Map<Integer, RabbitDrop> lastDrops = new HashMap<>();
     plain.drops().forEach(drop -> lastDrops.put(drop.number(), drop));
@@ -231,17 +232,15 @@ final class RabbitEpisode {
       List<RabbitDeliveries.End> ends =
           deliveries.ends(drop.queue(), drop.number(), since, drop.nanos());
       String what = drop.reason() + " in " + drop.queue();
-      String excuse = drop.excuse(ends, setup, interruptions);
-      if (excuse == null
-          && !ends.contains(RabbitDeliveries.End.REQUEUED)
-          && drop.queue().equals(SOURCE)
-          && plain.hasLostToo(drop)) {
-        excuse = "like the same message of a plain client";
-      }
-      if (excuse == null) {
-        causes.put(drop.number(), what + " after the deliveries " + ends);
-      } else {
+      RabbitDrop.Evidence seen = new RabbitDrop.Evidence(ends, firstCopy, plain.hasLostToo(drop));
+      String excuse = drop.excuse(seen, setup, interruptions);
+      if (excuse != null) {
         ledger.excuse(drop.number(), what + " " + excuse);
+      } else if (drop.followsSubscribingAgain(seen, setup)) {
+        ledger.knownLimit(drop.number(), "subscribing again after a consumer timeout");
+      } else {
+        String copy = drop.followsOurCopy(seen) ? "a copy to that queue and " : "";
+        causes.put(drop.number(), what + " after " + copy + "the deliveries " + ends);
       }
     }
     ledger.lost().stream()

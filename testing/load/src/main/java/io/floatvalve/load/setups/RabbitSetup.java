@@ -31,7 +31,11 @@ record RabbitSetup(
   static final String RETRY = "orders.retry";
   static final String DEAD = "orders.dead";
 
-  /** The queue to which the broker moves each message that it drops. No policy matches it. */
+  /**
+   * The queue to which the broker moves each message that it drops. No policy matches it. It is
+   * only a witness: a message in it counts as deleted, as it would be without a dead-letter
+   * exchange.
+   */
   static final String DROPPED = "dropped";
 
   enum Permissions {
@@ -63,8 +67,7 @@ record RabbitSetup(
             draw.maybe("permissions", 0.4, List.of(Permissions.values())), Permissions.ALL);
     boolean mayDeclare = permissions != Permissions.NO_CONFIGURE;
     Integer maxLength = draw.maybe("max-length", 0.25, List.of(10, 50));
-    String overflow =
-        maxLength == null ? null : draw.oneOf("overflow", List.of("drop-head", "reject-publish"));
+    String overflow = maxLength == null ? null : drawOverflow(draw);
     return new RabbitSetup(
         quorum,
         draw.chance("single active", 0.2),
@@ -79,6 +82,14 @@ record RabbitSetup(
         maxLength,
         overflow,
         draw.maybe("consumer-timeout", timeoutPolicy ? 0.3 : 0, List.of(2_000, 4_000)));
+  }
+
+  /**
+   * Without an overflow in the policy, the source drops its head, and the failure queues need not.
+   */
+  private static @Nullable String drawOverflow(Draw draw) {
+    String overflow = draw.oneOf("overflow", List.of("drop-head", "reject-publish", "unset"));
+    return overflow.equals("unset") ? null : overflow;
   }
 
   /**

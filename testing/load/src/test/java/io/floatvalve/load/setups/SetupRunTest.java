@@ -48,6 +48,12 @@ final class SetupRunTest {
     assertThat(report()).contains("1 excused (expired)");
   }
 
+  @Test
+  void knownLimit_isCountedUnderItsOwnName() throws Exception {
+    assertThat(runWithOneMessage(ledger -> ledger.knownLimit(7, "timeouts"))).isTrue();
+    assertThat(report()).contains("1 lost to a known limit (timeouts)").doesNotContain("excused");
+  }
+
   private boolean runWithOneMessage(Consumer<Ledger> episode) throws Exception {
     return run(
         new SetupBroker() {
