@@ -538,7 +538,7 @@
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
               <notimestamp>true</notimestamp>
-              <excludePackageNames>io.floatvalve.internal</excludePackageNames>
+              <excludePackageNames>*.internal:*.internal.*</excludePackageNames>
               <!-- Otherwise, Javadoc would download files to link to the JDK's documentation. -->
               <detectJavaApiLink>false</detectJavaApiLink>
             </configuration>

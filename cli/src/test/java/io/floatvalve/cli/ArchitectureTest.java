@@ -11,7 +11,7 @@ final class ArchitectureTest {
     noClasses()
         .should()
         .dependOnClassesThat()
-        .resideInAPackage("io.floatvalve.internal..")
+        .resideInAPackage("io.floatvalve..internal..")
         .check(new ClassFileImporter().importPath("target/classes"));
   }
 }

@@ -91,6 +91,7 @@ final class PublicApiTest {
 
   /** Removes package names: {@code java.lang.String} becomes {@code String}. */
   private static String withoutPackages(String line) {
+    assertThat(line).as("the API must name no internal type").doesNotContain(".internal.");
     return line.replaceAll("\\b([a-z]\\w*\\.)+(?=[A-Z])", "")
         .replace('$', '.')
         .replace("public abstract ", "public ");
