@@ -9,7 +9,7 @@
   </parent>
   <artifactId>floatvalve-testing-compatibility</artifactId>
   <name>Floatvalve compatibility</name>
-  <description>Tests that the current code reads what the release has stored.</description>
+  <description>Tests that the current code reads what the releases have stored.</description>
   <properties>
     <module.name>io.floatvalve.compatibility</module.name>
     <maven.deploy.skip>true</maven.deploy.skip>

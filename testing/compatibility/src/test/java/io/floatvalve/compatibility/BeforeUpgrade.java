@@ -25,12 +25,11 @@ public final class BeforeUpgrade {
   /** The file with the location of the jar that this program has used. */
   static final String JAR_FILE = "jar";
 
-  private static final Duration DELAY = Duration.ofSeconds(12);
-
   private BeforeUpgrade() {}
 
   /**
-   * The arguments are the kind of storage, the broker's URI, the source, and a folder for files.
+   * The arguments are the kind of storage, the broker's URI, the source, a folder for files, and
+   * the delay of the retries.
    */
   public static void main(String[] args) throws Exception {
     Path folder = Path.of(args[3]);
@@ -48,7 +47,8 @@ public final class BeforeUpgrade {
           Orders.next(consumer).deadLetter(REASON);
         }
         Orders.ids("retry").forEach(id -> publisher.publish(Orders.message(id)));
-        Files.writeString(folder.resolve(DUE_FILE), failTwice(consumer).toString());
+        Files.writeString(
+            folder.resolve(DUE_FILE), failTwice(consumer, Duration.parse(args[4])).toString());
         // If the release closes at once, it can leave the earlier copy of a retry beside the new
         // one.
         Thread.sleep(3_000);
@@ -58,7 +58,8 @@ public final class BeforeUpgrade {
   }
 
   /** One failure is too few: a retry whose count cannot be read is taken for a second attempt. */
-  private static Instant failTwice(PullConsumer<byte[]> consumer) throws InterruptedException {
+  private static Instant failTwice(PullConsumer<byte[]> consumer, Duration delay)
+      throws InterruptedException {
     List<Delivery<byte[]>> secondAttempts = new ArrayList<>();
     while (secondAttempts.size() < Orders.COUNT) {
       Delivery<byte[]> delivery = Orders.next(consumer);
@@ -68,8 +69,8 @@ public final class BeforeUpgrade {
         secondAttempts.add(delivery);
       }
     }
-    Instant due = Instant.now().plus(DELAY);
-    secondAttempts.forEach(delivery -> delivery.retryAfter(DELAY));
+    Instant due = Instant.now().plus(delay);
+    secondAttempts.forEach(delivery -> delivery.retryAfter(delay));
     return due;
   }
 }

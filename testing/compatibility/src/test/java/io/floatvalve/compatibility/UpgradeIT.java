@@ -2,7 +2,11 @@ package io.floatvalve.compatibility;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.Delivery;
 import io.floatvalve.Health;
 import io.floatvalve.LatencyLog;
@@ -28,37 +32,74 @@ import java.util.Map;
 import java.util.UUID;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramLogReader;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The current code continues where the release has stopped. The script {@code
+ * The current code continues where a release has stopped. The script {@code
  * testing/compatibility/upgrade} builds the released jars, and runs this test.
  */
 final class UpgradeIT {
+  private static final String FIRST_RELEASE = "db3740f1";
+  private static final String SECOND_RELEASE = "cc727b10";
+
+  private final String source = "orders-" + UUID.randomUUID();
+
   @TempDir Path folder;
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE})
   @NeedsRabbit
-  void defaultQueueOfTheRelease_isReadWhole(RabbitNode node) throws Exception {
-    upgrade(Storage.DEFAULT_QUEUE, node.uri());
+  void defaultQueueOfARelease_isReadWhole(String release, RabbitNode node) throws Exception {
+    upgrade(release, Storage.DEFAULT_QUEUE, node.uri());
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE})
   @NeedsRabbit
-  void classicQueueOfTheRelease_isReadWhole(RabbitNode node) throws Exception {
-    upgrade(Storage.CLASSIC_QUEUE, node.uri());
+  void classicQueueOfARelease_isReadWhole(String release, RabbitNode node) throws Exception {
+    upgrade(release, Storage.CLASSIC_QUEUE, node.uri());
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE})
   @NeedsPulsar
-  void topicOfTheRelease_isReadWhole(PulsarNode node) throws Exception {
-    upgrade(Storage.TOPIC, node.serviceUrl());
+  void topicOfARelease_isReadWhole(String release, PulsarNode node) throws Exception {
+    upgrade(release, Storage.TOPIC, node.serviceUrl());
   }
 
-  private void upgrade(Storage storage, String uri) throws Exception {
-    String source = "orders-" + UUID.randomUUID();
-    runRelease(storage, uri, source);
+  /** If the retry queue can expire, this release moves its retries to the source when it closes. */
+  @ParameterizedTest
+  @CsvSource({"DEFAULT_QUEUE, quorum", "CLASSIC_QUEUE, classic"})
+  @NeedsRabbit
+  void retriesInTheSource_keepTheirAttemptAndDelay(Storage storage, String type, RabbitNode node)
+      throws Exception {
+    ConnectionFactory factory = new ConnectionFactory();
+    factory.setUri(node.uri());
+    try (Connection plain = factory.newConnection()) {
+      Channel channel = plain.createChannel();
+      Map<String, Object> arguments = Map.of("x-queue-type", type, "x-expires", 600_000);
+      channel.queueDeclare(source + ".retry", true, false, false, arguments);
+
+      runRelease(SECOND_RELEASE, storage, node.uri(), Duration.ofSeconds(25));
+
+      // Counting leaves the messages as the release has stored them. Receiving would not.
+      await().until(() -> channel.messageCount(source), ready -> ready == 2 * Orders.COUNT);
+      assertThat(channel.messageCount(source + ".retry")).isZero();
+      assertThat(channel.messageCount(source + ".dead")).isEqualTo(Orders.COUNT);
+    }
+    assertThat(Instant.now()).as("an early retry can be noticed").isBefore(due().minusSeconds(5));
+    continueWithCurrentCode(storage, node.uri());
+  }
+
+  private void upgrade(String release, Storage storage, String uri) throws Exception {
+    runRelease(release, storage, uri, Duration.ofSeconds(12));
+    continueWithCurrentCode(storage, uri);
+  }
+
+  private void continueWithCurrentCode(Storage storage, String uri) throws Exception {
     try (Orders orders = Orders.declare(storage, uri, source)) {
       moveQueuedMessagesAndRetriesToDeadLetters(orders, storage);
       expectOldAndNewDeadLetters(orders, storage);
@@ -69,9 +110,11 @@ final class UpgradeIT {
     }
   }
 
-  private void runRelease(Storage storage, String uri, String source) throws Exception {
-    String jars = System.getProperty("floatvalve.releasedJars");
-    assertThat(jars).as("the jars that testing/compatibility/upgrade builds").isNotNull();
+  private void runRelease(String release, Storage storage, String uri, Duration retryDelay)
+      throws Exception {
+    String releases = System.getProperty("floatvalve.releasedJars");
+    assertThat(releases).as("the jars that testing/compatibility/upgrade builds").isNotNull();
+    Path jars = Path.of(releases, release);
     Path output = folder.resolve("output");
     Process process =
         new ProcessBuilder(
@@ -83,7 +126,8 @@ final class UpgradeIT {
                 storage.name(),
                 uri,
                 source,
-                folder.toString())
+                folder.toString(),
+                retryDelay.toString())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();
@@ -93,12 +137,12 @@ final class UpgradeIT {
     } finally {
       process.destroyForcibly();
     }
-    assertThat(Path.of(read(BeforeUpgrade.JAR_FILE))).hasParent(Path.of(jars));
+    assertThat(Path.of(read(BeforeUpgrade.JAR_FILE))).hasParent(jars);
   }
 
   private void moveQueuedMessagesAndRetriesToDeadLetters(Orders orders, Storage storage)
       throws Exception {
-    Instant due = Instant.parse(read(BeforeUpgrade.DUE_FILE));
+    Instant due = due();
     try (PullConsumer<byte[]> consumer = orders.consume()) {
       expectEachOnce(
           consumer,
@@ -205,6 +249,10 @@ final class UpgradeIT {
       }
     }
     return counts;
+  }
+
+  private Instant due() throws IOException {
+    return Instant.parse(read(BeforeUpgrade.DUE_FILE));
   }
 
   private String read(String file) throws IOException {
