@@ -23,7 +23,7 @@ final class SetupRunTest {
   @NeedsRabbit(ownProcess = true)
   void nothingIsLost_onDrawnRabbitSetups() throws Exception {
     try (SetupBroker broker = new RabbitSetupBroker()) {
-      assertThat(run(broker, List.of(5, 10, 12, 30, 34, 53))).as(this::report).isTrue();
+      assertThat(run(broker, List.of(5, 10, 12, 30, 34, 53, 3657))).as(this::report).isTrue();
     }
     assertThat(report()).contains("delivery-limit=", "restarts=", "found in orders.retry");
   }
