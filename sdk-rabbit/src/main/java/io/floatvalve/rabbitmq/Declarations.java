@@ -31,7 +31,7 @@ final class Declarations {
   private final Topology topology = new Topology();
   private final DeclarationSender sender;
   // Unlike the topology, this includes queues whose declaration still waits for the broker.
-  private final Map<String, RabbitQueue> declared = new ConcurrentHashMap<>();
+  private final Map<String, QueueDeclaration> declared = new ConcurrentHashMap<>();
 
   Declarations(SharedConnection connections) {
     this.sender = new DeclarationSender(connections, topology);
@@ -42,12 +42,12 @@ final class Declarations {
   }
 
   /** Returns the application's declaration of a queue, or null if there is none. */
-  @Nullable RabbitQueue find(String queue) {
+  @Nullable QueueDeclaration find(String queue) {
     return declared.get(queue);
   }
 
   void declareQueueIfMissing(String name, StartupWait startup) {
-    RabbitQueue queue = RabbitQueue.quorum(name);
+    QueueDeclaration queue = QueueDeclaration.durable(name, "quorum");
     sender.submit(
         "declare " + queue,
         startup,
@@ -57,7 +57,7 @@ final class Declarations {
         });
   }
 
-  void declareQueue(RabbitQueue queue, StartupWait startup) {
+  void declareQueue(QueueDeclaration queue, StartupWait startup) {
     sender.submit(
         "declare " + queue,
         startup,
@@ -70,14 +70,14 @@ final class Declarations {
     declared.put(queue.name(), queue);
   }
 
-  void declareExchangeIfMissing(RabbitExchange exchange, StartupWait startup) {
+  void declareExchangeIfMissing(ExchangeDeclaration exchange, StartupWait startup) {
     sender.submit(
         "declare " + exchange,
         startup,
         connection -> topology.addIfMissing(exchange.createIfMissing(connection)));
   }
 
-  void declareExchange(RabbitExchange exchange, StartupWait startup) {
+  void declareExchange(ExchangeDeclaration exchange, StartupWait startup) {
     sender.submit(
         "declare " + exchange,
         startup,
@@ -164,7 +164,7 @@ final class Declarations {
    * broker deletes by itself.
    */
   void restoreIfSelfDeleting(Address address, AmqpConnection connection) throws IOException {
-    RabbitQueue queue = address.kind() == Address.Kind.QUEUE ? find(address.name()) : null;
+    QueueDeclaration queue = address.kind() == Address.Kind.QUEUE ? find(address.name()) : null;
     if (queue != null && queue.isAutoDelete()) {
       topology.leaveToConsumers(queue.name());
     }

@@ -188,19 +188,19 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
 
   @Override
   public void declare(RabbitQueue queue) {
-    broker.declarations().declareQueue(Objects.requireNonNull(queue, "queue"), startupWait());
+    broker.declarations().declareQueue(Objects.requireNonNull(queue, "queue").declaration(), startupWait());
   }
 
   @Override
   public void declare(RabbitExchange exchange) {
     broker
         .declarations()
-        .declareExchange(Objects.requireNonNull(exchange, "exchange"), startupWait());
+        .declareExchange(Objects.requireNonNull(exchange, "exchange").declaration(), startupWait());
   }
 
   @Override
   public void declareExchange(String name, String type) {
-    broker.declarations().declareExchangeIfMissing(RabbitExchange.of(name, type), startupWait());
+    broker.declarations().declareExchangeIfMissing(RabbitExchange.of(name, type).declaration(), startupWait());
   }
 
   @Override

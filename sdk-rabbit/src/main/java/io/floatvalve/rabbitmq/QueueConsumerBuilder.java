@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** The settings of a consumer on RabbitMQ. */
 final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitConsumerBuilder<T>>
     implements RabbitConsumerBuilder<T> {
-  private final @Nullable RabbitQueue declared;
+  private final @Nullable QueueDeclaration declared;
   private final PublisherBuilder<byte[]> replies;
   private final Function<String, Publisher<byte[]>> replyExchanges;
   private int priority;
@@ -30,7 +30,7 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
       Address queue,
       Codec<T> codec,
       @Nullable Interceptor interceptor,
-      @Nullable RabbitQueue declared,
+      @Nullable QueueDeclaration declared,
       PublisherBuilder<byte[]> replies,
       Function<String, Publisher<byte[]>> replyExchanges) {
     super(side, queue, codec, interceptor);

@@ -35,7 +35,7 @@ record QueueProperties(
   }
 
   /** Returns the properties of a queue whose declaration the broker has accepted. */
-  static QueueProperties of(RabbitQueue declared) {
+  static QueueProperties of(QueueDeclaration declared) {
     return new QueueProperties(
         QueueType.named(String.valueOf(declared.arguments().getOrDefault(TYPE, "classic"))),
         Answer.of(Boolean.TRUE.equals(declared.arguments().get(SINGLE_ACTIVE))),

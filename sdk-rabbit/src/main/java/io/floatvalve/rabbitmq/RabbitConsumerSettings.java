@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param retryQueue the name of the retry queue; null for the default
  */
 record RabbitConsumerSettings(
-    @Nullable RabbitQueue queue,
+    @Nullable QueueDeclaration queue,
     int priority,
     boolean exclusive,
     @Nullable StreamOffset streamOffset,

@@ -10,40 +10,25 @@ import java.util.UUID;
 
 /** A queue to declare, with its arguments and bindings. Durable by default. Immutable. */
 public final class RabbitQueue {
-  private static final String TYPE = "x-queue-type";
-  private static final String DELIVERY_LIMIT = "x-delivery-limit";
+  private final QueueDeclaration declaration;
 
-  private record Flags(boolean durable, boolean exclusive, boolean autoDelete) {
-    static final Flags DURABLE = new Flags(true, false, false);
-    static final Flags EXCLUSIVE = new Flags(false, true, true);
-  }
-
-  private final String name;
-  private final Flags flags;
-  private final Map<String, Object> arguments;
-  private final List<Binding> bindings;
-
-  private RabbitQueue(
-      String name, Flags flags, Map<String, Object> arguments, List<Binding> bindings) {
-    this.name = AmqpLimits.requireName("queue", name);
-    this.flags = flags;
-    this.arguments = Map.copyOf(arguments);
-    this.bindings = List.copyOf(bindings);
+  private RabbitQueue(QueueDeclaration declaration) {
+    this.declaration = declaration;
   }
 
   /** Describes a quorum queue, which is replicated. It suits most applications. */
   public static RabbitQueue quorum(String name) {
-    return new RabbitQueue(name, Flags.DURABLE, Map.of(TYPE, "quorum"), List.of());
+    return new RabbitQueue(QueueDeclaration.durable(name, "quorum"));
   }
 
   /** Describes a classic queue, which is stored on one node. */
   public static RabbitQueue classic(String name) {
-    return new RabbitQueue(name, Flags.DURABLE, Map.of(TYPE, "classic"), List.of());
+    return new RabbitQueue(QueueDeclaration.durable(name, "classic"));
   }
 
   /** Describes a stream, which keeps messages after they were consumed. */
   public static RabbitQueue stream(String name) {
-    return new RabbitQueue(name, Flags.DURABLE, Map.of(TYPE, "stream"), List.of());
+    return new RabbitQueue(QueueDeclaration.durable(name, "stream"));
   }
 
   /**
@@ -51,7 +36,7 @@ public final class RabbitQueue {
    * broker deletes the queue with its messages. After a reconnect, an empty queue is declared.
    */
   public static RabbitQueue exclusive(String name) {
-    return new RabbitQueue(name, Flags.EXCLUSIVE, Map.of(), List.of());
+    return new RabbitQueue(QueueDeclaration.exclusive(name));
   }
 
   /**
@@ -59,7 +44,7 @@ public final class RabbitQueue {
    * a dot and a random part. The name stays the same after a reconnect.
    */
   public static RabbitQueue temporary(String prefix) {
-    return exclusive(AmqpLimits.requireName("prefix", prefix) + "." + UUID.randomUUID());
+    return new RabbitQueue(QueueDeclaration.temporary(prefix));
   }
 
   /**
@@ -67,7 +52,7 @@ public final class RabbitQueue {
    * connection. Throws {@link IllegalStateException} unless this is a classic queue.
    */
   public RabbitQueue autoDelete() {
-    return withFlags("autoDelete", new Flags(flags.durable(), flags.exclusive(), true));
+    return withFlags("autoDelete", declaration.flags().durable(), true);
   }
 
   /**
@@ -76,108 +61,48 @@ public final class RabbitQueue {
    * IllegalStateException} unless this is a classic queue.
    */
   public RabbitQueue nonDurable() {
-    return withFlags("nonDurable", new Flags(false, flags.exclusive(), flags.autoDelete()));
+    return withFlags("nonDurable", false, declaration.isAutoDelete());
   }
 
-  private RabbitQueue withFlags(String setting, Flags changed) {
-    if (!"classic".equals(arguments.getOrDefault(TYPE, "classic"))) {
+  private RabbitQueue withFlags(String setting, boolean durable, boolean autoDelete) {
+ if (!declaration.isClassic()) {
       throw new IllegalStateException(this + ": " + setting + " needs RabbitQueue.classic");
     }
-    return new RabbitQueue(name, changed, arguments, bindings);
+    var flags = new QueueDeclaration.Flags(durable, declaration.flags().exclusive(), autoDelete);
+ return new RabbitQueue(new QueueDeclaration(name(), flags, declaration.arguments(), declaration.bindings()));
   }
 
   /** Adds an argument, such as {@code x-max-length}. */
   public RabbitQueue argument(String name, Object value) {
     return new RabbitQueue(
-        this.name, flags, DeclarationArguments.with(arguments, name, value), bindings);
+        declaration.withArgument(name, value));
   }
 
   /** Adds a binding to an exchange that exists. */
   public RabbitQueue bind(String exchange, String routingKey) {
-    List<Binding> all = new ArrayList<>(bindings);
-    all.add(Binding.of(name, exchange, routingKey, Map.of()));
-    return new RabbitQueue(name, flags, arguments, all);
+    List<Binding> all = new ArrayList<>(declaration.bindings());
+ all.add(Binding.of(name(), exchange, routingKey, Map.of()));
+    return new RabbitQueue(new QueueDeclaration(name(), declaration.flags(), declaration.arguments(), all));
   }
 
   /** Returns the name of the queue. */
   public String name() {
-    return name;
+    return declaration.name();
+ }
+
+  QueueDeclaration declaration() {
+    return declaration;
   }
 
-  List<Binding> bindings() {
-    return bindings;
-  }
 
-  /** Returns whether the queue ends with its last consumer, as an exclusive queue does. */
-  boolean isAutoDelete() {
-    return flags.autoDelete();
-  }
 
-  boolean isSelfDeleting() {
-    return isAutoDelete() || arguments.containsKey("x-expires");
-  }
 
-  Map<String, Object> arguments() {
-    return arguments;
-  }
 
-  /** Declares the queue, without its bindings. Waits for the broker. */
-  AMQP.Queue.DeclareOk declare(Channel channel) throws IOException {
-    return channel.queueDeclare(
-        name,
-        flags.durable(),
-        flags.exclusive(),
-        flags.autoDelete(),
-        MessageMapper.toAmqp(arguments));
-  }
 
-  /**
-   * Declares the queue, and returns it as it is on the broker. Also accepts the queue if {@link
-   * #createIfMissing} has created it.
-   */
-  RabbitQueue create(AmqpConnection connection) throws IOException {
-    try {
-      connection.onNewChannel(this::declare);
-      return this;
-    } catch (IOException e) {
-      if (arguments.containsKey(DELIVERY_LIMIT)
-          || !DELIVERY_LIMIT.equals(BrokerErrors.inequivalentArgument(e))) {
-        throw e;
-      }
-      RabbitQueue unlimited = withoutDeliveryLimit(connection);
-      try {
-        connection.onNewChannel(unlimited::declare);
-      } catch (IOException second) {
-        throw DELIVERY_LIMIT.equals(BrokerErrors.inequivalentArgument(second)) ? e : second;
-      }
-      return unlimited;
-    }
-  }
 
-  /** Creates the queue without a delivery limit, unless it exists, even on a stopped node. */
-  void createIfMissing(AmqpConnection connection) throws IOException {
-    try {
-      if (!Declarations.exists(connection, name)) {
-        connection.onNewChannel(withoutDeliveryLimit(connection)::declare);
-      }
-    } catch (IOException e) {
-      if (!BrokerErrors.isQueueUnavailable(e) && BrokerErrors.inequivalentArgument(e) == null) {
-        throw e;
-      }
-    }
-  }
-
-  /**
-   * Returns the declaration of a quorum queue without a delivery limit. RabbitMQ 4 has a default
-   * limit, and would drop a message after 21 deliveries. The argument -1 switches the limit off.
-   * RabbitMQ 3 has no default limit, and would drop messages because of this argument.
-   */
-  private RabbitQueue withoutDeliveryLimit(AmqpConnection connection) {
-    return connection.majorVersion() >= 4 ? argument(DELIVERY_LIMIT, -1) : this;
-  }
 
   @Override
   public String toString() {
-    return "queue '" + name + "'";
+    return declaration.toString();
   }
 }

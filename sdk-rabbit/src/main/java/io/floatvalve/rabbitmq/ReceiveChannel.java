@@ -80,7 +80,7 @@ final class ReceiveChannel implements ReceiveLink {
    * Returns the consumer timeout from the application's declaration of the queue, or the broker's
    * default.
    */
-  private static Duration consumerTimeout(@Nullable RabbitQueue queue) {
+  private static Duration consumerTimeout(@Nullable QueueDeclaration queue) {
     return queue != null && queue.arguments().get(TIMEOUT_ARGUMENT) instanceof Number millis
         ? Duration.ofMillis(millis.longValue())
         : DEFAULT_TIMEOUT;

@@ -38,7 +38,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
   private final RabbitConsumerSettings settings;
   private final ReceiveNotifier notifier;
   private final String queue;
-  private final @Nullable RabbitQueue declared;
+  private final @Nullable QueueDeclaration declared;
   private final @Nullable HarmfulPolicies policies;
 
   ReceiveChannelOpener(

@@ -91,7 +91,7 @@ final class ReplyQueue implements AmqpConnection.ConnectionListener {
   private String subscribe(
       AmqpConnection connection, Channel channel, CompletableFuture<String> end)
       throws IOException {
-    String name = RabbitQueue.temporary(prefix).declare(channel).getQueue();
+    String name = QueueDeclaration.temporary(prefix).declare(channel).getQueue();
     try {
       channel.basicConsume(
           name,

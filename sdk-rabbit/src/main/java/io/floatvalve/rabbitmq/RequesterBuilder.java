@@ -53,7 +53,7 @@ final class RequesterBuilder<T, R> implements Requester.Builder<T, R> {
 
   @Override
   public Requester.Builder<T, R> replyQueuePrefix(String prefix) {
-    var unused = RabbitQueue.temporary(prefix); // throws if AMQP does not allow the name
+    var unused = QueueDeclaration.temporary(prefix); // throws if AMQP does not allow the name
     this.prefix = prefix;
     return this;
   }

@@ -34,11 +34,11 @@ final class Topology {
   // would fill for ever.
   private final Set<String> leftToConsumers = new HashSet<>();
 
-  synchronized void add(RabbitExchange exchange) {
+  synchronized void add(ExchangeDeclaration exchange) {
     exchanges.put(exchange.name(), part(exchange));
   }
 
-  synchronized void add(RabbitQueue queue) {
+  synchronized void add(QueueDeclaration queue) {
     queues.put(queue.name(), new Part("declare " + queue, queue::create, queue.isSelfDeleting()));
     leftToConsumers.remove(queue.name());
   }
@@ -48,16 +48,16 @@ final class Topology {
   }
 
   /** Adds an exchange, unless an earlier declaration describes it, perhaps with arguments. */
-  synchronized void addIfMissing(RabbitExchange exchange) {
+  synchronized void addIfMissing(ExchangeDeclaration exchange) {
     exchanges.putIfAbsent(exchange.name(), part(exchange));
   }
 
-  synchronized void addIfMissing(RabbitQueue queue) {
+  synchronized void addIfMissing(QueueDeclaration queue) {
     queues.putIfAbsent(queue.name(), new Part("declare " + queue, queue::createIfMissing, false));
   }
 
-  private static Part part(RabbitExchange exchange) {
-    return new Part("declare " + exchange, exchange::create, exchange.isAutoDelete());
+  private static Part part(ExchangeDeclaration exchange) {
+    return new Part("declare " + exchange, exchange::create, exchange.autoDelete());
   }
 
   synchronized void remove(Binding binding) {
