@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The requests of one requester that wait for their replies. Thread-safe. */
-final class OpenRequests {
+final class OpenRequests implements ReplyQueue.Requests {
   /** A request is open until {@code reply} completes, which can happen on a reader thread. */
   record Request(String correlationId, String replyTo, CompletableFuture<Message> reply) {}
 
@@ -75,14 +75,16 @@ final class OpenRequests {
     }
   }
 
-  /** Returns null for the id of a late, repeated or foreign reply. */
-  @Nullable Request find(@Nullable String correlationId) {
+  @Override
+  public @Nullable CompletableFuture<Message> replyOf(@Nullable String correlationId) {
     synchronized (lock) {
-      return open.get(correlationId);
+      Request request = open.get(correlationId);
+      return request == null ? null : request.reply();
     }
   }
 
-  void queueReady(String name) {
+  @Override
+  public void queueReady(String name) {
     synchronized (lock) {
       replyQueue = name;
       lock.notifyAll();
@@ -90,7 +92,8 @@ final class OpenRequests {
   }
 
   /** Fails the open requests, because their replies cannot arrive any more. */
-  void queueLost(String detail) {
+  @Override
+  public void queueLost(String detail) {
     List<Request> lost;
     synchronized (lock) {
       replyQueue = null;
@@ -105,7 +108,8 @@ final class OpenRequests {
   }
 
   /** Refuses further requests, and waits for the open ones. */
-  void close() {
+  @Override
+  public void close() {
     synchronized (lock) {
       closed = true;
       lock.notifyAll();

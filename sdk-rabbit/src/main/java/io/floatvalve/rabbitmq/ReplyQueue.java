@@ -1,5 +1,9 @@
 package io.floatvalve.rabbitmq;
 
+import org.jspecify.annotations.Nullable;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import io.floatvalve.Message;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Delivery;
 import io.floatvalve.internal.spi.BrokerException;
@@ -19,15 +23,29 @@ import org.slf4j.LoggerFactory;
 final class ReplyQueue implements AmqpConnection.ConnectionListener {
   private static final Logger LOG = LoggerFactory.getLogger(ReplyQueue.class);
 
-  private final RabbitBroker broker;
+  /** The requests that wait for replies. No method may block, except for {@link #close}. */
+  interface Requests {
+    void queueReady(String name);
+
+    void queueLost(String detail);
+
+    /** Returns the future of an open request, or null. */
+    @Nullable CompletableFuture<Message> replyOf(@Nullable String correlationId);
+
+    void close();
+  }
+
+  private final Supplier<SharedConnection> connections;
+  private final BooleanSupplier messagingClosed;
   private final String prefix;
-  private final OpenRequests requests;
+  private final Requests requests;
   private final CompletableFuture<Void> started = new CompletableFuture<>();
   private volatile CompletableFuture<String> currentEnd = new CompletableFuture<>();
   private volatile boolean closed;
 
-  ReplyQueue(RabbitBroker broker, String prefix, OpenRequests requests) {
-    this.broker = broker;
+  ReplyQueue(Supplier<SharedConnection> connections, BooleanSupplier messagingClosed, String prefix, Requests requests) {
+    this.connections = connections;
+ this.messagingClosed = messagingClosed;
     this.prefix = prefix;
     this.requests = requests;
   }
@@ -39,14 +57,14 @@ final class ReplyQueue implements AmqpConnection.ConnectionListener {
   }
 
   private boolean isClosed() {
-    return closed || broker.isClosed();
+    return closed || messagingClosed.getAsBoolean();
   }
 
   private void keepOpen() {
     int failures = 0;
     while (!isClosed()) {
       try {
-        receiveUntilLost(broker.connectionFor(prefix).get(DeclarationSender.TIMEOUT));
+        receiveUntilLost(connections.get().get(DeclarationSender.TIMEOUT));
         failures = 0;
       } catch (IOException | RuntimeException e) {
         report(
@@ -107,9 +125,9 @@ final class ReplyQueue implements AmqpConnection.ConnectionListener {
   }
 
   private void receive(Delivery reply) {
-    OpenRequests.Request request = requests.find(reply.getProperties().getCorrelationId());
-    if (request != null) {
-      request.reply().complete(MessageMapper.toMessage(reply.getProperties(), reply.getBody()));
+    CompletableFuture<Message> open = requests.replyOf(reply.getProperties().getCorrelationId());
+    if (open != null) {
+ open.complete(MessageMapper.toMessage(reply.getProperties(), reply.getBody()));
     }
   }
 

@@ -61,7 +61,8 @@ final class RequesterBuilder<T, R> implements Requester.Builder<T, R> {
   @Override
   public Requester<T, R> open() {
     OpenRequests requests = new OpenRequests(address.toString(), maxOpenRequests, timeout);
-    ReplyQueue replyQueue = new ReplyQueue(broker, prefix, requests);
+    String queuePrefix = prefix;
+ ReplyQueue replyQueue = new ReplyQueue(() -> broker.connectionFor(queuePrefix), broker::isClosed, queuePrefix, requests);
     Requester<T, R> requester =
         new DefaultRequester<>(publisher.open(), replyCodec, requests, replyQueue);
     try {
