@@ -109,7 +109,7 @@ final class ConfirmHandler
     }
     try {
       Map<String, Object> headers = properties.getHeaders();
-      long sendId = headers == null ? 0 : sendId(headers.get(MessageMapper.SEND_ID));
+      long sendId = headers == null ? 0 : sendId(headers.get(StoredHeaders.SEND_ID));
       if (sendId >>> SEQUENCE_BITS != channelMark(generation)) {
         listener.unknownMessageReturned(
             code

@@ -16,52 +16,17 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("JavaUtilDate") // the type that RabbitMQ's client uses for timestamps
 final class CopyProperties {
-  /** A header of dead letters: how many times a handler received the message. */
-  static final String ATTEMPTS = MessageMapper.PREFIX + "attempts";
 
-  /** A header of dead letters: the reason why the last attempt failed. */
-  static final String REASON = MessageMapper.PREFIX + "reason";
 
-  /** A header of dead letters: the time at which the last attempt failed. */
-  static final String FAILED_AT = MessageMapper.PREFIX + "failed-at";
 
-  /** A header of dead letters: the queue from which the message was consumed. */
-  static final String ORIGIN_QUEUE = MessageMapper.PREFIX + "origin-queue";
 
-  /** A header of copies: the routing key of the original message. */
-  static final String ORIGIN_KEY = MessageMapper.PREFIX + "origin-routing-key";
 
-  /** A header of messages in the retry queue: how many times a handler received the message. */
-  static final String RETRY_ATTEMPTS = MessageMapper.PREFIX + "retry-attempts";
 
-  /**
-   * A header of messages in the retry queue: the time of the next attempt, in milliseconds since
-   * 1970.
-   */
-  static final String RETRY_AT = MessageMapper.PREFIX + "due";
 
-  /**
-   * A header of messages in the retry queue: the retry delay in milliseconds. A consumer never
-   * waits longer than this before the next attempt, even if its clock is wrong.
-   */
-  static final String DELAY = MessageMapper.PREFIX + "delay";
 
-  /** A header of a retry that an earlier release has stored in the consumed queue: its name. */
-  static final String RETURNED_TO = MessageMapper.PREFIX + "returned-to";
 
-  /** A header of a replayed dead letter: the name of the queue to which it was sent. */
-  static final String REPLAYED_TO = MessageMapper.PREFIX + "replayed-to";
 
-  /**
-   * The header by which a reader of dead letters recognizes a message that it has already moved.
-   */
-  static final String MOVED_BY = MessageMapper.PREFIX + "moved-by";
 
-  /**
-   * The headers that explain why a message is a dead letter. Applications can read only these
-   * headers of Floatvalve.
-   */
-  static final Set<String> EXPLANATIONS = Set.of(ATTEMPTS, REASON, FAILED_AT, ORIGIN_QUEUE);
 
   private static final int MAX_REASON_LENGTH = 1_000;
 
@@ -70,10 +35,10 @@ final class CopyProperties {
   static BasicProperties forRetryQueue(ReceivedMessage original, CopyDetails copy) {
     long delay = copy.delay().plusNanos(999_999).toMillis();
     Map<String, Object> headers = headersOf(original.properties());
-    headers.put(RETRY_ATTEMPTS, copy.attempts());
-    headers.put(RETRY_AT, copy.at().plusNanos(999_999).toEpochMilli() + delay);
-    headers.put(DELAY, delay);
-    headers.put(ORIGIN_KEY, original.routingKey());
+    headers.put(StoredHeaders.RETRY_ATTEMPTS, copy.attempts());
+    headers.put(StoredHeaders.RETRY_AT, copy.at().plusNanos(999_999).toEpochMilli() + delay);
+    headers.put(StoredHeaders.DELAY, delay);
+    headers.put(StoredHeaders.ORIGIN_KEY, original.routingKey());
     return withHeaders(original, headers);
   }
 
@@ -83,7 +48,7 @@ final class CopyProperties {
    */
   static BasicProperties forMoveToEnd(ReceivedMessage original) {
     Map<String, Object> headers = headersOf(original.properties());
-    for (String name : new String[] {RETRY_ATTEMPTS, RETRY_AT, DELAY, ORIGIN_KEY}) {
+    for (String name : new String[] {StoredHeaders.RETRY_ATTEMPTS, StoredHeaders.RETRY_AT, StoredHeaders.DELAY, StoredHeaders.ORIGIN_KEY}) {
       Object value = original.header(name);
       if (value != null) {
         headers.put(name, value);
@@ -101,19 +66,19 @@ final class CopyProperties {
         .keySet()
         .removeIf(
             name -> name.equals("CC") || name.equals("BCC") || MessageMapper.isDeliveryCount(name));
-    headers.putIfAbsent(ORIGIN_KEY, deadLetter.getEnvelope().getRoutingKey());
-    headers.put(MessageMapper.SEND_ID, new byte[Long.BYTES]);
+    headers.putIfAbsent(StoredHeaders.ORIGIN_KEY, deadLetter.getEnvelope().getRoutingKey());
+    headers.put(StoredHeaders.SEND_ID, new byte[Long.BYTES]);
     return original.builder().headers(headers).userId(null).build();
   }
 
   static BasicProperties forDeadLetter(ReceivedMessage original, String queue, CopyDetails copy) {
     Map<String, Object> headers = headersOf(original.properties());
     if (copy.headers()) {
-      headers.put(ATTEMPTS, copy.attempts());
-      headers.put(REASON, shorten(copy.reason()));
-      headers.put(FAILED_AT, Date.from(copy.at()));
-      headers.put(ORIGIN_QUEUE, queue);
-      headers.put(ORIGIN_KEY, original.routingKey());
+      headers.put(StoredHeaders.ATTEMPTS, copy.attempts());
+      headers.put(StoredHeaders.REASON, shorten(copy.reason()));
+      headers.put(StoredHeaders.FAILED_AT, Date.from(copy.at()));
+      headers.put(StoredHeaders.ORIGIN_QUEUE, queue);
+      headers.put(StoredHeaders.ORIGIN_KEY, original.routingKey());
     }
     return withHeaders(original, headers);
   }
@@ -134,16 +99,16 @@ final class CopyProperties {
                 }
               });
     }
-    headers.put(MessageMapper.SEND_ID, new byte[Long.BYTES]);
+    headers.put(StoredHeaders.SEND_ID, new byte[Long.BYTES]);
     return headers;
   }
 
   private static boolean isRemoved(String name) {
     return switch (name) {
       case "CC", "BCC", "x-stream-offset", "x-delay" -> true;
-      case MessageMapper.KEY, MOVED_BY -> false;
+      case StoredHeaders.KEY, StoredHeaders.MOVED_BY -> false;
       default ->
-          (name.startsWith(MessageMapper.PREFIX) && !EXPLANATIONS.contains(name))
+          (name.startsWith(StoredHeaders.PREFIX) && !StoredHeaders.EXPLANATIONS.contains(name))
               || MessageMapper.isDeathHeader(name)
               || MessageMapper.isDeliveryCount(name);
     };

@@ -298,7 +298,7 @@ final class CopySender {
 
     void send(PendingCopy copy) throws IOException {
       long number = ++sequence;
-      ByteBuffer.wrap((byte[]) copy.properties.getHeaders().get(MessageMapper.SEND_ID))
+      ByteBuffer.wrap((byte[]) copy.properties.getHeaders().get(StoredHeaders.SEND_ID))
           .putLong(number);
       unconfirmed.put(number, copy);
       out.ignoreFlushes();
@@ -354,7 +354,7 @@ final class CopySender {
     private void handleReturn(int code, String text, String key, BasicProperties properties) {
       Map<String, Object> headers = properties.getHeaders();
       if (headers != null
-          && headers.get(MessageMapper.SEND_ID) instanceof byte[] sendId
+          && headers.get(StoredHeaders.SEND_ID) instanceof byte[] sendId
           && sendId.length == Long.BYTES) {
         PendingCopy copy = unconfirmed.remove(ByteBuffer.wrap(sendId).getLong());
         if (copy != null && code == AMQP.NO_ROUTE && copy.exchange.isEmpty() && !copy.returned) {

@@ -27,24 +27,14 @@ import org.jspecify.annotations.Nullable;
  * refusal} and {@code headerFrameBytes}. {@link CopyProperties} needs no change, because it copies
  * all AMQP properties of a failed message.
  *
- * <p>Headers whose names begin with {@value #PREFIX} are reserved for Floatvalve. Applications can
- * read only the headers that explain a dead letter. They cannot set {@value #SEND_ID} and {@value
- * #KEY}.
+ * <p>Headers whose names begin with {@value StoredHeaders#PREFIX} are reserved for Floatvalve. Applications can
+ * read only the headers that explain a dead letter. They cannot set {@value StoredHeaders#SEND_ID} and {@value
+ * StoredHeaders#KEY}.
  */
 @SuppressWarnings("JavaUtilDate") // the type that RabbitMQ's client uses for timestamps
 final class MessageMapper {
-  /** The names of Floatvalve's own headers begin with this prefix. */
-  static final String PREFIX = "x-floatvalve-";
 
-  /**
-   * The header that identifies a message if the broker returns it. Publishers add it to mandatory
-   * messages. Its first eight bytes are a number (see {@link ConfirmHandler#sendId}). The next
-   * eight bytes are the time at which the message was sent, in milliseconds since 1970. Copies of
-   * failed messages do not contain the time.
-   */
-  static final String SEND_ID = "x-floatvalve-send";
 
-  static final String KEY = "x-floatvalve-key";
 
   /**
    * The queue name of RabbitMQ's direct reply-to feature. If a channel publishes a message with
@@ -61,7 +51,7 @@ final class MessageMapper {
   /**
    * Converts a message to AMQP. Requires that {@link #refusal} has returned null for the message.
    *
-   * @param sendId the value of the header {@value #SEND_ID}, or null to leave it out
+   * @param sendId the value of the header {@value StoredHeaders#SEND_ID}, or null to leave it out
    */
   static BasicProperties toAmqp(Message message, byte @Nullable [] sendId) {
     Instant timestamp = message.timestamp();
@@ -86,17 +76,17 @@ final class MessageMapper {
   private static @Nullable Map<String, Object> headers(Message message, byte @Nullable [] sendId) {
     String key = message.key();
     if (message.headers().isEmpty() && key == null) {
-      return sendId == null ? null : Map.of(SEND_ID, sendId);
+      return sendId == null ? null : Map.of(StoredHeaders.SEND_ID, sendId);
     }
     Map<String, Object> headers = new HashMap<>();
     message.headers().forEach((name, value) -> headers.put(name, toAmqp(value)));
-    headers.remove(SEND_ID);
-    headers.remove(KEY);
+    headers.remove(StoredHeaders.SEND_ID);
+    headers.remove(StoredHeaders.KEY);
     if (sendId != null) {
-      headers.put(SEND_ID, sendId);
+      headers.put(StoredHeaders.SEND_ID, sendId);
     }
     if (key != null) {
-      headers.put(KEY, key);
+      headers.put(StoredHeaders.KEY, key);
     }
     return headers.isEmpty() ? null : headers;
   }
@@ -230,7 +220,7 @@ final class MessageMapper {
     long frame = 8 + 2 + 2 + 8 + 2;
     // The bytes of the delivery mode, the priority, the timestamp, and the longest expiration.
     long fixed = 1 + 1 + 8 + 21;
-    long own = 1L + SEND_ID.length() + 5 + 16 + 1 + KEY.length() + 5;
+    long own = 1L + StoredHeaders.SEND_ID.length() + 5 + 16 + 1 + StoredHeaders.KEY.length() + 5;
     return frame
         + fixed
         + shortStringBytes(message.contentType())
@@ -298,9 +288,9 @@ final class MessageMapper {
     if (name.isEmpty() || converted == null || isDeliveryCount(name)) {
       return;
     }
-    if (name.equals(KEY)) {
+    if (name.equals(StoredHeaders.KEY)) {
       message.key(converted instanceof String key ? key : null);
-    } else if (!name.startsWith(PREFIX) || CopyProperties.EXPLANATIONS.contains(name)) {
+    } else if (!name.startsWith(StoredHeaders.PREFIX) || StoredHeaders.EXPLANATIONS.contains(name)) {
       message.header(name, converted);
     }
   }

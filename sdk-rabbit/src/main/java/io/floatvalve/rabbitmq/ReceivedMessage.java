@@ -75,12 +75,12 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
 
   /** Returns the routing key with which the message was published, also for a dead letter. */
   String routingKey() {
-    String origin = MessageMapper.text(header(CopyProperties.ORIGIN_QUEUE));
+    String origin = MessageMapper.text(header(StoredHeaders.ORIGIN_QUEUE));
     boolean deadLetter = origin != null && !origin.equals(queue);
-    boolean replayed = queue.equals(MessageMapper.text(header(CopyProperties.REPLAYED_TO)));
+    boolean replayed = queue.equals(MessageMapper.text(header(StoredHeaders.REPLAYED_TO)));
     String key =
         deadLetter || replayed || isRetry()
-            ? MessageMapper.text(header(CopyProperties.ORIGIN_KEY))
+            ? MessageMapper.text(header(StoredHeaders.ORIGIN_KEY))
             : null;
     return key == null ? envelope.getRoutingKey() : key;
   }
@@ -101,12 +101,12 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
   }
 
   /**
-   * Returns the time that the publisher has added to the header {@link MessageMapper#SEND_ID}. It
+   * Returns the time that the publisher has added to the header {@link StoredHeaders#SEND_ID}. It
    * is used instead of the timestamp property of AMQP, which has a resolution of only one second.
    */
   @Override
   public long publishedMillis() {
-    return header(MessageMapper.SEND_ID) instanceof byte[] sendId && sendId.length == 2 * Long.BYTES
+    return header(StoredHeaders.SEND_ID) instanceof byte[] sendId && sendId.length == 2 * Long.BYTES
         ? zeroIfOutOfRange(ByteBuffer.wrap(sendId).getLong(Long.BYTES))
         : 0;
   }
@@ -132,15 +132,15 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
 
   /** Returns whether the headers of a retry apply. They do not if a client has forwarded them. */
   boolean isRetry() {
-    Object returnedTo = header(CopyProperties.RETURNED_TO);
+    Object returnedTo = header(StoredHeaders.RETURNED_TO);
     return returnedTo != null && queue.equals(MessageMapper.text(returnedTo));
   }
 
   /** Returns how long a retry has still to wait. */
   final long waitMillis(long now) {
     return Math.min(
-        Math.max(numberIn(CopyProperties.RETRY_AT) - now, 0),
-        Math.max(numberIn(CopyProperties.DELAY), 0));
+        Math.max(numberIn(StoredHeaders.RETRY_AT) - now, 0),
+        Math.max(numberIn(StoredHeaders.DELAY), 0));
   }
 
   private long numberIn(String header) {
@@ -150,7 +150,7 @@ class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Recei
   @Override
   public int attempts() {
     return isRetry()
-        ? (int) Math.max(1, Math.min(numberIn(CopyProperties.RETRY_ATTEMPTS), MAX_ATTEMPTS))
+        ? (int) Math.max(1, Math.min(numberIn(StoredHeaders.RETRY_ATTEMPTS), MAX_ATTEMPTS))
         : 0;
   }
 

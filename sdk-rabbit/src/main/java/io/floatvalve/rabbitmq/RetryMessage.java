@@ -48,7 +48,7 @@ final class RetryMessage extends ReceivedMessage {
 
   /** Returns whether Floatvalve has published this message as a retry. */
   boolean isCopy() {
-    return header(CopyProperties.RETRY_AT) != null;
+    return header(StoredHeaders.RETRY_AT) != null;
   }
 
   /** Returns whether a durable classic queue keeps this message when its node restarts. */

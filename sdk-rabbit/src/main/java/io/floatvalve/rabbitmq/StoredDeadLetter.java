@@ -41,12 +41,12 @@ final class StoredDeadLetter {
   }
 
   boolean wasMovedBy(String reader) {
-    return reader.equals(text(CopyProperties.MOVED_BY));
+    return reader.equals(text(StoredHeaders.MOVED_BY));
   }
 
   DeadLetter describe() {
     Message routed = message.toBuilder().routingKey(routingKey()).build();
-    String origin = text(CopyProperties.ORIGIN_QUEUE);
+    String origin = text(StoredHeaders.ORIGIN_QUEUE);
     Map<?, ?> death = lastDeath();
     if (origin == null && death.get("queue") instanceof String queue) {
       return new DeadLetter(
@@ -62,8 +62,8 @@ final class StoredDeadLetter {
   /** Returns the properties without the history of the failure. */
   BasicProperties forReplay(String origin, String reader) {
     Map<String, Object> copy = CopyProperties.headersOf(stored.getProps());
-    copy.keySet().removeAll(CopyProperties.EXPLANATIONS);
-    copy.put(CopyProperties.REPLAYED_TO, origin);
+    copy.keySet().removeAll(StoredHeaders.EXPLANATIONS);
+    copy.put(StoredHeaders.REPLAYED_TO, origin);
     return with(copy, reader);
   }
 
@@ -78,13 +78,13 @@ final class StoredDeadLetter {
 
   /** The broker refuses the ID of another user. */
   private BasicProperties with(Map<String, Object> copy, String reader) {
-    copy.put(CopyProperties.ORIGIN_KEY, routingKey());
-    copy.put(CopyProperties.MOVED_BY, reader);
+    copy.put(StoredHeaders.ORIGIN_KEY, routingKey());
+    copy.put(StoredHeaders.MOVED_BY, reader);
     return stored.getProps().builder().headers(copy).userId(null).build();
   }
 
   private String routingKey() {
-    String own = text(CopyProperties.ORIGIN_KEY);
+    String own = text(StoredHeaders.ORIGIN_KEY);
     if (own != null) {
       return own;
     }

@@ -20,7 +20,7 @@ class ConfirmHandlerTest {
 
   private static BasicProperties propertiesWithSendId(long sendId) {
     Map<String, Object> headers =
-        Map.of(MessageMapper.SEND_ID, ByteBuffer.allocate(8).putLong(sendId).array());
+        Map.of(StoredHeaders.SEND_ID, ByteBuffer.allocate(8).putLong(sendId).array());
     return new BasicProperties.Builder().headers(headers).build();
   }
 
@@ -66,10 +66,10 @@ class ConfirmHandlerTest {
     returnMessage("e", new BasicProperties());
     returnMessage("e", propertiesWithSendId(ConfirmHandler.sendId(6, 1)));
     returnMessage(
-        "e", new BasicProperties.Builder().headers(Map.of(MessageMapper.SEND_ID, "text")).build());
+        "e", new BasicProperties.Builder().headers(Map.of(StoredHeaders.SEND_ID, "text")).build());
     returnMessage(
         "e",
-        new BasicProperties.Builder().headers(Map.of(MessageMapper.SEND_ID, new byte[3])).build());
+        new BasicProperties.Builder().headers(Map.of(StoredHeaders.SEND_ID, new byte[3])).build());
 
     assertThat(recorded.events)
         .hasSize(4)

@@ -186,12 +186,12 @@ class ConsumeTest {
     assertThat(letter.getProps().getExpiration()).isNull();
     Map<String, Object> headers = letter.getProps().getHeaders();
     assertThat(headers)
-        .containsEntry(CopyProperties.ATTEMPTS, 3)
-        .containsKey(CopyProperties.FAILED_AT);
+        .containsEntry(StoredHeaders.ATTEMPTS, 3)
+        .containsKey(StoredHeaders.FAILED_AT);
     assertThat(headers.get("colour")).hasToString("red");
-    assertThat(String.valueOf(headers.get(CopyProperties.REASON))).contains("3", "handler failed");
-    assertThat(headers.get(CopyProperties.ORIGIN_QUEUE)).hasToString(queue);
-    assertThat(headers.get(CopyProperties.ORIGIN_KEY)).hasToString(queue);
+    assertThat(String.valueOf(headers.get(StoredHeaders.REASON))).contains("3", "handler failed");
+    assertThat(headers.get(StoredHeaders.ORIGIN_QUEUE)).hasToString(queue);
+    assertThat(headers.get(StoredHeaders.ORIGIN_KEY)).hasToString(queue);
     assertThat(fixture.ready(queue + ".retry")).isZero();
   }
 
@@ -302,7 +302,7 @@ class ConsumeTest {
               new AMQP.BasicProperties.Builder()
                   .contentType("text/plain")
                   .messageId("m-1")
-                  .headers(Map.of("colour", "red", MessageMapper.KEY, "k-1"))
+                  .headers(Map.of("colour", "red", StoredHeaders.KEY, "k-1"))
                   .build(),
               "hello".getBytes(StandardCharsets.UTF_8));
           return true;

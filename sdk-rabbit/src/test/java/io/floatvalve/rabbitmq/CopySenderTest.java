@@ -43,7 +43,7 @@ class CopySenderTest {
 
   private CompletableFuture<Void> send() {
     BasicProperties properties =
-        new BasicProperties.Builder().headers(Map.of(MessageMapper.SEND_ID, new byte[8])).build();
+        new BasicProperties.Builder().headers(Map.of(StoredHeaders.SEND_ID, new byte[8])).build();
     CompletableFuture<Void> confirmed = new CompletableFuture<>();
     copies.send(
         "",

@@ -111,24 +111,24 @@ class MessageMapperTest {
   void reservedHeadersOfAnApplication_areNotSent() {
     Message message =
         Message.builder(BODY)
-            .header(MessageMapper.SEND_ID, "x")
-            .header(MessageMapper.KEY, "y")
+            .header(StoredHeaders.SEND_ID, "x")
+            .header(StoredHeaders.KEY, "y")
             .build();
 
     assertThat(MessageMapper.toAmqp(message, SEND_ID).getHeaders())
-        .containsEntry(MessageMapper.SEND_ID, SEND_ID)
-        .doesNotContainKey(MessageMapper.KEY);
+        .containsEntry(StoredHeaders.SEND_ID, SEND_ID)
+        .doesNotContainKey(StoredHeaders.KEY);
     assertThat(MessageMapper.toAmqp(message, null).getHeaders()).isNull();
     assertThat(MessageMapper.toAmqp(message.toBuilder().key("k").build(), null).getHeaders())
-        .doesNotContainKey(MessageMapper.SEND_ID)
-        .containsEntry(MessageMapper.KEY, "k");
+        .doesNotContainKey(StoredHeaders.SEND_ID)
+        .containsEntry(StoredHeaders.KEY, "k");
   }
 
   @Test
   void reservedHeaders_areHiddenFromApplications() {
     BasicProperties properties =
         new BasicProperties.Builder()
-            .headers(Map.of(MessageMapper.SEND_ID, "x", MessageMapper.KEY, 7))
+            .headers(Map.of(StoredHeaders.SEND_ID, "x", StoredHeaders.KEY, 7))
             .build();
 
     assertThat(MessageMapper.toMessage(properties, BODY).headers()).isEmpty();
@@ -235,10 +235,10 @@ class MessageMapperTest {
   @Test
   void deadLetterHeaders_areVisible_butRetryHeadersAreHidden() {
     Map<String, Object> visible =
-        Map.of("x-death", List.of(Map.of("queue", "orders")), CopyProperties.ATTEMPTS, 7);
+        Map.of("x-death", List.of(Map.of("queue", "orders")), StoredHeaders.ATTEMPTS, 7);
     Map<String, Object> headers = new HashMap<>(visible);
-    headers.put(CopyProperties.RETRY_ATTEMPTS, 3);
-    headers.put(CopyProperties.RETRY_AT, 1L);
+    headers.put(StoredHeaders.RETRY_ATTEMPTS, 3);
+    headers.put(StoredHeaders.RETRY_AT, 1L);
 
     Message message =
         MessageMapper.toMessage(new BasicProperties.Builder().headers(headers).build(), BODY);

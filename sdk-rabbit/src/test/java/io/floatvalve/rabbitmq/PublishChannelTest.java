@@ -156,7 +156,7 @@ class PublishChannelTest {
             .expiration(Duration.ofMinutes(5))
             .header("decimal", new BigDecimal("1.25"))
             .header("nested", List.of(Map.of("k", 1L)))
-            .header(MessageMapper.SEND_ID, "the application's")
+            .header(StoredHeaders.SEND_ID, "the application's")
             .build();
 
     channel.send(1, sent);
@@ -172,7 +172,7 @@ class PublishChannelTest {
     assertThat(received.persistent()).isTrue();
     assertThat(received.headers())
         .isEqualTo(Map.of("decimal", new BigDecimal("1.25"), "nested", List.of(Map.of("k", 1L))));
-    assertThat(raw.getProps().getHeaders().get(MessageMapper.SEND_ID)).isInstanceOf(byte[].class);
+    assertThat(raw.getProps().getHeaders().get(StoredHeaders.SEND_ID)).isInstanceOf(byte[].class);
   }
 
   @Test

@@ -137,7 +137,7 @@ final class RabbitUnderTest implements BrokerUnderTest {
   private static DeadLetter letter(BasicProperties properties, byte[] body) {
     Map<String, Object> headers = properties.getHeaders();
     Map<String, Object> published = new HashMap<>(headers);
-    published.keySet().removeAll(CopyProperties.EXPLANATIONS);
+    published.keySet().removeAll(StoredHeaders.EXPLANATIONS);
     return new DeadLetter(
         MessageMapper.toMessage(properties.builder().headers(published).build(), body),
         headers.get("x-floatvalve-attempts") instanceof Number attempts ? attempts.intValue() : 0,

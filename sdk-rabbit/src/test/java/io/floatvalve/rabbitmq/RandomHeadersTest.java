@@ -88,8 +88,8 @@ final class RandomHeadersTest {
       for (int n = random.nextInt(6); n > 0; n--) {
         String name =
             switch (random.nextInt(8)) {
-              case 0 -> MessageMapper.KEY;
-              case 1 -> CopyProperties.ATTEMPTS;
+              case 0 -> StoredHeaders.KEY;
+              case 1 -> StoredHeaders.ATTEMPTS;
               case 2 -> "x-death";
               case 3 -> ReceivedMessage.DELIVERY_COUNT;
               default -> text(random);

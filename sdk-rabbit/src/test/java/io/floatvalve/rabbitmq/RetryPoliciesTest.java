@@ -222,7 +222,7 @@ class RetryPoliciesTest {
               () -> renewed.addAll(fixture.receiveAll(limited + ".dead")) && renewed.size() >= 5);
       assertThat(renewed)
           .allSatisfy(
-              each -> assertThat(each.getProps().getHeaders()).containsKey(CopyProperties.REASON))
+              each -> assertThat(each.getProps().getHeaders()).containsKey(StoredHeaders.REASON))
           .map(each -> ConsumerFixture.text(each.getBody()))
           .containsExactlyInAnyOrder("0", "1", "2", "3", "4");
     }

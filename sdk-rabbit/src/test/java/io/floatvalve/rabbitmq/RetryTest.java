@@ -180,7 +180,7 @@ class RetryTest {
     assertThat(headers)
         .containsEntry("x-floatvalve-attempts", 2)
         .containsKey("x-floatvalve-failed-at")
-        .doesNotContainKey(CopyProperties.RETRY_AT);
+        .doesNotContainKey(StoredHeaders.RETRY_AT);
     assertThat(String.valueOf(headers.get("x-floatvalve-reason"))).contains("handler failed");
     assertThat(headers.get("x-floatvalve-origin-queue")).hasToString(queue);
 
