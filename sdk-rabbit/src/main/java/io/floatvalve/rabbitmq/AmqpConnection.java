@@ -52,7 +52,7 @@ final class AmqpConnection {
   private final Object lock = new Object();
   // Why the broker blocks the connection, or null if it does not.
   private @Nullable String blocked; // guarded by lock
-  private @Nullable AckWriter ackWriter; // guarded by lock
+  private @Nullable ConnectionTimer timer; // guarded by lock
 
   private AmqpConnection(Connection connection, AbortableSocket socket, Endpoint endpoint) {
     this.connection = connection;
@@ -283,21 +283,21 @@ final class AmqpConnection {
   }
 
   /**
-   * Returns the writer of acknowledgements for this connection. The first call starts its thread,
+   * Returns the timer of this connection. The first call starts its thread,
    * which ends with the connection.
    */
-  AckWriter ackWriter() throws IOException {
-    AckWriter newWriter;
+  ConnectionTimer timer() throws IOException {
+    ConnectionTimer created;
     synchronized (lock) {
-      if (ackWriter != null) {
-        return ackWriter;
+      if (timer != null) {
+        return timer;
       }
-      newWriter = new AckWriter(socket.output());
-      ackWriter = newWriter;
+      created = new ConnectionTimer(socket.output());
+      timer = created;
     }
-    connection.addShutdownListener(signal -> newWriter.stop());
-    Threads.start("floatvalve-rabbit-acks", newWriter);
-    return newWriter;
+    connection.addShutdownListener(signal -> created.stop());
+    Threads.start("floatvalve-rabbit-timer", created);
+    return created;
   }
 
   /**

@@ -241,17 +241,17 @@ final class PrefetchSwitcher {
 
   /**
    * Returns the time at which {@link #continuePrefetchChange} must be called, measured with {@link
-   * AckWriter#now}, or {@link AckWriter#NEVER}.
+   * ConnectionTimer#now}, or {@link ConnectionTimer#NEVER}.
    */
   long nextStepNanos() {
     boolean open = !waitingForBroker && !stopped && receivedSinceAttempt;
-    return open && old != null ? nextAttemptNanos : AckWriter.NEVER;
+    return open && old != null ? nextAttemptNanos : ConnectionTimer.NEVER;
   }
 
   /**
    * Starts the next step of changing the prefetch, if that is needed and possible.
    *
-   * @param now the current value of {@link AckWriter#now}
+   * @param now the current value of {@link ConnectionTimer#now}
    */
   void continuePrefetchChange(long now) {
     draining.removeIf(each -> each.deliveries().outstanding() == 0);

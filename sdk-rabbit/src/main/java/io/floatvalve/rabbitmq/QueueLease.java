@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
  * Keeps a dead-letter queue from expiring while its consumer runs. The broker does not count a
  * published message as a use of the queue.
  */
-final class QueueLease implements AckWriter.AckSource {
+final class QueueLease implements ConnectionTimer.Task {
   private static final Logger LOG = LoggerFactory.getLogger(QueueLease.class);
   private static final long INTERVAL_NANOS = 3_000_000_000L;
 
@@ -35,8 +35,8 @@ final class QueueLease implements AckWriter.AckSource {
   private final AmqpConnection connection;
   private final Renewal renewal;
   private final String queue;
-  private final AckWriter timer;
-  private volatile long nextNanos = AckWriter.NEVER;
+  private final ConnectionTimer timer;
+  private volatile long nextNanos = ConnectionTimer.NEVER;
   private volatile boolean closed;
   private volatile @Nullable Channel channel;
 
@@ -44,23 +44,23 @@ final class QueueLease implements AckWriter.AckSource {
     this.renewal = renewal;
     this.connection = connection;
     this.queue = queue;
-    this.timer = connection.ackWriter();
+    this.timer = connection.timer();
     timer.add(this);
     renewIn(renewal.intervalNanos());
   }
 
   @Override
-  public long nextWriteNanos() {
+  public long nextRunNanos() {
     return nextNanos;
   }
 
   @Override
-  public void writeAcks(WriteBuffer out) {
+  public void run(WriteBuffer out) {
     if (!renewal.isDue()) {
       renewIn(renewal.intervalNanos());
       return;
     }
-    nextNanos = AckWriter.NEVER;
+    nextNanos = ConnectionTimer.NEVER;
     Threads.start("floatvalve-rabbit-lease", this::renew);
   }
 

@@ -23,11 +23,11 @@ import org.slf4j.LoggerFactory;
  * Consumes one queue on an AMQP channel. Buffers the messages until the consumer engine polls them,
  * and sends the acknowledgements.
  */
-final class QueueSubscription implements AckWriter.AckSource {
+final class QueueSubscription implements ConnectionTimer.Task {
   /*
    * `lock` guards the received messages and their acknowledgements. No thread holds it while it
    * calls RabbitMQ's client or the engine. The client's reader thread adds messages, the engine
-   * polls them, and any thread acknowledges them. The thread of the `AckWriter` writes the
+   * polls them, and any thread acknowledges them. The thread of the `ConnectionTimer` writes the
    * acknowledgements to the socket, without the lock.
    */
   private static final Logger LOG = LoggerFactory.getLogger(QueueSubscription.class);
@@ -48,7 +48,7 @@ final class QueueSubscription implements AckWriter.AckSource {
   private final Channel channel;
   private final ReceiveNotifier notifier;
   private final ReceiveRequest request;
-  private final AckWriter ackWriter;
+  private final ConnectionTimer timer;
   private final ConsumedQueue consumed;
   private final boolean stream;
   private final boolean canRequeue;
@@ -98,8 +98,8 @@ final class QueueSubscription implements AckWriter.AckSource {
   // `lock` does not guard the following fields.
   private volatile int waitingCount;
   private volatile boolean accepted;
-  private volatile long nextWriteNanos = AckWriter.NEVER; // written under lock
-  private final Commands commands = new Commands(); // used by the thread of the AckWriter
+  private volatile long nextRunNanos = ConnectionTimer.NEVER; // written under lock
+  private final Commands commands = new Commands(); // used by the thread of the ConnectionTimer
 
   QueueSubscription(
       AmqpConnection connection,
@@ -135,8 +135,8 @@ final class QueueSubscription implements AckWriter.AckSource {
     this.canceller = new ConsumerCanceller(channel, consumed, switcher, deliveries, lock);
     this.others = new OtherConsumers(connection, queue, switcher::consumersAtBroker);
     this.canRequeue = request.ordering() == Ordering.NONE && !consumed.stream();
-    this.ackWriter = connection.ackWriter();
-    ackWriter.add(this);
+    this.timer = connection.timer();
+    timer.add(this);
     // RabbitMQ's client passes messages with an unknown consumer tag to this consumer. Without it,
     // the client would throw an exception.
     channel.setDefaultConsumer(new ChannelConsumer(this, "", 0));
@@ -222,9 +222,9 @@ final class QueueSubscription implements AckWriter.AckSource {
     return "queue '" + queue + "'";
   }
 
-  /** Returns the current value of {@link AckWriter#now}. */
+  /** Returns the current value of {@link ConnectionTimer#now}. */
   long now() {
-    return ackWriter.now();
+    return timer.now();
   }
 
   /** Returns whether the channel was lost or closed. Caller must hold the lock. */
@@ -268,7 +268,7 @@ final class QueueSubscription implements AckWriter.AckSource {
         switcher.continuePrefetchChange(now());
       }
       long nextStep = switcher.nextStepNanos();
-      if (nextStep != AckWriter.NEVER) {
+      if (nextStep != ConnectionTimer.NEVER) {
         scheduleAckWrite(nextStep);
       }
       tooMany =
@@ -383,7 +383,7 @@ final class QueueSubscription implements AckWriter.AckSource {
         boolean enough =
             !switcher.isChanging()
                 && (deliveries.leadingAcks() >= ackBatch || deliveries.unsent() >= 2 * ackBatch);
-        scheduleAckWrite(enough ? 0 : ackWriter.now() + ackDelayNanos);
+        scheduleAckWrite(enough ? 0 : timer.now() + ackDelayNanos);
       }
     }
     return true;
@@ -465,19 +465,19 @@ final class QueueSubscription implements AckWriter.AckSource {
   }
 
   /**
-   * Makes the {@link AckWriter} call {@link #writeAcks} at {@code nanos} or earlier. Caller must
+   * Makes the {@link ConnectionTimer} call {@link #run} at {@code nanos} or earlier. Caller must
    * hold the lock.
    *
-   * @param nanos a value of {@link AckWriter#now}
+   * @param nanos a value of {@link ConnectionTimer#now}
    */
   private void scheduleAckWrite(long nanos) {
-    if (nanos < nextWriteNanos) {
-      nextWriteNanos = nanos;
-      ackWriter.wakeAt(nanos);
+    if (nanos < nextRunNanos) {
+      nextRunNanos = nanos;
+      timer.wakeAt(nanos);
     }
   }
 
-  /** Makes the {@link AckWriter} call {@link #writeAcks} as soon as possible. */
+  /** Makes the {@link ConnectionTimer} call {@link #run} as soon as possible. */
   void writeAcksSoon() {
     synchronized (lock) {
       if (!closed) {
@@ -487,14 +487,14 @@ final class QueueSubscription implements AckWriter.AckSource {
   }
 
   @Override
-  public long nextWriteNanos() {
-    return nextWriteNanos;
+  public long nextRunNanos() {
+    return nextRunNanos;
   }
 
   @Override
-  public void writeAcks(WriteBuffer out) {
+  public void run(WriteBuffer out) {
     synchronized (lock) {
-      nextWriteNanos = AckWriter.NEVER;
+      nextRunNanos = ConnectionTimer.NEVER;
       if (closed) {
         return;
       }
@@ -507,12 +507,12 @@ final class QueueSubscription implements AckWriter.AckSource {
       if (writing > 0) {
         lastActivityNanos = System.nanoTime();
       }
-      switcher.continuePrefetchChange(ackWriter.now());
+      switcher.continuePrefetchChange(timer.now());
       if (deliveries.unsent() > 0) {
-        scheduleAckWrite(ackWriter.now() + ackDelayNanos);
+        scheduleAckWrite(timer.now() + ackDelayNanos);
       }
-      if (switcher.nextStepNanos() != AckWriter.NEVER) {
-        scheduleAckWrite(Math.max(ackWriter.now() + 1_000_000, switcher.nextStepNanos()));
+      if (switcher.nextStepNanos() != ConnectionTimer.NEVER) {
+        scheduleAckWrite(Math.max(timer.now() + 1_000_000, switcher.nextStepNanos()));
       }
     }
     boolean written = commands.count() == 0 || write(out);
@@ -753,10 +753,10 @@ final class QueueSubscription implements AckWriter.AckSource {
       waiting.clear();
       waitingBytes = 0;
       waitingCount = 0;
-      nextWriteNanos = AckWriter.NEVER;
+      nextRunNanos = ConnectionTimer.NEVER;
       lock.notifyAll();
     }
-    ackWriter.remove(this);
+    timer.remove(this);
     connection.removeListener(notifier);
     onClosed.forEach(Runnable::run); // the list does not change any more
     return true;

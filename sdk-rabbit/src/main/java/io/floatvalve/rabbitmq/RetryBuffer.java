@@ -93,7 +93,7 @@ final class RetryBuffer {
   }
 
   long nextDueNanos() {
-    return waiting.isEmpty() ? AckWriter.NEVER : waiting.first().retryNanos;
+    return waiting.isEmpty() ? ConnectionTimer.NEVER : waiting.first().retryNanos;
   }
 
   /** Returns messages in the order of their arrival. */

@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** One AMQP channel on a retry queue. It has at most one consumer at a time. Thread-safe. */
-final class RetryChannel implements AckWriter.AckSource {
+final class RetryChannel implements ConnectionTimer.Task {
   private static final Logger LOG = LoggerFactory.getLogger(RetryChannel.class);
   private static final long ACK_DELAY_NANOS = 2_000_000L;
   private static final long QUIET_NANOS = 200_000_000L;
@@ -41,9 +41,9 @@ final class RetryChannel implements AckWriter.AckSource {
   private final String queue;
   private final QueueType type;
   private final Subscriber subscriber;
-  private final AckWriter ackWriter;
+  private final ConnectionTimer timer;
   private final Listener listener;
-  private volatile long nextWriteNanos = AckWriter.NEVER;
+  private volatile long nextRunNanos = ConnectionTimer.NEVER;
   private volatile long lastActivityNanos = System.nanoTime() - QUIET_NANOS;
 
   private int consumers; // used by the thread that changes the consumer
@@ -64,10 +64,10 @@ final class RetryChannel implements AckWriter.AckSource {
     this.queue = queue;
     this.type = type;
     this.listener = listener;
-    this.ackWriter = connection.ackWriter();
+    this.timer = connection.timer();
     this.channel = connection.newChannel();
     this.subscriber = new Subscriber(connection, channel, type);
-    ackWriter.add(this);
+    timer.add(this);
     // Without a default consumer, RabbitMQ's client throws for an unknown consumer tag.
     channel.setDefaultConsumer(new Deliveries());
     connection.addShutdownListener(channel, signal -> listener.closedByBroker(this, signal));
@@ -92,7 +92,7 @@ final class RetryChannel implements AckWriter.AckSource {
       lastTagOfCancelled = lastTag;
       usedPrefetch = 0;
       acksSuspended = false;
-      writeAt(ackWriter.now());
+      writeAt(timer.now());
     }
   }
 
@@ -132,28 +132,28 @@ final class RetryChannel implements AckWriter.AckSource {
   synchronized void ack(RetryMessage message) {
     if (!closed && unsettled.remove(message.tag())) {
       acked.add(message.tag());
-      writeAt(ackWriter.now() + ACK_DELAY_NANOS);
+      writeAt(timer.now() + ACK_DELAY_NANOS);
     }
   }
 
   private void writeAt(long nanos) {
-    if (nanos < nextWriteNanos) {
-      nextWriteNanos = nanos;
-      ackWriter.wakeAt(nanos);
+    if (nanos < nextRunNanos) {
+      nextRunNanos = nanos;
+      timer.wakeAt(nanos);
     }
   }
 
   @Override
-  public long nextWriteNanos() {
-    return nextWriteNanos;
+  public long nextRunNanos() {
+    return nextRunNanos;
   }
 
   @Override
-  public void writeAcks(WriteBuffer out) {
+  public void run(WriteBuffer out) {
     NavigableSet<Long> tags;
     long firstUnsettled;
     synchronized (this) {
-      nextWriteNanos = AckWriter.NEVER;
+      nextRunNanos = ConnectionTimer.NEVER;
       if (closed || acksSuspended || acked.isEmpty()) {
         return;
       }
@@ -202,7 +202,7 @@ final class RetryChannel implements AckWriter.AckSource {
   synchronized Thread close() {
     closed = true;
     notifyAll();
-    ackWriter.remove(this);
+    timer.remove(this);
     return Threads.start(
         "floatvalve-rabbit-close",
         () -> {
@@ -236,7 +236,7 @@ final class RetryChannel implements AckWriter.AckSource {
         usedPrefetch++;
       }
       listener.received(
-          new RetryMessage(RetryChannel.this, queue, envelope, properties, body, ackWriter.now()));
+          new RetryMessage(RetryChannel.this, queue, envelope, properties, body, timer.now()));
     }
 
     @Override

@@ -12,7 +12,7 @@ final class RetryMessage extends ReceivedMessage {
   /** The estimated memory that a message takes in addition to its body and headers. */
   private static final int OBJECT_BYTES = 1_000;
 
-  /** The time of the next attempt, measured with {@link AckWriter#now}. */
+  /** The time of the next attempt, measured with {@link ConnectionTimer#now}. */
   final long retryNanos;
 
   final long receivedNanos;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * attempt. It never requeues: a message that has to leave this process goes through the {@link
  * RetryMover}. Thread-safe; deadlines are values of {@link System#nanoTime}.
  */
-final class RetrySubscription implements AckWriter.AckSource {
+final class RetrySubscription implements ConnectionTimer.Task {
   private static final long SECOND = 1_000_000_000L;
   private static final long CLOSE_NANOS = 30 * SECOND;
   private static final long FINDING_NANOS = 10 * SECOND;
@@ -26,10 +26,10 @@ final class RetrySubscription implements AckWriter.AckSource {
   private final RetryQueue queue;
   private final CopySender copies;
   private final RetryWindow window = new RetryWindow(this::start);
-  private final AckWriter timer;
+  private final ConnectionTimer timer;
   private volatile ReceiveNotifier notifier;
   private volatile Consumer<String> onConnectionLost;
-  private volatile long nextRunNanos = AckWriter.NEVER;
+  private volatile long nextRunNanos = ConnectionTimer.NEVER;
   private volatile long lateUntilNanos;
 
   // The lock of the buffer guards all of the following.
@@ -62,7 +62,7 @@ final class RetrySubscription implements AckWriter.AckSource {
     this.copies = copies;
     this.notifier = notifier;
     this.onConnectionLost = onConnectionLost;
-    this.timer = connection.ackWriter();
+    this.timer = connection.timer();
     this.prefetches = new RetryPrefetch(maxBytes);
 
     this.mover = new RetryMover(queue.name(), buffer, this::sendCopy, this::runSoon);
@@ -195,16 +195,16 @@ final class RetrySubscription implements AckWriter.AckSource {
   }
 
   @Override
-  public long nextWriteNanos() {
+  public long nextRunNanos() {
     return nextRunNanos;
   }
 
-  /** Does the work that is due. The {@link RetryChannel} writes the acknowledgements. */
+  /** The {@link RetryChannel} writes the acknowledgements. */
   @Override
-  public void writeAcks(WriteBuffer out) {
+  public void run(WriteBuffer out) {
     boolean newlyReady;
     synchronized (buffer) {
-      newlyReady = !closed && run(timer.now());
+      newlyReady = !closed && advance(timer.now());
       if (window.update(consumer.unusedPrefetch(), consumer.receivedCount())) {
         nextRunNanos = Math.min(nextRunNanos, timer.now() + WINDOW_CHECK_NANOS);
       }
@@ -217,7 +217,7 @@ final class RetrySubscription implements AckWriter.AckSource {
   }
 
   /** Returns whether messages have become ready. */
-  private boolean run(long now) {
+  private boolean advance(long now) {
     nextRunNanos = now + SECOND;
     consumer.advance();
     if (consumer.isForeign()) {
