@@ -7,7 +7,17 @@ import com.rabbitmq.client.ShutdownSignalException;
 
 /** A consumer on a channel. Its prefetch cannot be changed. */
 final class ChannelConsumer implements Consumer {
-  private final QueueSubscription subscription;
+  /** Is called on the reader thread of RabbitMQ's client, without the lock of the subscription. */
+  interface Listener {
+    void acceptedByBroker();
+
+    void bufferMessage(
+        ChannelConsumer consumer, Envelope envelope, BasicProperties properties, byte[] body);
+
+    void cancelledByBroker();
+  }
+
+  private final Listener listener;
   private final String tag;
   private final int prefetch;
   private final DeliveryTracker.ConsumerDeliveries deliveries =
@@ -20,8 +30,8 @@ final class ChannelConsumer implements Consumer {
    * @param prefetch the limit of unacknowledged messages; 0 for the default consumer of a channel,
    *     which is never subscribed
    */
-  ChannelConsumer(QueueSubscription subscription, String tag, int prefetch) {
-    this.subscription = subscription;
+  ChannelConsumer(Listener listener, String tag, int prefetch) {
+    this.listener = listener;
     this.tag = tag;
     this.prefetch = prefetch;
   }
@@ -53,17 +63,17 @@ final class ChannelConsumer implements Consumer {
   @Override
   public void handleDelivery(
       String consumerTag, Envelope envelope, BasicProperties properties, byte[] body) {
-    subscription.bufferMessage(this, envelope, properties, body);
+    listener.bufferMessage(this, envelope, properties, body);
   }
 
   @Override
   public void handleCancel(String consumerTag) {
-    subscription.cancelledByBroker();
+    listener.cancelledByBroker();
   }
 
   @Override
   public void handleConsumeOk(String consumerTag) {
-    subscription.acceptedByBroker();
+    listener.acceptedByBroker();
   }
 
   @Override

@@ -13,8 +13,18 @@ import org.jspecify.annotations.Nullable;
  * Changes the prefetch of a channel by replacing its consumer. During the change, the channel has
  * two consumers.
  *
- * <p>Callers must hold the lock of the subscription, unless a method says otherwise. Commands to
- * the broker run on separate threads, one after the other, and without the lock.
+ * <p>Callers must hold the lock of the subscription, unless a method says otherwise. Invariants:
+ *
+ * <ol>
+ *   <li>At most two consumers are subscribed: {@code current}, and the one that it replaces.
+ *   <li>One thread at a time sends commands to the broker, without the lock. {@code
+ *       waitingForBroker} is true while it runs, and no other step begins.
+ *   <li>Acknowledgements are suspended only while that thread runs. It resumes them, or the channel
+ *       is closed.
+ *   <li>A consumer of a quorum queue is cancelled only when its prefetch is used up, unless {@code
+ *       cancelEarly} is set or it has only waited in line.
+ *   <li>A cancelled consumer stays in {@code draining} until its messages are settled.
+ * </ol>
  */
 final class PrefetchSwitcher {
   /*
@@ -49,7 +59,29 @@ final class PrefetchSwitcher {
   private static final long MAX_DRAIN_NANOS = 4_000_000_000L;
   private static final int REQUEUED_FOR_NEW_CONSUMER = 8;
 
-  private final QueueSubscription subscription;
+  /** Only {@link #isClosed} and {@link #expectMessages} need the lock. */
+  interface Subscription extends ChannelConsumer.Listener {
+    /** Returns the value of {@link ConnectionTimer#now}. */
+    long now();
+
+    boolean isClosed();
+
+    /** Records that the broker may soon send messages. */
+    void expectMessages();
+
+    /** Writes acknowledgements and calls {@link #continuePrefetchChange}, on another thread. */
+    void writeAcksSoon();
+
+    /** Returns how many acknowledgements were not written before this {@link System#nanoTime}. */
+    int flush(long deadline);
+
+    /** Returns the offset at which a new consumer continues a stream, or null if it is unknown. */
+    @Nullable Long nextOffset();
+
+    void closeAfterFailure(boolean connection, String detail);
+  }
+
+  private final Subscription subscription;
   private final Channel channel;
   private final Subscriber subscriber;
   private final ConsumedQueue queue;
@@ -75,7 +107,7 @@ final class PrefetchSwitcher {
   private long pauseNanos = MIN_PAUSE_NANOS;
 
   PrefetchSwitcher(
-      QueueSubscription subscription,
+      Subscription subscription,
       Channel channel,
       Subscriber subscriber,
       ConsumedQueue queue,

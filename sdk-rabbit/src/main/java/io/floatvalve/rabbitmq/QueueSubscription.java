@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import java.util.function.Predicate;
+import java.util.concurrent.atomic.AtomicInteger;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Envelope;
@@ -20,17 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Consumes one queue on an AMQP channel. Buffers the messages until the consumer engine polls them,
- * and sends the acknowledgements.
+ * Consumes one queue on an AMQP channel. Keeps each message until the consumer engine has settled
+ * it.
  */
-final class QueueSubscription implements ConnectionTimer.Task {
-  /*
-   * `lock` guards the received messages and their acknowledgements. No thread holds it while it
-   * calls RabbitMQ's client or the engine. The client's reader thread adds messages, the engine
-   * polls them, and any thread acknowledges them. The thread of the `ConnectionTimer` writes the
-   * acknowledgements to the socket, without the lock.
-   */
-  private static final Logger LOG = LoggerFactory.getLogger(QueueSubscription.class);
+final class QueueSubscription implements PrefetchSwitcher.Subscription, AckSender.Subscription {
   /*
    * If a server sends several times as many unacknowledged messages as the prefetch allows, this
    * class closes the connection, to protect the memory.
@@ -53,7 +48,6 @@ final class QueueSubscription implements ConnectionTimer.Task {
   private final boolean stream;
   private final boolean canRequeue;
   private final String queue;
-  private final long ackDelayNanos;
 
   private final String name;
   private final Instant firstOpened;
@@ -66,8 +60,8 @@ final class QueueSubscription implements ConnectionTimer.Task {
   private final PrefetchSwitcher switcher;
   private final PrefetchDemand demand;
   private final RequeuedMessages requeued;
-  private final ArrayDeque<ReceivedMessage> waiting = new ArrayDeque<>();
-  private long waitingBytes;
+  private final AckSender acks;
+  private final WaitingMessages waiting = new WaitingMessages();
   private long received;
   // The messages that were polled, and neither acknowledged nor requeued.
   private int polled;
@@ -76,10 +70,7 @@ final class QueueSubscription implements ConnectionTimer.Task {
   /** Whether to notify the engine when the next message arrives. */
   private boolean notifyNext;
 
-  private boolean writeAllNow;
 
-  /** How many acknowledgements are being written to the socket. */
-  private int writing;
 
   private boolean stopped;
   private boolean closed;
@@ -95,11 +86,7 @@ final class QueueSubscription implements ConnectionTimer.Task {
   /** The stream offset of the next message. */
   private @Nullable Long nextOffset;
 
-  // `lock` does not guard the following fields.
-  private volatile int waitingCount;
   private volatile boolean accepted;
-  private volatile long nextRunNanos = ConnectionTimer.NEVER; // written under lock
-  private final Commands commands = new Commands(); // used by the thread of the ConnectionTimer
 
   QueueSubscription(
       AmqpConnection connection,
@@ -117,7 +104,7 @@ final class QueueSubscription implements ConnectionTimer.Task {
     this.request = request;
     this.queue = consumed.name();
     this.stream = consumed.stream();
-    this.ackDelayNanos = settings.acknowledgementDelay().toNanos();
+    this.timer = connection.timer();
     this.consumed = consumed;
     this.demand = new PrefetchDemand(request.handlers(), request.maxPrefetch(), request.maxBytes());
     // The consumer tags begin with this name. The channel can have several consumers, because each
@@ -135,8 +122,8 @@ final class QueueSubscription implements ConnectionTimer.Task {
     this.canceller = new ConsumerCanceller(channel, consumed, switcher, deliveries, lock);
     this.others = new OtherConsumers(connection, queue, switcher::consumersAtBroker);
     this.canRequeue = request.ordering() == Ordering.NONE && !consumed.stream();
-    this.timer = connection.timer();
-    timer.add(this);
+    this.acks = new AckSender(this, channel, timer, settings.acknowledgementDelay(), lock, deliveries);
+ timer.add(acks);
     // RabbitMQ's client passes messages with an unknown consumer tag to this consumer. Without it,
     // the client would throw an exception.
     channel.setDefaultConsumer(new ChannelConsumer(this, "", 0));
@@ -170,7 +157,8 @@ final class QueueSubscription implements ConnectionTimer.Task {
     }
   }
 
-  void acceptedByBroker() {
+  @Override
+  public void acceptedByBroker() {
     accepted = true;
   }
 
@@ -218,17 +206,18 @@ final class QueueSubscription implements ConnectionTimer.Task {
     action.run();
   }
 
-  String describeQueue() {
+  private String describeQueue() {
     return "queue '" + queue + "'";
   }
 
-  /** Returns the current value of {@link ConnectionTimer#now}. */
-  long now() {
+
+  @Override
+  public long now() {
     return timer.now();
   }
 
-  /** Returns whether the channel was lost or closed. Caller must hold the lock. */
-  boolean isClosed() {
+  @Override
+  public boolean isClosed() {
     return closed;
   }
 
@@ -238,7 +227,8 @@ final class QueueSubscription implements ConnectionTimer.Task {
    * Buffers a message that the broker has delivered. Called on the reader thread of RabbitMQ's
    * client.
    */
-  void bufferMessage(
+  @Override
+  public void bufferMessage(
       ChannelConsumer consumer, Envelope envelope, BasicProperties properties, byte[] body) {
     ReceivedMessage message =
         new ReceivedMessage(
@@ -251,8 +241,6 @@ final class QueueSubscription implements ConnectionTimer.Task {
       }
       deliveries.track(message);
       waiting.add(message);
-      waitingBytes += body.length;
-      waitingCount = waiting.size();
       received++;
       notifyNow = notifyNext;
       notifyNext = false;
@@ -267,10 +255,7 @@ final class QueueSubscription implements ConnectionTimer.Task {
       if (demand.updateMessageSize(body.length)) {
         switcher.continuePrefetchChange(now());
       }
-      long nextStep = switcher.nextStepNanos();
-      if (nextStep != ConnectionTimer.NEVER) {
-        scheduleAckWrite(nextStep);
-      }
+      acks.runAt(switcher.nextStepNanos());
       tooMany =
           consumer.deliveries().outstanding()
               > consumer.prefetch() * MAX_PREFETCH_FACTOR + MAX_PREFETCH_EXCESS;
@@ -295,8 +280,6 @@ final class QueueSubscription implements ConnectionTimer.Task {
         writeAcksIfPrefetchIsNearlyExhausted();
         return null;
       }
-      waitingBytes -= next.size();
-      waitingCount = waiting.size();
       polled++;
       polledBytes += next.size();
       return next;
@@ -304,13 +287,12 @@ final class QueueSubscription implements ConnectionTimer.Task {
   }
 
   int waiting() {
-    return waitingCount;
+    return waiting.count();
   }
 
   private void writeAcksIfPrefetchIsNearlyExhausted() {
-    if (!writeAllNow && deliveries.unsent() > 0 && demand.needsAcksNow(switcher.unusedPrefetch())) {
-      writeAllNow = true;
-      scheduleAckWrite(0);
+    if (acks.isDelayingAny() && demand.needsAcksNow(switcher.unusedPrefetch())) {
+      acks.sendAll();
     }
   }
 
@@ -328,10 +310,9 @@ final class QueueSubscription implements ConnectionTimer.Task {
       return new ReceiveLink.Observation(
           !closed,
           window,
-          allWaiting,
-          waitingBytes,
+          allWaiting, waiting.bytes(),
           unusedPrefetch,
-          window - unusedPrefetch - waiting.size(),
+          window - unusedPrefetch - waiting.count(),
           received,
           0,
           -1);
@@ -356,15 +337,22 @@ final class QueueSubscription implements ConnectionTimer.Task {
     }
   }
 
-  /** Records that the broker may soon send messages. Caller must hold the lock. */
-  void expectMessages() {
+  @Override
+  public long continuePrefetchChange() {
+    switcher.continuePrefetchChange(now());
+    return switcher.nextStepNanos();
+  }
+
+  @Override
+  public void expectMessages() {
     lastActivityNanos = System.nanoTime();
   }
 
-  /** Returns how many acknowledgements may be sent together. Caller must hold the lock. */
-  private int ackBatch() {
+  @Override
+  public int ackBatch() {
     return demand.ackBatch(switcher.prefetch());
   }
+
 
   // The following methods acknowledge and requeue messages.
 
@@ -379,11 +367,7 @@ final class QueueSubscription implements ConnectionTimer.Task {
       }
       if (deliveries.ack(message)) {
         countSettled(message);
-        int ackBatch = ackBatch();
-        boolean enough =
-            !switcher.isChanging()
-                && (deliveries.leadingAcks() >= ackBatch || deliveries.unsent() >= 2 * ackBatch);
-        scheduleAckWrite(enough ? 0 : timer.now() + ackDelayNanos);
+        acks.acknowledged(switcher.isChanging());
       }
     }
     return true;
@@ -405,7 +389,7 @@ final class QueueSubscription implements ConnectionTimer.Task {
           countSettled(each);
         }
       }
-      scheduleAckWrite(0);
+      acks.runAt(0);
     }
   }
 
@@ -414,39 +398,31 @@ final class QueueSubscription implements ConnectionTimer.Task {
    * how many were requeued.
    */
   int requeueWaiting(int keep, boolean mayBeDropped, Duration consumerTimeout) {
-    /*
-     * Three kinds of messages are not requeued. If the consumer of a message is still subscribed, the
-     * broker would redeliver the message to it at once. If a message was delivered
-     * before, another requeue could exceed the delivery limit of the queue. A message with an
-     * expiration can expire only in the queue.
-     */
     synchronized (lock) {
       if (isRequeuedByClosing()
           || (!stopped && (mayBeDropped || !isRequeueUseful(consumerTimeout)))) {
         return 0;
       }
-      int requeuedForNewConsumer = stopped ? 0 : switcher.cancelOldEarly();
-      ArrayDeque<ReceivedMessage> remaining = new ArrayDeque<>();
-      int count = 0;
-      while (!waiting.isEmpty()) {
-        ReceivedMessage next = waiting.poll();
-        if (remaining.size() < keep
-            || (!stopped
-                && (next.redelivered()
-                    || next.properties().getExpiration() != null
-                    || (switcher.isSubscribed(next.consumer()) && --requeuedForNewConsumer < 0)))) {
-          remaining.add(next);
-        } else {
-          waitingBytes -= next.size();
-          deliveries.requeue(next);
-          count++;
-        }
-      }
-      waiting.addAll(remaining);
-      waitingCount = waiting.size();
-      scheduleAckWrite(0);
-      return count;
+      List<ReceivedMessage> surplus =
+          waiting.removeBeyond(keep, stopped ? any -> true : mayLeaveForOthers());
+      surplus.forEach(deliveries::requeue);
+      acks.runAt(0);
+      return surplus.size();
     }
+  }
+
+  /**
+   * Three kinds of messages are not requeued. If the consumer of a message is still subscribed, the
+   * broker would redeliver the message to it at once. If a message was delivered before, another
+   * requeue could exceed the delivery limit of the queue. A message with an expiration can expire
+   * only in the queue.
+   */
+  private Predicate<ReceivedMessage> mayLeaveForOthers() {
+    AtomicInteger forNewConsumer = new AtomicInteger(switcher.cancelOldEarly());
+    return message ->
+        !message.redelivered()
+            && message.properties().getExpiration() == null
+            && (!switcher.isSubscribed(message.consumer()) || forNewConsumer.getAndDecrement() > 0);
   }
 
   /** An unknown policy can drop requeued messages, so a requeue needs a reason. */
@@ -464,123 +440,22 @@ final class QueueSubscription implements ConnectionTimer.Task {
     return closed || stream || !canRequeue || (stopped && !consumed.isCancellableAtAnyTime());
   }
 
-  /**
-   * Makes the {@link ConnectionTimer} call {@link #run} at {@code nanos} or earlier. Caller must
-   * hold the lock.
-   *
-   * @param nanos a value of {@link ConnectionTimer#now}
-   */
-  private void scheduleAckWrite(long nanos) {
-    if (nanos < nextRunNanos) {
-      nextRunNanos = nanos;
-      timer.wakeAt(nanos);
-    }
-  }
 
-  /** Makes the {@link ConnectionTimer} call {@link #run} as soon as possible. */
-  void writeAcksSoon() {
+  @Override
+  public void writeAcksSoon() {
     synchronized (lock) {
       if (!closed) {
-        scheduleAckWrite(0);
+        acks.runAt(0);
       }
     }
   }
+
+
+
 
   @Override
-  public long nextRunNanos() {
-    return nextRunNanos;
-  }
-
-  @Override
-  public void run(WriteBuffer out) {
-    synchronized (lock) {
-      nextRunNanos = ConnectionTimer.NEVER;
-      if (closed) {
-        return;
-      }
-      boolean all =
-          writeAllNow || deliveries.leadingAcks() == 0 || deliveries.unsent() >= 2 * ackBatch();
-      writeAllNow = false;
-      int before = deliveries.unsent();
-      deliveries.collectCommands(all, commands);
-      writing = before - deliveries.unsent();
-      if (writing > 0) {
-        lastActivityNanos = System.nanoTime();
-      }
-      switcher.continuePrefetchChange(timer.now());
-      if (deliveries.unsent() > 0) {
-        scheduleAckWrite(timer.now() + ackDelayNanos);
-      }
-      if (switcher.nextStepNanos() != ConnectionTimer.NEVER) {
-        scheduleAckWrite(Math.max(timer.now() + 1_000_000, switcher.nextStepNanos()));
-      }
-    }
-    boolean written = commands.count() == 0 || write(out);
-    synchronized (lock) {
-      if (written) {
-        writing = 0;
-      }
-      lock.notifyAll();
-    }
-  }
-
-  /**
-   * Writes the collected commands to the socket. Returns false if the channel was closed before all
-   * were written.
-   */
-  private boolean write(WriteBuffer out) {
-    boolean written = true;
-    out.ignoreFlushes();
-    try {
-      for (int i = 0; i < commands.count(); i++) {
-        long tag = commands.tag(i);
-        switch (commands.kind(i)) {
-          case Commands.ACK -> channel.basicAck(tag, false);
-          case Commands.ACK_UP_TO -> channel.basicAck(tag, true);
-          default -> channel.basicNack(tag, false, true);
-        }
-      }
-    } catch (IOException | RuntimeException e) {
-      // The shutdown listener reports the reason to the engine.
-      LOG.debug("{} was closed: {}", this, BrokerErrors.detail(e));
-      written = false;
-    } finally {
-      commands.clear();
-      out.allowFlushes();
-    }
-    try {
-      out.flushAll();
-    } catch (IOException e) {
-      LOG.debug("{} was closed: {}", this, BrokerErrors.detail(e));
-      written = false;
-    }
-    return written;
-  }
-
-  /**
-   * Waits until all acknowledgements are written to the socket. Returns how many were not written
-   * before the deadline.
-   *
-   * @param deadline a value of {@link System#nanoTime}
-   */
-  int flush(long deadline) {
-    synchronized (lock) {
-      writeAllNow = true;
-      scheduleAckWrite(0);
-      while (!closed && deliveries.unsent() + writing > 0) {
-        long millis = (deadline - System.nanoTime() + 999_999) / 1_000_000;
-        if (millis <= 0) {
-          break;
-        }
-        try {
-          lock.wait(millis);
-        } catch (InterruptedException e) {
-          Thread.currentThread().interrupt();
-          break;
-        }
-      }
-      return deliveries.unsent() + writing;
-    }
+  public int flush(long deadline) {
+    return acks.flush(deadline);
   }
 
   // The following methods stop consuming and close the channel.
@@ -672,7 +547,8 @@ final class QueueSubscription implements ConnectionTimer.Task {
    * another node. From 4.3 on, a quorum queue also cancels a consumer at its timeout, with the same
    * frame.
    */
-  void cancelledByBroker() {
+  @Override
+  public void cancelledByBroker() {
     boolean overdue;
     synchronized (lock) {
       overdue =
@@ -717,7 +593,8 @@ final class QueueSubscription implements ConnectionTimer.Task {
    * @param connection whether the whole connection has failed, and not only this channel
    * @param detail the reason, for logs and events
    */
-  void closeAfterFailure(boolean connection, String detail) {
+  @Override
+  public void closeAfterFailure(boolean connection, String detail) {
     closeAfterFailure(connection, detail, ChannelEnd.of(detail));
   }
 
@@ -751,21 +628,16 @@ final class QueueSubscription implements ConnectionTimer.Task {
         nextOffset = open.streamOffset();
       }
       waiting.clear();
-      waitingBytes = 0;
-      waitingCount = 0;
-      nextRunNanos = ConnectionTimer.NEVER;
       lock.notifyAll();
     }
-    timer.remove(this);
+    timer.remove(acks);
     connection.removeListener(notifier);
     onClosed.forEach(Runnable::run); // the list does not change any more
     return true;
   }
 
-  /**
-   * Returns the offset at which the next consumer continues a stream, or null if it is not known.
-   */
-  @Nullable Long nextOffset() {
+  @Override
+  public @Nullable Long nextOffset() {
     synchronized (lock) {
       return nextOffset;
     }
