@@ -283,8 +283,8 @@ final class AmqpConnection {
   }
 
   /**
-   * Returns the timer of this connection. The first call starts its thread,
-   * which ends with the connection.
+   * Returns the timer of this connection. The first call starts its thread, which ends with the
+   * connection.
    */
   ConnectionTimer timer() throws IOException {
     ConnectionTimer created;

@@ -14,18 +14,14 @@ import org.slf4j.LoggerFactory;
 final class ConnectionTimer implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionTimer.class);
 
-  /**
-   * The value that {@link Task#nextRunNanos} returns if it has nothing to do.
-   */
+  /** The value that {@link Task#nextRunNanos} returns if it has nothing to do. */
   static final long NEVER = Long.MAX_VALUE;
 
   private static final long ORIGIN = System.nanoTime();
   private static final long NOT_SLEEPING = Long.MIN_VALUE;
   private static final long LONGEST_SLEEP_NANOS = 1_000_000_000L;
 
-  /**
-   * Work that recurs. Only the thread of the timer calls these methods.
-   */
+  /** Work that recurs. Only the thread of the timer calls these methods. */
   interface Task {
     /**
      * Returns the time at which {@link #run} must be called, measured with {@link
@@ -34,8 +30,8 @@ final class ConnectionTimer implements Runnable {
     long nextRunNanos();
 
     /**
-     * Does the work, and updates {@link #nextRunNanos}. Blocks while the socket blocks.
-     * Never throws.
+     * Does the work, and updates {@link #nextRunNanos}. Blocks while the socket blocks. Never
+     * throws.
      */
     void run(WriteBuffer out);
   }
@@ -70,8 +66,8 @@ final class ConnectionTimer implements Runnable {
   }
 
   /**
-   * Wakes the thread at {@code nanos} at the latest. Must be called after {@link
-   * Task#nextRunNanos} has changed.
+   * Wakes the thread at {@code nanos} at the latest. Must be called after {@link Task#nextRunNanos}
+   * has changed.
    *
    * @param nanos a value of {@link #now}
    */

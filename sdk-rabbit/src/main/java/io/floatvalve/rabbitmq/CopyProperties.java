@@ -7,7 +7,6 @@ import java.util.Date;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,17 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("JavaUtilDate") // the type that RabbitMQ's client uses for timestamps
 final class CopyProperties {
-
-
-
-
-
-
-
-
-
-
-
 
   private static final int MAX_REASON_LENGTH = 1_000;
 
@@ -48,7 +36,13 @@ final class CopyProperties {
    */
   static BasicProperties forMoveToEnd(ReceivedMessage original) {
     Map<String, Object> headers = headersOf(original.properties());
-    for (String name : new String[] {StoredHeaders.RETRY_ATTEMPTS, StoredHeaders.RETRY_AT, StoredHeaders.DELAY, StoredHeaders.ORIGIN_KEY}) {
+    for (String name :
+        new String[] {
+          StoredHeaders.RETRY_ATTEMPTS,
+          StoredHeaders.RETRY_AT,
+          StoredHeaders.DELAY,
+          StoredHeaders.ORIGIN_KEY
+        }) {
       Object value = original.header(name);
       if (value != null) {
         headers.put(name, value);

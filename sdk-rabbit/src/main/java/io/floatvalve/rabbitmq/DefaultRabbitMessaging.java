@@ -188,7 +188,9 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
 
   @Override
   public void declare(RabbitQueue queue) {
-    broker.declarations().declareQueue(Objects.requireNonNull(queue, "queue").declaration(), startupWait());
+    broker
+        .declarations()
+        .declareQueue(Objects.requireNonNull(queue, "queue").declaration(), startupWait());
   }
 
   @Override
@@ -200,7 +202,9 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
 
   @Override
   public void declareExchange(String name, String type) {
-    broker.declarations().declareExchangeIfMissing(RabbitExchange.of(name, type).declaration(), startupWait());
+    broker
+        .declarations()
+        .declareExchangeIfMissing(RabbitExchange.of(name, type).declaration(), startupWait());
   }
 
   @Override

@@ -27,14 +27,12 @@ import org.jspecify.annotations.Nullable;
  * refusal} and {@code headerFrameBytes}. {@link CopyProperties} needs no change, because it copies
  * all AMQP properties of a failed message.
  *
- * <p>Headers whose names begin with {@value StoredHeaders#PREFIX} are reserved for Floatvalve. Applications can
- * read only the headers that explain a dead letter. They cannot set {@value StoredHeaders#SEND_ID} and {@value
- * StoredHeaders#KEY}.
+ * <p>Headers whose names begin with {@value StoredHeaders#PREFIX} are reserved for Floatvalve.
+ * Applications can read only the headers that explain a dead letter. They cannot set {@value
+ * StoredHeaders#SEND_ID} and {@value StoredHeaders#KEY}.
  */
 @SuppressWarnings("JavaUtilDate") // the type that RabbitMQ's client uses for timestamps
 final class MessageMapper {
-
-
 
   /**
    * The queue name of RabbitMQ's direct reply-to feature. If a channel publishes a message with
@@ -290,7 +288,8 @@ final class MessageMapper {
     }
     if (name.equals(StoredHeaders.KEY)) {
       message.key(converted instanceof String key ? key : null);
-    } else if (!name.startsWith(StoredHeaders.PREFIX) || StoredHeaders.EXPLANATIONS.contains(name)) {
+    } else if (!name.startsWith(StoredHeaders.PREFIX)
+        || StoredHeaders.EXPLANATIONS.contains(name)) {
       message.header(name, converted);
     }
   }

@@ -1,7 +1,5 @@
 package io.floatvalve.rabbitmq;
 
-import java.util.function.Predicate;
-import java.util.concurrent.atomic.AtomicInteger;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Envelope;
@@ -9,17 +7,15 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
-import io.floatvalve.rabbitmq.DeliveryTracker.Commands;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Consumes one queue on an AMQP channel. Keeps each message until the consumer engine has settled
@@ -69,8 +65,6 @@ final class QueueSubscription implements PrefetchSwitcher.Subscription, AckSende
 
   /** Whether to notify the engine when the next message arrives. */
   private boolean notifyNext;
-
-
 
   private boolean stopped;
   private boolean closed;
@@ -122,8 +116,9 @@ final class QueueSubscription implements PrefetchSwitcher.Subscription, AckSende
     this.canceller = new ConsumerCanceller(channel, consumed, switcher, deliveries, lock);
     this.others = new OtherConsumers(connection, queue, switcher::consumersAtBroker);
     this.canRequeue = request.ordering() == Ordering.NONE && !consumed.stream();
-    this.acks = new AckSender(this, channel, timer, settings.acknowledgementDelay(), lock, deliveries);
- timer.add(acks);
+    this.acks =
+        new AckSender(this, channel, timer, settings.acknowledgementDelay(), lock, deliveries);
+    timer.add(acks);
     // RabbitMQ's client passes messages with an unknown consumer tag to this consumer. Without it,
     // the client would throw an exception.
     channel.setDefaultConsumer(new ChannelConsumer(this, "", 0));
@@ -209,7 +204,6 @@ final class QueueSubscription implements PrefetchSwitcher.Subscription, AckSende
   private String describeQueue() {
     return "queue '" + queue + "'";
   }
-
 
   @Override
   public long now() {
@@ -310,7 +304,8 @@ final class QueueSubscription implements PrefetchSwitcher.Subscription, AckSende
       return new ReceiveLink.Observation(
           !closed,
           window,
-          allWaiting, waiting.bytes(),
+          allWaiting,
+          waiting.bytes(),
           unusedPrefetch,
           window - unusedPrefetch - waiting.count(),
           received,
@@ -352,7 +347,6 @@ final class QueueSubscription implements PrefetchSwitcher.Subscription, AckSende
   public int ackBatch() {
     return demand.ackBatch(switcher.prefetch());
   }
-
 
   // The following methods acknowledge and requeue messages.
 
@@ -440,7 +434,6 @@ final class QueueSubscription implements PrefetchSwitcher.Subscription, AckSende
     return closed || stream || !canRequeue || (stopped && !consumed.isCancellableAtAnyTime());
   }
 
-
   @Override
   public void writeAcksSoon() {
     synchronized (lock) {
@@ -449,9 +442,6 @@ final class QueueSubscription implements PrefetchSwitcher.Subscription, AckSende
       }
     }
   }
-
-
-
 
   @Override
   public int flush(long deadline) {

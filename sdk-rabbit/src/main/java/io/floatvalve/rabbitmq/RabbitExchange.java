@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq;
 
-import java.io.IOException;
 import java.util.Map;
 
 /** An exchange to declare, with its flags and arguments. Immutable. */
@@ -35,20 +34,17 @@ public final class RabbitExchange {
 
   /** Adds an argument, such as {@code alternate-exchange}. */
   public RabbitExchange argument(String name, Object value) {
-    return new RabbitExchange(
-        declaration.withArgument(name, value));
+    return new RabbitExchange(declaration.withArgument(name, value));
   }
 
   /** Returns the name of the exchange. */
   public String name() {
     return declaration.name();
- }
+  }
 
   ExchangeDeclaration declaration() {
     return declaration;
   }
-
-
 
   @Override
   public String toString() {

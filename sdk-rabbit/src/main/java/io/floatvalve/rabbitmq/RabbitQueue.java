@@ -1,12 +1,8 @@
 package io.floatvalve.rabbitmq;
 
-import com.rabbitmq.client.AMQP;
-import com.rabbitmq.client.Channel;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 
 /** A queue to declare, with its arguments and bindings. Durable by default. Immutable. */
 public final class RabbitQueue {
@@ -65,41 +61,35 @@ public final class RabbitQueue {
   }
 
   private RabbitQueue withFlags(String setting, boolean durable, boolean autoDelete) {
- if (!declaration.isClassic()) {
+    if (!declaration.isClassic()) {
       throw new IllegalStateException(this + ": " + setting + " needs RabbitQueue.classic");
     }
     var flags = new QueueDeclaration.Flags(durable, declaration.flags().exclusive(), autoDelete);
- return new RabbitQueue(new QueueDeclaration(name(), flags, declaration.arguments(), declaration.bindings()));
+    return new RabbitQueue(
+        new QueueDeclaration(name(), flags, declaration.arguments(), declaration.bindings()));
   }
 
   /** Adds an argument, such as {@code x-max-length}. */
   public RabbitQueue argument(String name, Object value) {
-    return new RabbitQueue(
-        declaration.withArgument(name, value));
+    return new RabbitQueue(declaration.withArgument(name, value));
   }
 
   /** Adds a binding to an exchange that exists. */
   public RabbitQueue bind(String exchange, String routingKey) {
     List<Binding> all = new ArrayList<>(declaration.bindings());
- all.add(Binding.of(name(), exchange, routingKey, Map.of()));
-    return new RabbitQueue(new QueueDeclaration(name(), declaration.flags(), declaration.arguments(), all));
+    all.add(Binding.of(name(), exchange, routingKey, Map.of()));
+    return new RabbitQueue(
+        new QueueDeclaration(name(), declaration.flags(), declaration.arguments(), all));
   }
 
   /** Returns the name of the queue. */
   public String name() {
     return declaration.name();
- }
+  }
 
   QueueDeclaration declaration() {
     return declaration;
   }
-
-
-
-
-
-
-
 
   @Override
   public String toString() {

@@ -1,15 +1,15 @@
 package io.floatvalve.rabbitmq;
 
-import org.jspecify.annotations.Nullable;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
-import io.floatvalve.Message;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Delivery;
+import io.floatvalve.Message;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.StartupWait;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,9 +43,13 @@ final class ReplyQueue implements AmqpConnection.ConnectionListener {
   private volatile CompletableFuture<String> currentEnd = new CompletableFuture<>();
   private volatile boolean closed;
 
-  ReplyQueue(Supplier<SharedConnection> connections, BooleanSupplier messagingClosed, String prefix, Requests requests) {
+  ReplyQueue(
+      Supplier<SharedConnection> connections,
+      BooleanSupplier messagingClosed,
+      String prefix,
+      Requests requests) {
     this.connections = connections;
- this.messagingClosed = messagingClosed;
+    this.messagingClosed = messagingClosed;
     this.prefix = prefix;
     this.requests = requests;
   }
@@ -127,7 +131,7 @@ final class ReplyQueue implements AmqpConnection.ConnectionListener {
   private void receive(Delivery reply) {
     CompletableFuture<Message> open = requests.replyOf(reply.getProperties().getCorrelationId());
     if (open != null) {
- open.complete(MessageMapper.toMessage(reply.getProperties(), reply.getBody()));
+      open.complete(MessageMapper.toMessage(reply.getProperties(), reply.getBody()));
     }
   }
 

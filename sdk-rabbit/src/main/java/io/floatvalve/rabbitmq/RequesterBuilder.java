@@ -62,7 +62,9 @@ final class RequesterBuilder<T, R> implements Requester.Builder<T, R> {
   public Requester<T, R> open() {
     OpenRequests requests = new OpenRequests(address.toString(), maxOpenRequests, timeout);
     String queuePrefix = prefix;
- ReplyQueue replyQueue = new ReplyQueue(() -> broker.connectionFor(queuePrefix), broker::isClosed, queuePrefix, requests);
+    ReplyQueue replyQueue =
+        new ReplyQueue(
+            () -> broker.connectionFor(queuePrefix), broker::isClosed, queuePrefix, requests);
     Requester<T, R> requester =
         new DefaultRequester<>(publisher.open(), replyCodec, requests, replyQueue);
     try {

@@ -12,9 +12,9 @@ final class StoredHeaders {
 
   /**
    * The header that identifies a message if the broker returns it. Publishers add it to mandatory
-   * messages. Its first eight bytes are a number that the channel chooses. The next
-   * eight bytes are the time at which the message was sent, in milliseconds since 1970. Copies of
-   * failed messages do not contain the time.
+   * messages. Its first eight bytes are a number that the channel chooses. The next eight bytes are
+   * the time at which the message was sent, in milliseconds since 1970. Copies of failed messages
+   * do not contain the time.
    */
   static final String SEND_ID = PREFIX + "send";
 

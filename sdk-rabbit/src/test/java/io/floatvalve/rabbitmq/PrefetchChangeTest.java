@@ -318,7 +318,7 @@ class PrefetchChangeTest {
         new RabbitConsumerSettings[] {
           settings(single, false), settings(classic, true), settings(stream, false)
         }) {
-      RabbitQueue declared = java.util.Objects.requireNonNull(settings.queue());
+      var declared = java.util.Objects.requireNonNull(settings.queue());
       String queue = declared.name();
       fixture.broker.withChannel(
           channel -> {
@@ -453,6 +453,6 @@ class PrefetchChangeTest {
 
   private static RabbitConsumerSettings settings(RabbitQueue queue, boolean exclusive) {
     return new RabbitConsumerSettings(
-        queue, 0, exclusive, null, RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY, true, null);
+        queue.declaration(), 0, exclusive, null, RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY, true, null);
   }
 }

@@ -129,12 +129,12 @@ class RabbitMessagingTest {
   void retryQueue_hasTheSameTypeAsTheConsumedQueue(RabbitQueue source) throws Exception {
     broker.withChannel(
         c -> {
-          source.declare(c);
+          source.declaration().declare(c);
           return true;
         });
     String retryQueue = source.name() + ".retry";
     RabbitQueue expected =
-        QueueProperties.of(source).type() == QueueType.CLASSIC
+        QueueProperties.of(source.declaration()).type() == QueueType.CLASSIC
             ? RabbitQueue.classic(retryQueue)
             : RabbitQueue.quorum(retryQueue).argument("x-delivery-limit", 1_000_000);
     try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
