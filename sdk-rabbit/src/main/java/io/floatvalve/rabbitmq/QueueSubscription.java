@@ -533,27 +533,25 @@ final class QueueSubscription implements PrefetchSwitcher.Subscription, AckSende
   }
 
   /**
-   * Called on the reader thread of RabbitMQ's client when the queue was deleted or has moved to
-   * another node. From 4.3 on, a quorum queue also cancels a consumer at its timeout, with the same
-   * frame.
+   * The queue was deleted or has moved to another node. From 4.3 on, a quorum queue also cancels a
+   * consumer at its timeout, with the same frame.
    */
   @Override
   public void cancelledByBroker() {
-    boolean overdue;
-    synchronized (lock) {
-      overdue =
-          connection.isAtLeast(4, 3)
-              && limitsDeliveries()
-              && deliveries.oldestUnsettled() instanceof ReceivedMessage oldest
-              && System.nanoTime() - oldest.arrivedNanos() >= SHORTEST_CONSUMER_TIMEOUT_NANOS;
+    ReceivedMessage oldest = oldestUnsettled();
+    String gone = describeQueue() + " was deleted or has moved";
+    if (connection.isAtLeast(4, 3)
+        && limitsDeliveries()
+        && oldest != null
+        && System.nanoTime() - oldest.arrivedNanos() >= SHORTEST_CONSUMER_TIMEOUT_NANOS) {
+      closeAfterFailure(
+          false,
+          "the broker cancelled the consumer: it has timed out, or " + gone + describe(oldest),
+          ChannelEnd.CONSUMER_TIMEOUT);
+    } else {
+      closeAfterFailure(
+          false, "the broker cancelled the consumer: " + gone, ChannelEnd.OTHER_FAILURE);
     }
-    closeAfterFailure(
-        false,
-        "the broker cancelled the consumer: "
-            + (overdue ? "its consumer timeout has expired, or " : "")
-            + describeQueue()
-            + " was deleted or has moved",
-        overdue ? ChannelEnd.CONSUMER_TIMEOUT : ChannelEnd.OTHER_FAILURE);
   }
 
   /**
@@ -562,18 +560,22 @@ final class QueueSubscription implements PrefetchSwitcher.Subscription, AckSende
    */
   private void handleChannelClosed(ShutdownSignalException signal) {
     String detail = BrokerErrors.detail(signal);
-    ChannelEnd cause = ChannelEnd.of(detail);
-    if (!signal.isHardError()) {
-      ReceivedMessage oldest;
-      synchronized (lock) {
-        oldest = (ReceivedMessage) deliveries.oldestUnsettled();
-      }
-      if (oldest != null) {
-        long seconds = (System.nanoTime() - oldest.arrivedNanos()) / 1_000_000_000;
-        detail += "; oldest unacknowledged message (" + seconds + " s): " + oldest.describe();
-      }
+    ReceivedMessage oldest = signal.isHardError() ? null : oldestUnsettled();
+    closeAfterFailure(
+        signal.isHardError(),
+        oldest == null ? detail : detail + describe(oldest),
+        ChannelEnd.of(detail));
+  }
+
+  private @Nullable ReceivedMessage oldestUnsettled() {
+    synchronized (lock) {
+      return (ReceivedMessage) deliveries.oldestUnsettled();
     }
-    closeAfterFailure(signal.isHardError(), detail, cause);
+  }
+
+  private static String describe(ReceivedMessage oldest) {
+    long seconds = (System.nanoTime() - oldest.arrivedNanos()) / 1_000_000_000;
+    return "; oldest unacknowledged message (" + seconds + " s): " + oldest.describe();
   }
 
   /**

@@ -38,11 +38,11 @@ final class SourceLimits {
     return policies != null && policies.isKnown(queue.name());
   }
 
-  /** Must be called after a consumer timeout, which counts as a delivery. */
+  /** Must be called after a consumer timeout, which can count as a delivery. */
   void warnIfDeliveryLimitIsUnknown() {
     if (queue.properties().type() == QueueType.QUORUM && !isPolicyKnown()) {
       LOG.warn(
-          "Queue '{}': the consumer timeout has counted a delivery for all unacknowledged messages."
+          "Queue '{}': the consumer timeout may have counted a delivery for unacknowledged messages."
               + " Floatvalve cannot see the queue's policy. If it sets a low delivery-limit,"
               + " further timeouts drop messages. Set managementUri, so that the consumer pauses"
               + " in time",

@@ -208,7 +208,7 @@ class ConsumerIncidentsTest {
         "application:set_env(rabbit, consumer_timeout, 3000),"
             + " application:set_env(rabbit, channel_tick_interval, 1000).");
     try (ConsumerFixture slow = new ConsumerFixture(node)) {
-      String queue = slow.queue("classic");
+      String queue = slow.queue(node.timesOutInQueues() ? "quorum" : "classic");
       slow.publish(queue, 0, 3);
       Set<Integer> done = ConcurrentHashMap.newKeySet();
       CountDownLatch first = new CountDownLatch(1);

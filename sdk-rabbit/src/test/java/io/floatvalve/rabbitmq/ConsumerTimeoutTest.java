@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import com.rabbitmq.client.DefaultConsumer;
 import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
@@ -84,6 +85,18 @@ class ConsumerTimeoutTest {
     return handled.stream().distinct().toList();
   }
 
+  /** If timeouts do not bring the 50 messages near their delivery limit, closed channels do. */
+  private void countDeliveriesIfTimeoutsDoNot(String queue, int deliveries) throws Exception {
+    for (int i = 0; i < deliveries && node.timesOutInQueues(); i++) {
+      fixture.broker.withChannel(
+          channel -> {
+            channel.basicConsume(queue, false, new DefaultConsumer(channel));
+            return await().atMost(TIMEOUT).until(() -> channel.messageCount(queue), n -> n == 0);
+          });
+      await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 50);
+    }
+  }
+
   @Test
   void longPause_requeuesOnce_andStaysUnsubscribed() throws Exception {
     String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 3));
@@ -110,7 +123,11 @@ class ConsumerTimeoutTest {
   void consumer_pausesBeforeTheDeliveryLimit(String order) throws Exception {
     String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 2));
     fixture.publish(queue, 0, 50);
+    countDeliveriesIfTimeoutsDoNot(queue, 1);
     var builder = fixture.messaging.consumer(queue).declareRetryQueues(false).retryDelays(LONG);
+    if (node.timesOutInQueues() && !order.equals("unordered")) {
+      builder.prefetch(50); // a timeout keeps the order only within one consumer tag
+    }
     var configured =
         switch (order) {
           case "ordered" -> builder.ordered();
@@ -140,9 +157,9 @@ class ConsumerTimeoutTest {
     try (ConsumerFixture managed = new ConsumerFixture(node, builder)) {
       String queue = ConsumerFixture.newName("policy");
       managed.messaging.declare(queue);
-      managed.messaging.consumer(queue).ordered().retryDelays(LONG).start(Delivery::retry);
-
       managed.publish(queue, 0, 50);
+      countDeliveriesIfTimeoutsDoNot(queue, 8);
+      managed.messaging.consumer(queue).ordered().retryDelays(LONG).start(Delivery::retry);
 
       await().atMost(TIMEOUT).until(() -> managed.reported(Event.Type.STALLED, "a limit of 9"));
       await().atMost(TIMEOUT).until(() -> managed.ready(queue) == 50);
@@ -274,7 +291,12 @@ class ConsumerTimeoutTest {
     consumer.pause(TIMEOUT);
     fixture.publish(queue, 0, 50);
 
-    await().atMost(TIMEOUT).until(() -> reconnects() > 0);
+    if (type.equals("classic") && node.timesOutInQueues()) {
+      await().during(Duration.ofSeconds(3)).atMost(TIMEOUT).until(() -> reconnects() == 0);
+    } else {
+      await().atMost(TIMEOUT).until(() -> reconnects() > 0);
+    }
+
     await()
         .pollDelay(Duration.ofMillis(500))
         .atMost(TIMEOUT)

@@ -453,6 +453,12 @@ class PrefetchChangeTest {
 
   private static RabbitConsumerSettings settings(RabbitQueue queue, boolean exclusive) {
     return new RabbitConsumerSettings(
-        queue.declaration(), 0, exclusive, null, RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY, true, null);
+        queue.declaration(),
+        0,
+        exclusive,
+        null,
+        RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY,
+        true,
+        null);
   }
 }

@@ -96,7 +96,7 @@ class RetryTimeoutTest {
           fixture.messaging.consumer(fixture.queue("classic")).retryQueue(retries).pull();
       fixture.publish(retries, 0, 1);
       assertThat(ConsumerFixture.number(ConsumerFixture.next(consumer))).isZero();
-      awaitDropped(fixture, retries, 1);
+      awaitTimeout(fixture, retries, 1);
 
       consumer.close();
 
@@ -112,7 +112,7 @@ class RetryTimeoutTest {
       fixture.publish(retries, 0, 5);
       PullConsumer<byte[]> consumer =
           fixture.messaging.consumer(fixture.queue("classic")).retryQueue(retries).pull();
-      awaitDropped(fixture, retries, 5);
+      awaitTimeout(fixture, retries, 5);
 
       proxy.cut(FaultProxy.Cut.RESET);
 
@@ -132,7 +132,9 @@ class RetryTimeoutTest {
             "x-consumer-timeout",
             1_000,
             "x-delivery-limit",
-            0,
+            node.timesOutInQueues()
+                ? 1
+                : 0, // there, a lost connection counts, and a timeout does not
             "x-dead-letter-exchange",
             "",
             "x-dead-letter-routing-key",
@@ -140,8 +142,16 @@ class RetryTimeoutTest {
     return retries;
   }
 
-  private static void awaitDropped(ConsumerFixture fixture, String retries, int messages) {
-    await().atMost(TIMEOUT).until(() -> fixture.ready(retries + ".dropped") >= messages);
+  /** From 4.3 on, the consumer of the retries has a longer timeout than their queue. */
+  private void awaitTimeout(ConsumerFixture fixture, String retries, int messages) {
+    if (node.timesOutInQueues()) {
+      await()
+          .during(Duration.ofSeconds(2))
+          .atMost(TIMEOUT)
+          .until(() -> fixture.ready(retries) == 0 && fixture.consumers(retries) == 1);
+    } else {
+      await().atMost(TIMEOUT).until(() -> fixture.ready(retries + ".dropped") >= messages);
+    }
   }
 
   private static void awaitDifferentMessages(PullConsumer<byte[]> consumer, int messages) {

@@ -525,6 +525,15 @@ public final class RabbitNode implements AutoCloseable {
     return version().compareTo("4.2") >= 0;
   }
 
+  /**
+   * Returns whether the queues enforce the consumer timeout, as from 4.3 on. Then only quorum
+   * queues have one. They requeue the overdue messages of each consumer tag, and count no delivery
+   * for it.
+   */
+  public boolean timesOutInQueues() {
+    return version().compareTo("4.3") >= 0;
+  }
+
   /** Returns the ids of the node's processes, the broker first. Empty if it is stopped. */
   public List<Long> pids() {
     return local().pids();
