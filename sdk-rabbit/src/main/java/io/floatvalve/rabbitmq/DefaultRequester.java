@@ -7,6 +7,8 @@ import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.rabbitmq.RequestException.Reason;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.request.ReplyQueue;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -2,6 +2,8 @@ package io.floatvalve.rabbitmq;
 
 import io.floatvalve.Message;
 import io.floatvalve.rabbitmq.RequestException.Reason;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.request.ReplyQueue;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.rabbitmq.internal.topology.ExchangeDeclaration;
 import java.util.Map;
 
 /** An exchange to declare, with its flags and arguments. Immutable. */

@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.rabbitmq.internal.topology.Binding;
+import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -8,6 +8,7 @@ import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.event.Printable;
+import io.floatvalve.rabbitmq.internal.request.ReplyExchanges;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;

@@ -5,6 +5,8 @@ import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.util.Bounds;
+import io.floatvalve.rabbitmq.internal.request.ReplyQueue;
+import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import java.time.Duration;
 import java.util.Objects;
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import com.rabbitmq.client.ConnectionFactory;
+import io.floatvalve.rabbitmq.internal.connection.ClientFactory;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionSettings;
 import io.floatvalve.testkit.Seeds;
 import java.net.URLEncoder;
 import java.util.List;

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Channel;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import io.floatvalve.testkit.ScriptedAmqpServer;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,6 +1,7 @@
 package io.floatvalve.rabbitmq;
 
 import com.rabbitmq.client.ConnectionFactory;
+import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import java.time.Duration;
 import java.util.function.Consumer;
 

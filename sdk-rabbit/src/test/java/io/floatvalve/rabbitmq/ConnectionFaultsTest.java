@@ -12,6 +12,8 @@ import com.rabbitmq.client.impl.CredentialsProvider;
 import io.floatvalve.Codec;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;

@@ -18,6 +18,7 @@ import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.rabbitmq.internal.message.StoredHeaders;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
+import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
+import io.floatvalve.rabbitmq.internal.message.StoredHeaders;
+import io.floatvalve.rabbitmq.internal.publish.CopySender;
 import io.floatvalve.testkit.ScriptedAmqpServer;
 import java.io.IOException;
 import java.time.Duration;

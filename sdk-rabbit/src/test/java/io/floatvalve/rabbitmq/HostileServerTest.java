@@ -15,6 +15,7 @@ import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.testkit.ScriptedAmqpServer;
 import io.floatvalve.testkit.ScriptedAmqpServer.Script;
 import io.floatvalve.testkit.ScriptedAmqpServer.ServerChannel;

@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.testkit.RabbitNode;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

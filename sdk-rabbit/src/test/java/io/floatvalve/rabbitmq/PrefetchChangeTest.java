@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;

@@ -16,6 +16,8 @@ import io.floatvalve.internal.spi.Broker.PublishRequest;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.PublishLink;
+import io.floatvalve.rabbitmq.internal.message.MessageMapper;
+import io.floatvalve.rabbitmq.internal.message.StoredHeaders;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.math.BigDecimal;

@@ -15,6 +15,8 @@ import io.floatvalve.MessagingException;
 import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.PullConsumer;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
+import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.NullArguments;

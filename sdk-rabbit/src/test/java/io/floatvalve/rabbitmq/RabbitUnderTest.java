@@ -10,6 +10,8 @@ import io.floatvalve.Message;
 import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.rabbitmq.internal.message.MessageMapper;
+import io.floatvalve.rabbitmq.internal.message.StoredHeaders;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.contract.BrokerUnderTest;

@@ -6,8 +6,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /** Records what a publishing channel reports, in order. */
-final class RecordingListener implements PublishLink.Listener {
-  final List<String> events = new CopyOnWriteArrayList<>();
+public final class RecordingListener implements PublishLink.Listener {
+  public final List<String> events = new CopyOnWriteArrayList<>();
   private volatile long confirmedUpTo;
 
   /** Returns the highest confirmed sequence number. */

@@ -13,6 +13,7 @@ import io.floatvalve.Health;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.MessagingException;
 import io.floatvalve.rabbitmq.RequestException.Reason;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.NullArguments;

@@ -11,6 +11,7 @@ import com.rabbitmq.client.GetResponse;
 import io.floatvalve.Codec;
 import io.floatvalve.Event;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.rabbitmq.internal.message.StoredHeaders;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.GetResponse;
 import io.floatvalve.Codec;
+import io.floatvalve.rabbitmq.internal.message.StoredHeaders;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.nio.charset.StandardCharsets;

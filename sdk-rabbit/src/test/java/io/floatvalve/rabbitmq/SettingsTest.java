@@ -3,6 +3,8 @@ package io.floatvalve.rabbitmq;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.floatvalve.rabbitmq.internal.connection.ClientFactory;
+import io.floatvalve.rabbitmq.internal.connection.Credentials;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 

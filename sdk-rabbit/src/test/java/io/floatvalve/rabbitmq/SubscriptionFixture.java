@@ -6,6 +6,7 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.rabbitmq.internal.connection.Threads;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

@@ -12,6 +12,7 @@ import io.floatvalve.internal.spi.Broker.PublishRequest;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.PublishLink;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.TestAuthority;

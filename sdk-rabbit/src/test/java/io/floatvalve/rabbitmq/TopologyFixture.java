@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Codec;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;

@@ -1,0 +1,366 @@
+package io.floatvalve.rabbitmq.internal.connection;
+
+import com.rabbitmq.client.BlockedListener;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.Consumer;
+import com.rabbitmq.client.ExceptionHandler;
+import com.rabbitmq.client.MissedHeartbeatException;
+import com.rabbitmq.client.ShutdownListener;
+import com.rabbitmq.client.ShutdownSignalException;
+import com.rabbitmq.client.TopologyRecoveryException;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.SocketException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An AMQP connection and its socket. When the broker blocks the connection, all its channels are
+ * notified. After a failure, the connection is not used again.
+ */
+public final class AmqpConnection {
+  private static final Logger LOG = LoggerFactory.getLogger(AmqpConnection.class);
+
+  /**
+   * A listener that is notified when the broker blocks or unblocks the connection. Its methods must
+   * neither block nor throw.
+   */
+  public interface ConnectionListener {
+    /** The broker has stopped reading from the connection. */
+    void blocked(String reason);
+
+    /** The broker reads from the connection again. */
+    void unblocked();
+  }
+
+  private static final int MAX_SERVER_TEXT = 60;
+  private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})");
+
+  private final Connection connection;
+  private final AbortableSocket socket;
+  private final Endpoint endpoint;
+  // Changed only while `lock` is held.
+  private final List<ConnectionListener> listeners = new CopyOnWriteArrayList<>();
+  private final Object lock = new Object();
+  // Why the broker blocks the connection, or null if it does not.
+  private @Nullable String blocked; // guarded by lock
+  private @Nullable ConnectionTimer timer; // guarded by lock
+
+  private AmqpConnection(Connection connection, AbortableSocket socket, Endpoint endpoint) {
+    this.connection = connection;
+    this.socket = socket;
+    this.endpoint = endpoint;
+    connection.addBlockedListener(
+        new BlockedListener() {
+          @Override
+          public void handleBlocked(@Nullable String reason) {
+            notifyBlocked(reason == null ? "" : reason);
+          }
+
+          @Override
+          public void handleUnblocked() {
+            notifyUnblocked();
+          }
+        });
+  }
+
+  /**
+   * Connects to one endpoint. Waits for TCP, TLS and the broker.
+   *
+   * @param socket a new socket. To end this call early, another thread can {@linkplain
+   *     AbortableSocket#abort close} it
+   */
+  static AmqpConnection connect(
+      ClientFactory factory, Endpoint endpoint, String name, int frameMax, AbortableSocket socket)
+      throws IOException, TimeoutException {
+    return new AmqpConnection(
+        factory.connect(socket, name, frameMax, new ErrorLogger(socket)), socket, endpoint);
+  }
+
+  /**
+   * Adds a listener that is called when the channel is closed or lost. In rare cases, it is called
+   * twice.
+   *
+   * <p>The listener is also added to the connection, because RabbitMQ's client may not notify all
+   * channels when the connection is lost.
+   */
+  public void addShutdownListener(Channel channel, ShutdownListener listener) {
+    connection.addShutdownListener(listener);
+    channel.addShutdownListener(
+        signal -> {
+          connection.removeShutdownListener(listener);
+          listener.shutdownCompleted(signal);
+        });
+  }
+
+  /** Commands to the broker that run on a separate channel. */
+  public interface ChannelCommands<T> {
+    T run(Channel channel) throws IOException;
+  }
+
+  /**
+   * Opens a channel, runs commands on it, and closes it. The commands have their own channel
+   * because the broker closes the channel if a command fails. Waits for the broker.
+   */
+  public <T> T onNewChannel(ChannelCommands<T> commands) throws IOException {
+    Channel channel = newChannel();
+    try {
+      return commands.run(channel);
+    } finally {
+      abort(channel);
+    }
+  }
+
+  /** Runs commands on a new channel. Returns the text of the broker's refusal; empty if none. */
+  public String refusalOf(ChannelCommands<?> commands) throws IOException {
+    try {
+      onNewChannel(commands);
+      return "";
+    } catch (IOException e) {
+      BrokerErrors.CloseReason closing = BrokerErrors.closeReason(e);
+      if (closing == null || !connection.isOpen()) {
+        throw e;
+      }
+      return closing.text();
+    }
+  }
+
+  public Channel newChannel() throws IOException {
+    Channel channel = connection.createChannel();
+    if (channel == null) {
+      throw new IOException(
+          "all " + connection.getChannelMax() + " channels of the connection are in use");
+    }
+    return channel;
+  }
+
+  /** Returns the broker's major version, such as 3 for RabbitMQ 3.10.8; 0 if it is unknown. */
+  public int majorVersion() {
+    return versionPart(1);
+  }
+
+  public boolean isAtLeast(int major, int minor) {
+    return majorVersion() == major ? versionPart(2) >= minor : majorVersion() > major;
+  }
+
+  private int versionPart(int position) {
+    Matcher version =
+        VERSION.matcher(String.valueOf(connection.getServerProperties().get("version")));
+    return version.lookingAt() ? Integer.parseInt(version.group(position)) : 0;
+  }
+
+  public Connection clientConnection() {
+    return connection;
+  }
+
+  public AbortableSocket socket() {
+    return socket;
+  }
+
+  /**
+   * Returns the error if RabbitMQ's client closed the connection because it could not decode the
+   * broker's data, otherwise null.
+   */
+  @Nullable String clientFailure() {
+    ShutdownSignalException reason = connection.getCloseReason();
+    Throwable cause = reason == null ? null : reason.getCause();
+    boolean network =
+        cause instanceof SocketException
+            || cause instanceof EOFException
+            || cause instanceof MissedHeartbeatException;
+    return cause == null || network ? null : cause.toString();
+  }
+
+  public boolean isUsable() {
+    return connection.isOpen() && !socket.isClosed();
+  }
+
+  /** Adds a listener. If the connection is blocked, notifies the listener at once. */
+  public void addListener(ConnectionListener listener) {
+    synchronized (lock) {
+      listeners.add(listener);
+      if (blocked != null) {
+        listener.blocked(blocked);
+      }
+    }
+  }
+
+  public void removeListener(ConnectionListener listener) {
+    synchronized (lock) {
+      listeners.remove(listener);
+    }
+  }
+
+  /**
+   * Removes a listener whose channel was not opened in time. Then closes the connection, unless
+   * other channels use it or the broker blocks it.
+   */
+  public void removeListenerAndCloseIfUnused(ConnectionListener listener) {
+    boolean unused;
+    synchronized (lock) {
+      listeners.remove(listener);
+      unused = listeners.isEmpty() && blocked == null;
+    }
+    if (unused) {
+      socket.abort();
+    }
+  }
+
+  /** Returns why the broker blocks this connection, or null if it does not. */
+  public @Nullable String blockedReason() {
+    synchronized (lock) {
+      return blocked;
+    }
+  }
+
+  private void notifyBlocked(String reason) {
+    synchronized (lock) {
+      blocked = reason;
+      listeners.forEach(listener -> listener.blocked(reason));
+    }
+  }
+
+  private void notifyUnblocked() {
+    synchronized (lock) {
+      blocked = null;
+      listeners.forEach(ConnectionListener::unblocked);
+    }
+  }
+
+  /** Closes the connection. If the broker does not answer within the timeout, closes the socket. */
+  void close(Duration timeout) {
+    int millis = (int) Math.min(Math.max(1, timeout.toMillis()), Integer.MAX_VALUE);
+    Thread closer = Threads.start("floatvalve-rabbit-close", () -> closeIgnoringErrors(millis));
+    if (!Threads.join(closer, timeout)) {
+      socket.abort();
+    }
+  }
+
+  private void closeIgnoringErrors(int timeoutMillis) {
+    try {
+      connection.abort(timeoutMillis);
+    } catch (RuntimeException e) {
+      LOG.debug("closing {} failed", this, e);
+    }
+  }
+
+  /** Closes a channel and waits for the broker. Ignores failures. */
+  public static void abort(Channel channel) {
+    try {
+      channel.abort();
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("closing {} failed", channel, e);
+    }
+  }
+
+  /**
+   * Returns the product, its version and the address, such as {@code RabbitMQ 3.10.8 at
+   * localhost:5672}.
+   */
+  @Override
+  public String toString() {
+    Object product = connection.getServerProperties().getOrDefault("product", "RabbitMQ");
+    Object version = connection.getServerProperties().get("version");
+    return sanitized(product)
+        + (version == null ? "" : " " + sanitized(version))
+        + " at "
+        + endpoint;
+  }
+
+  /** Returns the first characters of a text from the server, without control characters. */
+  private static String sanitized(Object sent) {
+    String text = sent.toString();
+    String beginning = text.substring(0, Math.min(text.length(), MAX_SERVER_TEXT));
+    return BrokerErrors.printable(beginning);
+  }
+
+  /**
+   * Returns the timer of this connection. The first call starts its thread, which ends with the
+   * connection.
+   */
+  public ConnectionTimer timer() throws IOException {
+    ConnectionTimer created;
+    synchronized (lock) {
+      if (timer != null) {
+        return timer;
+      }
+      created = new ConnectionTimer(socket.output());
+      timer = created;
+    }
+    connection.addShutdownListener(signal -> created.stop());
+    Threads.start("floatvalve-rabbit-timer", created);
+    return created;
+  }
+
+  /**
+   * Logs exceptions of callbacks. The default handler of RabbitMQ's client would also close the
+   * channel.
+   */
+  private static final class ErrorLogger implements ExceptionHandler {
+    private final AbortableSocket socket;
+
+    ErrorLogger(AbortableSocket socket) {
+      this.socket = socket;
+    }
+
+    @Override
+    public void handleUnexpectedConnectionDriverException(Connection connection, Throwable e) {
+      /*
+       * After this call, RabbitMQ's client closes the channels, and needs the lock of each channel
+       * for that. A thread that publishes holds this lock while its write is blocked. Only closing
+       * the socket ends the write.
+       */
+      socket.abort();
+      LOG.debug("connection to port {} failed", connection.getPort(), e);
+    }
+
+    @Override
+    public void handleReturnListenerException(Channel channel, Throwable e) {
+      logFailedCallback("return", e);
+    }
+
+    @Override
+    public void handleConfirmListenerException(Channel channel, Throwable e) {
+      logFailedCallback("confirm", e);
+    }
+
+    @Override
+    public void handleBlockedListenerException(Connection connection, Throwable e) {
+      logFailedCallback("blocked", e);
+    }
+
+    @Override
+    public void handleConsumerException(
+        Channel channel, Throwable e, Consumer consumer, String tag, String method) {
+      logFailedCallback("consumer", e);
+    }
+
+    @Override
+    public void handleConnectionRecoveryException(Connection connection, Throwable e) {
+      logFailedCallback("recovery", e);
+    }
+
+    @Override
+    public void handleChannelRecoveryException(Channel channel, Throwable e) {
+      logFailedCallback("recovery", e);
+    }
+
+    @Override
+    public void handleTopologyRecoveryException(
+        Connection connection, Channel channel, TopologyRecoveryException e) {
+      logFailedCallback("recovery", e);
+    }
+
+    private static void logFailedCallback(String what, Throwable e) {
+      LOG.error("The callback for '{}' failed", what, e);
+    }
+  }
+}

@@ -1,0 +1,43 @@
+package io.floatvalve.rabbitmq.internal.connection;
+
+import com.rabbitmq.client.ConnectionFactory;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/** The addresses of the broker, and the settings of the connections. */
+public record ConnectionSettings(
+    List<Endpoint> endpoints,
+    String virtualHost,
+    Supplier<Credentials> user,
+    @Nullable SSLContext sslContext,
+    int maxInboundBytes,
+    String connectionName,
+    Consumer<ConnectionFactory> clientSettings) {
+  public String hosts() {
+    return endpoints.stream().map(Endpoint::toString).collect(Collectors.joining(", "));
+  }
+
+  public SSLContext tls() {
+    try {
+      return sslContext == null ? SSLContext.getDefault() : sslContext;
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("this JVM's default trust store cannot be used", e);
+    }
+  }
+
+  public Credentials credentials() {
+    return Objects.requireNonNull(user.get(), "the supplier of credentials returned null");
+  }
+
+  /** Returns a text without the user and the password. */
+  @Override
+  public String toString() {
+    return "ConnectionSettings[at " + hosts() + ", virtual host '" + virtualHost + "']";
+  }
+}

@@ -1,0 +1,288 @@
+package io.floatvalve.rabbitmq.internal.connection;
+
+import com.rabbitmq.client.PossibleAuthenticationFailureException;
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.util.TlsProbe;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection that several channels share. It is opened for the first channel. If it is lost,
+ * another one is opened for the next channel. Threads that need a connection at the same time wait
+ * for the same attempt to connect.
+ */
+public final class SharedConnection {
+  private static final int MAX_LOSSES_WITH_SAME_REASON = 3;
+  private static final Duration MAX_PROBE_TIME = Duration.ofSeconds(2);
+
+  private final ConnectionSettings settings;
+  private final String name;
+  private final int frameMax;
+  private final Object lock = new Object();
+  // The running or the last attempt to connect.
+  private @Nullable CompletableFuture<AmqpConnection> attempt; // guarded by lock
+  // The socket of the running attempt to connect, or null.
+  private @Nullable AbortableSocket socketOfAttempt; // guarded by lock
+  private boolean closed; // guarded by lock
+  private @Nullable String lastLoss; // guarded by lock
+  private int lossesWithSameReason; // guarded by lock
+  private boolean unstable; // guarded by lock
+  private volatile boolean oneConsumerPerChannel;
+
+  /**
+   * Creates an object that connects when {@link #get} is called.
+   *
+   * @param name the name of the connection, which RabbitMQ shows in its list of connections
+   * @param frameMax the maximum frame size in bytes; 0 for the broker's limit
+   */
+  public SharedConnection(ConnectionSettings settings, String name, int frameMax) {
+    this.frameMax = frameMax;
+    this.settings = settings;
+    this.name = name;
+  }
+
+  /** Records that the broker closes the connection if a channel has two consumers. */
+  public void limitToOneConsumerPerChannel() {
+    oneConsumerPerChannel = true;
+  }
+
+  public boolean hasOneConsumerPerChannel() {
+    return oneConsumerPerChannel;
+  }
+
+  /**
+   * Returns the open connection. If there is none, tries to connect to each endpoint in order. If
+   * that takes longer than the timeout, the attempt continues in the background, and a later call
+   * returns the connection.
+   */
+  public AmqpConnection get(Duration timeout) throws BrokerException {
+    CompletableFuture<AmqpConnection> running;
+    synchronized (lock) {
+      if (closed) {
+        throw closedException();
+      }
+      if (attempt == null || isUnusable(attempt)) {
+        countConnectionLoss(attempt);
+        CompletableFuture<AmqpConnection> newAttempt = new CompletableFuture<>();
+        attempt = newAttempt;
+        Threads.start("floatvalve-rabbit-connect", () -> connectAndComplete(newAttempt));
+      }
+      running = attempt;
+    }
+    try {
+      return running.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException e) {
+      throw new BrokerException(
+          Kind.UNREACHABLE, "no connection to " + address() + " within " + timeout, null);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new BrokerException(
+          Kind.UNREACHABLE, "interrupted while connecting to " + address(), e);
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof BrokerException failure) {
+        throw new BrokerException(
+            failure.kind(), String.valueOf(failure.getMessage()), failure.getCause());
+      }
+      throw new BrokerException(Kind.INVALID, "connecting to " + address() + " failed", e);
+    }
+  }
+
+  /**
+   * Counts how often in a row the connection was lost for the same reason. Caller must hold the
+   * lock.
+   */
+  private void countConnectionLoss(@Nullable CompletableFuture<AmqpConnection> last) {
+    if (last == null || last.isCompletedExceptionally() || !last.isDone()) {
+      return;
+    }
+    String reason = last.join().clientFailure();
+    lossesWithSameReason = reason != null && reason.equals(lastLoss) ? lossesWithSameReason + 1 : 1;
+    lastLoss = reason;
+    if (reason != null && lossesWithSameReason >= MAX_LOSSES_WITH_SAME_REASON) {
+      unstable = true;
+    }
+  }
+
+  /**
+   * Returns whether RabbitMQ's client has closed several connections in a row because it could not
+   * decode a message. The broker redelivers this message, which closes each new connection too. So
+   * each queue should then have its own connection.
+   */
+  public boolean isUnstable() {
+    synchronized (lock) {
+      return unstable;
+    }
+  }
+
+  public boolean isClosed() {
+    synchronized (lock) {
+      return closed;
+    }
+  }
+
+  private static boolean isUnusable(CompletableFuture<AmqpConnection> attempt) {
+    if (!attempt.isDone()) {
+      return false;
+    }
+    return attempt.isCompletedExceptionally() || !attempt.join().isUsable();
+  }
+
+  private void connectAndComplete(CompletableFuture<AmqpConnection> attempt) {
+    try {
+      AmqpConnection connection = connectToFirstReachable();
+      boolean alreadyClosed;
+      // If `close` was called during the attempt, this thread must close the connection.
+      synchronized (lock) {
+        alreadyClosed = closed;
+        if (!alreadyClosed) {
+          attempt.complete(connection);
+        }
+      }
+      if (alreadyClosed) {
+        connection.socket().abort();
+        throw closedException();
+      }
+    } catch (Throwable e) {
+      attempt.completeExceptionally(e);
+    }
+  }
+
+  private AmqpConnection connectToFirstReachable() {
+    Credentials credentials;
+    try {
+      credentials = settings.credentials();
+    } catch (RuntimeException e) {
+      throw new BrokerException(
+          Kind.REFUSED, "no credentials for " + address() + ": the supplier failed", e);
+    }
+    Kind kind = Kind.UNREACHABLE;
+    List<String> reasons = new ArrayList<>();
+    Throwable first = null;
+    for (Endpoint endpoint : settings.endpoints()) {
+      ClientFactory factory = null;
+      AbortableSocket socket = null;
+      try {
+        factory = new ClientFactory(settings, credentials, endpoint);
+        socket = factory.newSocket(name);
+        setSocketOfAttempt(socket);
+        return AmqpConnection.connect(factory, endpoint, name, frameMax, socket);
+      } catch (BrokerException e) {
+        throw e; // a refused setting, or closed: no other endpoint can succeed
+      } catch (IOException | TimeoutException | RuntimeException | OutOfMemoryError e) {
+        // An OutOfMemoryError can mean that the process cannot have more threads. Then a later
+        // attempt can succeed.
+        if (socket != null) {
+          socket.abort();
+        }
+        if (first == null) {
+          first = e;
+        }
+        String tls = factory == null || socket == null ? null : tlsProblem(factory, endpoint, e);
+        if (kind == Kind.UNREACHABLE) {
+          kind = tls == null ? BrokerErrors.connectFailureKind(e) : Kind.INVALID;
+        }
+        reasons.add(
+            endpoint
+                + ": "
+                + (tls == null ? BrokerErrors.detail(e) : tls)
+                + passwordHint(e, credentials.password()));
+      } finally {
+        setSocketOfAttempt(null);
+      }
+    }
+    throw new BrokerException(
+        kind, "cannot connect to RabbitMQ at " + String.join("; ", reasons), first);
+  }
+
+  /**
+   * Returns the TLS problem that caused a failure, or null if there is none. If a client uses no
+   * TLS on a TLS port, or has no client certificate, the broker closes the connection without a
+   * reason. So this method opens another connection to find the reason, unless that would bypass
+   * the sockets of the application.
+   */
+  private @Nullable String tlsProblem(ClientFactory factory, Endpoint endpoint, Throwable failure) {
+    if (!BrokerErrors.isWithoutReason(failure) || factory.hasOwnTcpSockets()) {
+      return null;
+    }
+    SSLSocketFactory tls = factory.tls(name);
+    if (tls != null) {
+      return TlsProbe.findFailure(tls, endpoint.host(), endpoint.port(), true, MAX_PROBE_TIME);
+    }
+    return TlsProbe.usesTls(endpoint.host(), endpoint.port(), MAX_PROBE_TIME)
+        ? "this port uses TLS, use amqps:// (" + BrokerErrors.detail(failure) + ")"
+        : null;
+  }
+
+  /**
+   * Returns a hint for the error message if the password may be too long. The broker then closes
+   * the connection without a reason.
+   */
+  private static String passwordHint(Throwable failure, String password) {
+    long bytes = AmqpLimits.utf8Bytes(password);
+    return failure instanceof PossibleAuthenticationFailureException
+            && bytes > Credentials.SAFE_PASSWORD_BYTES
+        ? ", or by the length of the password, " + bytes + " bytes"
+        : "";
+  }
+
+  /** Sets the socket that {@link #close} must close to end the running attempt. */
+  private void setSocketOfAttempt(@Nullable AbortableSocket socket) {
+    synchronized (lock) {
+      if (closed && socket != null) {
+        throw closedException();
+      }
+      socketOfAttempt = socket;
+    }
+  }
+
+  private static BrokerException closedException() {
+    return new BrokerException(
+        Kind.CLOSED, "the connection to RabbitMQ was closed by this application", null);
+  }
+
+  /**
+   * Returns the last connection, which may be lost, or null if there was none. Does not connect.
+   */
+  public @Nullable AmqpConnection current() {
+    CompletableFuture<AmqpConnection> last;
+    synchronized (lock) {
+      last = attempt;
+    }
+    return last == null || !last.isDone() || last.isCompletedExceptionally() ? null : last.join();
+  }
+
+  /** Returns the product and the address, such as {@code RabbitMQ at localhost:5672}. */
+  public String describe() {
+    AmqpConnection connection = current();
+    return connection == null ? address() : connection.toString();
+  }
+
+  private String address() {
+    return "RabbitMQ at " + settings.hosts();
+  }
+
+  /** Closes the connection, and ends a running attempt to connect. */
+  public void close(Duration timeout) {
+    AbortableSocket pending;
+    synchronized (lock) {
+      closed = true;
+      pending = socketOfAttempt;
+    }
+    if (pending != null) {
+      pending.abort();
+    }
+    AmqpConnection connection = current();
+    if (connection != null) {
+      connection.close(timeout);
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package io.floatvalve.rabbitmq.internal.connection;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/** Starts daemon threads, for calls that can block. */
+public final class Threads {
+  /** Runs a task after one second, on a thread of the JDK. */
+  private static final Executor LATER =
+      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
+
+  static {
+    // Starts the JDK's thread now, because the process may have too many threads later.
+    LATER.execute(() -> {});
+  }
+
+  private Threads() {}
+
+  /**
+   * Starts a thread. If the process cannot have more threads, tries again every second. Otherwise,
+   * a lost connection could stay lost, because no thread would reconnect.
+   */
+  public static Thread start(String name, Runnable work) {
+    Thread thread = daemon(work);
+    thread.setName(name);
+    start(thread);
+    return thread;
+  }
+
+  public static void start(Thread thread) {
+    try {
+      thread.start();
+    } catch (OutOfMemoryError e) {
+      LATER.execute(() -> start(thread));
+    }
+  }
+
+  public static Thread daemon(Runnable work) {
+    Thread thread = new Thread(work, "floatvalve-rabbit");
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  /**
+   * Waits before another attempt: up to 0.1 s after the first attempt, and twice as long after each
+   * further one, up to 2 s. The duration is random, so that many applications do not retry
+   * together.
+   */
+  public static void backOff(int attempt) {
+    long millis = Math.min(2_000, 100L << Math.min(attempt - 1, 10));
+    LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(millis / 2, millis) * 1_000_000);
+  }
+
+  /** Waits for a condition until a {@link System#nanoTime}. Caller must hold {@code lock}. */
+  public static void await(Object lock, BooleanSupplier condition, long deadline) {
+    try {
+      while (!condition.getAsBoolean() && deadline - System.nanoTime() > 0) {
+        TimeUnit.NANOSECONDS.timedWait(lock, deadline - System.nanoTime());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Waits for a thread to end. Returns whether it has ended. */
+  public static boolean join(Thread thread, Duration timeout) {
+    long millis = timeout.toMillis();
+    if (millis > 0) { // join(0) would wait without a limit
+      try {
+        thread.join(millis);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+    return thread.getState() == Thread.State.TERMINATED;
+  }
+}

@@ -1,0 +1,193 @@
+package io.floatvalve.rabbitmq.internal.consume;
+
+import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.Broker.ReceiveRequest;
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveSession;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
+import io.floatvalve.rabbitmq.internal.management.HarmfulPolicies;
+import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
+import io.floatvalve.rabbitmq.internal.retry.FailureQueues;
+import io.floatvalve.rabbitmq.internal.retry.RetrySubscription;
+import io.floatvalve.rabbitmq.internal.subscription.ChannelEnd;
+import io.floatvalve.rabbitmq.internal.subscription.QueueSubscription;
+import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
+import io.floatvalve.rabbitmq.internal.subscription.ReceiveNotifier;
+import io.floatvalve.rabbitmq.internal.subscription.SubscriptionHistory;
+import io.floatvalve.rabbitmq.internal.topology.Declarations;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens the channels of one consumer, and owns what outlives a channel: the retries, the position
+ * in a stream, and what the channels have learned. Thread-safe.
+ *
+ * <p>The retries stay in this process when the channel of the source is lost, because a policy can
+ * delete them in their queue.
+ */
+public final class ConsumerSession implements ReceiveSession {
+  private final Function<String, SharedConnection> connectionOfQueue;
+  private final SharedConnection retryConnection;
+  private final Declarations declarations;
+  private final @Nullable HarmfulPolicies policies;
+
+  // These belong to the newest channel that the engine has received.
+  private volatile @Nullable QueueSubscription source;
+  private volatile @Nullable RetrySubscription retries;
+
+  /** Retries without a channel. An attempt removes them, because it can outlast its timeout. */
+  private final AtomicReference<@Nullable RetrySubscription> kept = new AtomicReference<>();
+
+  public ConsumerSession(
+      Function<String, SharedConnection> connectionOfQueue,
+      SharedConnection retryConnection,
+      Declarations declarations,
+      @Nullable HarmfulPolicies policies) {
+    this.connectionOfQueue = connectionOfQueue;
+    this.retryConnection = retryConnection;
+    this.declarations = declarations;
+    this.policies = policies;
+  }
+
+  @Override
+  public ReceiveLink open(ReceiveRequest request, ReceiveLink.Listener listener) {
+    RabbitConsumerSettings settings =
+        request.nativeSettings() instanceof RabbitConsumerSettings given
+            ? given
+            : RabbitConsumerSettings.defaults();
+    String refusal = refusal(request, settings);
+    if (refusal != null) {
+      throw new BrokerException(BrokerException.Kind.INVALID, refusal, null);
+    }
+    SharedConnection connection = connectionOfQueue.apply(request.addresses().get(0).name());
+    QueueSubscription lost = source;
+    if (lost != null && lost.end() == ChannelEnd.TOO_MANY_CONSUMERS) {
+      connection.limitToOneConsumerPerChannel();
+    }
+    ReceiveChannelOpener opener =
+        new ReceiveChannelOpener(
+            connection,
+            retryConnection,
+            declarations,
+            request,
+            settings,
+            policies,
+            new ReceiveNotifier(listener, request.generation()),
+            new EarlierChannels(lost));
+    try {
+      return adopt(opener.await());
+    } catch (BrokerException e) {
+      leaveRetriesToOthers();
+      throw e;
+    }
+  }
+
+  /** Returns why these settings can never work, or null. */
+  private static @Nullable String refusal(ReceiveRequest request, RabbitConsumerSettings settings) {
+    if (request.addresses().size() != 1) {
+      return "a RabbitMQ consumer must have exactly one queue, had " + request.addresses();
+    }
+    Address address = request.addresses().get(0);
+    if (address.kind() != Address.Kind.QUEUE) {
+      return "RabbitMQ consumes from queues only, not from " + address;
+    }
+    String refusal = PublishChannel.refusal(address);
+    if (refusal == null) {
+      refusal = FailureQueues.retryQueueRefusal(request, settings);
+    }
+    Address deadLetter = request.deadLetter();
+    if (refusal != null || deadLetter == null) {
+      return refusal;
+    }
+    refusal = PublishChannel.refusal(deadLetter);
+    return refusal == null ? null : "dead letters: " + refusal;
+  }
+
+  private ReceiveChannel adopt(ReceiveChannel channel) {
+    closeInBackground(kept.getAndSet(null)); // the new channel has not taken them
+    boolean first = source == null;
+    RetrySubscription itsRetries = channel.retries();
+    source = channel.source();
+    retries = itsRetries;
+    if (itsRetries != null) {
+      if (!first) {
+        itsRetries.start(); // also in a long pause, because a policy deletes unread retries
+      }
+      channel.source().onClosed(() -> keepIfUsable(itsRetries));
+    }
+    return channel;
+  }
+
+  private void keepIfUsable(RetrySubscription withoutChannel) {
+    if (withoutChannel.isUsable()) {
+      kept.set(withoutChannel);
+    } else {
+      withoutChannel.closeInBackground();
+    }
+  }
+
+  /** Ends the kept retries if another consumer can handle them. Waits for the broker. */
+  private void leaveRetriesToOthers() {
+    RetrySubscription waiting = kept.get();
+    if (waiting != null
+        && (!waiting.isUsable() || waiting.hasOtherConsumers())
+        && kept.compareAndSet(waiting, null)) {
+      waiting.closeInBackground();
+    }
+  }
+
+  private static void closeInBackground(@Nullable RetrySubscription retries) {
+    if (retries != null) {
+      retries.closeInBackground();
+    }
+  }
+
+  @Override
+  public void close(Duration timeout) {
+    // Also if they close in the background, or a channel that is being opened has taken them: the
+    // connection may be closed next.
+    RetrySubscription last = retries;
+    if (last != null) {
+      last.close(System.nanoTime() + timeout.toNanos());
+    }
+  }
+
+  private final class EarlierChannels implements ReceiveChannelOpener.Earlier {
+    private final @Nullable QueueSubscription lost;
+
+    EarlierChannels(@Nullable QueueSubscription lost) {
+      this.lost = lost;
+    }
+
+    @Override
+    public @Nullable SubscriptionHistory history() {
+      return lost == null ? null : lost.history();
+    }
+
+    @Override
+    public @Nullable RetrySubscription removeRetriesOn(AmqpConnection connection) {
+      if (lost != null && !lost.wasLostWhileConsuming()) {
+        leaveRetriesToOthers();
+      }
+      RetrySubscription waiting = kept.getAndSet(null);
+      // Only the channel of the source reports a lost connection, so both must use the same one.
+      if (waiting != null && waiting.isUsable() && waiting.uses(connection)) {
+        return waiting;
+      }
+      closeInBackground(waiting);
+      return null;
+    }
+
+    @Override
+    public void handRemainsTo(RetrySubscription created) {
+      RetrySubscription earlier = retries;
+      if (earlier != null) {
+        created.continueAfter(earlier);
+      }
+    }
+  }
+}

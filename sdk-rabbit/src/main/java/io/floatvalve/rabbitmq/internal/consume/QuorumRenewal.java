@@ -1,0 +1,115 @@
+package io.floatvalve.rabbitmq.internal.consume;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.GetResponse;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.management.HarmfulPolicies;
+import io.floatvalve.rabbitmq.internal.message.CopyProperties;
+import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
+import io.floatvalve.rabbitmq.internal.publish.CopySender;
+import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
+import java.io.IOException;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Renews a quorum queue, which counts only consumers and {@code basic.get} as a use. Both cost its
+ * first message a delivery. So this happens only if a policy is known to let the queue expire. If
+ * the delivery limit is within reach, a confirmed copy replaces the message.
+ */
+final class QuorumRenewal implements QueueLease.Renewal {
+  private static final long MIN_DELIVERY_LIMIT = 100_000;
+  // Short, because opening a new channel does not renew a quorum queue.
+  private static final long INTERVAL_NANOS = 500_000_000L;
+
+  private final AmqpConnection connection;
+  private final String queue;
+  private final HarmfulPolicies policies;
+  private final CopySender copies;
+  private volatile boolean copyFailed; // further attempts would use up the limit
+  private volatile long nextNanos = System.nanoTime();
+  private volatile @Nullable DeliveryLimit withoutPolicy;
+  private volatile int deliveries;
+
+  QuorumRenewal(
+      AmqpConnection connection, String queue, HarmfulPolicies policies, CopySender copies) {
+    this.copies = copies;
+    this.connection = connection;
+    this.queue = queue;
+    this.policies = policies;
+    var unused = expiresMillis(); // starts to read the policy
+  }
+
+  private OptionalLong expiresMillis() {
+    return policies.value(queue, "expires");
+  }
+
+  @Override
+  public long intervalNanos() {
+    return INTERVAL_NANOS;
+  }
+
+  @Override
+  public boolean isDue() {
+    return expiresMillis().isPresent() && System.nanoTime() - nextNanos >= 0;
+  }
+
+  @Override
+  public void run(Channel channel) throws IOException {
+    DeliveryLimit limit = limit();
+    if (limit.requeues() >= MIN_DELIVERY_LIMIT && !limit.isNear(deliveries)) {
+      requeueFirst(channel);
+    } else if (!copyFailed && limit.requeues() > 0 && channel.consumerCount(queue) == 0) {
+      moveFirstToEnd(channel);
+    }
+    nextNanos = System.nanoTime() + expiresMillis().orElse(0) / 4 * 1_000_000;
+  }
+
+  private void requeueFirst(Channel channel) throws IOException {
+    GetResponse first = channel.basicGet(queue, false);
+    if (first != null) {
+      channel.basicNack(first.getEnvelope().getDeliveryTag(), false, true);
+      Map<String, Object> headers = first.getProps().getHeaders();
+      if (headers != null && headers.get(ReceivedMessage.DELIVERY_COUNT) instanceof Number count) {
+        deliveries = count.intValue();
+      }
+    }
+  }
+
+  private void moveFirstToEnd(Channel channel) throws IOException {
+    GetResponse first = channel.basicGet(queue, false);
+    if (first == null) {
+      return;
+    }
+    long tag = first.getEnvelope().getDeliveryTag();
+    if (storeCopy(first)) {
+      channel.basicAck(tag, false);
+    } else {
+      copyFailed = true;
+      channel.basicNack(tag, false, true);
+    }
+  }
+
+  private boolean storeCopy(GetResponse message) {
+    CompletableFuture<Boolean> stored = new CompletableFuture<>();
+    copies.send(
+        "",
+        queue,
+        CopyProperties.forRenewal(message),
+        message.getBody(),
+        failure -> stored.complete(failure == null));
+    return stored.join();
+  }
+
+  private DeliveryLimit limit() throws IOException {
+    DeliveryLimit known = withoutPolicy;
+    if (known == null) {
+      known = DeliveryLimit.ask(connection, queue, QueueProperties.ask(connection, queue));
+      withoutPolicy = known;
+    }
+    return known.withPolicy(policies.value(queue, "delivery-limit"), connection.majorVersion());
+  }
+}

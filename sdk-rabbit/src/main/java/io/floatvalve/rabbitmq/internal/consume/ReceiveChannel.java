@@ -1,0 +1,333 @@
+package io.floatvalve.rabbitmq.internal.consume;
+
+import io.floatvalve.Health;
+import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.Broker.ReceiveRequest;
+import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.rabbitmq.internal.management.HarmfulPolicies;
+import io.floatvalve.rabbitmq.internal.message.CopyProperties;
+import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
+import io.floatvalve.rabbitmq.internal.publish.CopySender;
+import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
+import io.floatvalve.rabbitmq.internal.retry.FailureQueues;
+import io.floatvalve.rabbitmq.internal.retry.RetryMessage;
+import io.floatvalve.rabbitmq.internal.retry.RetrySubscription;
+import io.floatvalve.rabbitmq.internal.retry.ReturnedRetries;
+import io.floatvalve.rabbitmq.internal.subscription.ChannelEnd;
+import io.floatvalve.rabbitmq.internal.subscription.PrefetchDemand;
+import io.floatvalve.rabbitmq.internal.subscription.QueueSubscription;
+import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
+import io.floatvalve.rabbitmq.internal.subscription.SourceLimits;
+import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
+import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Everything that the engine needs for one consumer: the subscription to the queue, the
+ * subscription to its retry queue, and the senders for copies of failed messages.
+ */
+public final class ReceiveChannel implements ReceiveLink {
+  private static final Duration RESIZE_EVERY = Duration.ofMillis(500);
+  private static final Duration MAX_DELAY = Duration.ofDays(365);
+  // The queue argument with the consumer timeout in milliseconds. RabbitMQ supports it from 3.12
+  // on.
+  private static final String TIMEOUT_ARGUMENT = "x-consumer-timeout";
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(30);
+
+  private final QueueSubscription source;
+  private final SourceLimits limits;
+  private final @Nullable RetrySubscription retries;
+  private final @Nullable CopySender deadLetters;
+  private final @Nullable Address deadLetter;
+  private final @Nullable String deadLetterQueue;
+  private final @Nullable QueueLease lease;
+  private final @Nullable HarmfulPolicies policies;
+  private final WritePermissions permissions;
+  private final ReturnedRetries returned;
+  private final Traits traits;
+  private final Duration consumerTimeout;
+  private volatile boolean ended;
+  private boolean retriesStarted; // only used by `prefetch`
+  private boolean retryNext; // only used by `poll`
+
+  /**
+   * Creates an object that begins to consume when {@link #setPrefetch} is called.
+   *
+   * @param retries null if failed messages wait in this process
+   * @param deadLetters null if the consumer has no destination for dead letters
+   */
+  ReceiveChannel(
+      ReceiveRequest request,
+      RabbitConsumerSettings settings,
+      QueueSubscription source,
+      SourceLimits limits,
+      @Nullable RetrySubscription retries,
+      @Nullable CopySender deadLetters,
+      @Nullable QueueLease lease,
+      WritePermissions permissions,
+      @Nullable HarmfulPolicies policies) {
+    this.source = source;
+    this.limits = limits;
+    this.retries = retries;
+    this.deadLetters = deadLetters;
+    this.deadLetter = request.deadLetter();
+    this.deadLetterQueue = FailureQueues.deadLetterQueue(request);
+    this.lease = lease;
+    this.permissions = permissions;
+    this.returned = new ReturnedRetries(source, retries);
+    this.policies = policies;
+    this.consumerTimeout = consumerTimeout(settings.queue());
+    this.traits =
+        new Traits(
+            source.isResizable(),
+            RESIZE_EVERY,
+            PrefetchDemand.RESIZE_BY,
+            source.canRequeue(),
+            retries != null,
+            "");
+    source.onClosed(this::handleSourceClosed);
+  }
+
+  /**
+   * Returns the consumer timeout from the application's declaration of the queue, or the broker's
+   * default.
+   */
+  private static Duration consumerTimeout(@Nullable QueueDeclaration queue) {
+    return queue != null && queue.arguments().get(TIMEOUT_ARGUMENT) instanceof Number millis
+        ? Duration.ofMillis(millis.longValue())
+        : DEFAULT_TIMEOUT;
+  }
+
+  private void handleSourceClosed() {
+    ended = true;
+    if (hasTimedOut()) {
+      limits.warnIfDeliveryLimitIsUnknown();
+    }
+    if (lease != null) {
+      lease.close();
+    }
+    if (deadLetters != null) {
+      deadLetters.close();
+    }
+  }
+
+  @Nullable RetrySubscription retries() {
+    return retries;
+  }
+
+  QueueSubscription source() {
+    return source;
+  }
+
+  @Override
+  public Traits traits() {
+    return traits;
+  }
+
+  @Override
+  public String name() {
+    return source.name();
+  }
+
+  /**
+   * Returns messages alternately from the retry queue and from the consumed queue, so that neither
+   * delays the other.
+   */
+  @Override
+  public @Nullable Received poll() {
+    if (ended) {
+      return null;
+    }
+    retryNext = !retryNext;
+    if (retryNext && retries != null && retries.readyCount() > 0) {
+      RetryMessage ready = retries.poll();
+      if (ready != null) {
+        return ready;
+      }
+    }
+    Received next = returned.poll();
+    return next == null && retries != null ? retries.poll() : next;
+  }
+
+  @Override
+  public int waiting() {
+    return returned.waiting() + (retries == null || ended ? 0 : retries.readyCount());
+  }
+
+  @Override
+  public Observation observe() {
+    limits.refresh();
+    return source.observe(waiting());
+  }
+
+  @Override
+  public List<Health.Finding> findings() {
+    List<Health.Finding> all = new ArrayList<>(permissions.findings());
+    if (retries != null) {
+      all.addAll(retries.findings());
+      all.addAll(policyFindings(retries.queue()));
+    }
+    all.addAll(policyFindings(deadLetterQueue));
+    return all;
+  }
+
+  private List<Health.Finding> policyFindings(@Nullable String queue) {
+    return policies == null || queue == null ? List.of() : policies.findings(queue);
+  }
+
+  @Override
+  public void setPrefetch(int messages, int polled) {
+    if (retries != null && !retriesStarted) {
+      retriesStarted = true;
+      retries.start();
+    }
+    source.setPrefetch(messages, polled);
+  }
+
+  @Override
+  public void limitUnacknowledged(int messages) {
+    source.limitUnacknowledged(messages);
+  }
+
+  @Override
+  public boolean limitsDeliveries() {
+    // Receiving one message at a time endangers the order, so that needs a known reason.
+    return source.limitsDeliveries() && (source.canRequeue() || limits.deliveryLimit().exists());
+  }
+
+  @Override
+  public boolean ack(Received message) {
+    return message instanceof RetryMessage retry
+        ? Objects.requireNonNull(retries).ack(retry)
+        : source.ack((ReceivedMessage) message);
+  }
+
+  @Override
+  public void requeue(List<Received> messages) {
+    List<ReceivedMessage> others = new ArrayList<>(messages.size());
+    for (Received each : messages) {
+      if (each instanceof RetryMessage retry) {
+        Objects.requireNonNull(retries).release(retry);
+      } else {
+        others.add((ReceivedMessage) each);
+      }
+    }
+    source.requeue(others);
+  }
+
+  @Override
+  public int requeueWaiting(int keep) {
+    return source.requeueWaiting(keep, limits.mayDropRequeued(), consumerTimeout);
+  }
+
+  @Override
+  public int flush(Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    return returned.flush(deadline - timeout.toNanos() / 2)
+        + source.flush(deadline)
+        + (retries == null ? 0 : retries.flush(deadline));
+  }
+
+  @Override
+  public Duration longestDelay() {
+    return retries == null ? Duration.ZERO : MAX_DELAY;
+  }
+
+  @Override
+  public Duration consumerTimeout() {
+    return consumerTimeout;
+  }
+
+  @Override
+  public boolean hasTimedOut() {
+    return source.end() == ChannelEnd.CONSUMER_TIMEOUT;
+  }
+
+  @Override
+  public @Nullable String nearDeliveryLimit() {
+    DeliveryLimit limit = limits.deliveryLimit();
+    ReceivedMessage message = source.near(limit);
+    return message == null
+        ? null
+        : message.describe()
+            + " has a delivery count of "
+            + message.countedDeliveries()
+            + ", with "
+            + limit;
+  }
+
+  @Override
+  public boolean staysUnsubscribedInPause() {
+    return !limits.needsConsumer();
+  }
+
+  @Override
+  public void publishCopy(Received original, CopyDetails copy, CopyListener done) {
+    ReceivedMessage message = (ReceivedMessage) original;
+    Address to = deadLetter;
+    if (copy.deadLetter() && to != null) {
+      Objects.requireNonNull(deadLetters)
+          .send(
+              PublishChannel.exchange(to),
+              to.routingKey(),
+              CopyProperties.forDeadLetter(message, source.queue(), copy),
+              message.body(),
+              withDestination(to.toString(), done));
+    } else {
+      RetrySubscription subscription = Objects.requireNonNull(retries);
+      subscription.publishCopy(
+          CopyProperties.forRetryQueue(message, copy),
+          message.body(),
+          withDestination("queue '" + subscription.queue() + "'", done));
+    }
+  }
+
+  /** Adds the destination to the error message of a failed copy. */
+  private static CopyListener withDestination(String destination, CopyListener done) {
+    return new CopyListener() {
+      @Override
+      public void done(@Nullable String failure) {
+        done.done(failure == null ? null : "copy to " + destination + ": " + failure);
+      }
+
+      @Override
+      public void refused(String reason) {
+        done.refused("copy to " + destination + ": " + reason);
+      }
+
+      @Override
+      public void tooLarge(String reason) {
+        done.tooLarge("copy to " + destination + ": " + reason);
+      }
+    };
+  }
+
+  @Override
+  public void stop(Duration timeout) {
+    if (retries != null) {
+      retries.stop();
+    }
+    source.stop(timeout);
+  }
+
+  @Override
+  public void close(Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    source.stopNotifications();
+    source.flush(deadline);
+    if (retries != null) {
+      // The source keeps a part of the time, to close without a delivery in transit.
+      retries.close(deadline - timeout.toNanos() / 4);
+    }
+    source.close(deadline);
+  }
+
+  @Override
+  public String toString() {
+    return "ReceiveChannel[" + source + "]";
+  }
+}

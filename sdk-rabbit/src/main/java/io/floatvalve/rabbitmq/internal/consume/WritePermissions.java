@@ -1,0 +1,89 @@
+package io.floatvalve.rabbitmq.internal.consume;
+
+import io.floatvalve.Health;
+import io.floatvalve.internal.spi.Address;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
+import java.io.IOException;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds out before a message fails whether the user may publish retries and dead letters. */
+final class WritePermissions {
+  private static final Logger LOG = LoggerFactory.getLogger(WritePermissions.class);
+  private static final String DEFAULT_EXCHANGE = "amq.default";
+  private static final long RECHECK_NANOS = 30_000_000_000L;
+
+  private record Missing(String exchange, Health.Finding finding) {}
+
+  private final AmqpConnection connection;
+  private final String queue;
+  private final Queue<Missing> missing = new ConcurrentLinkedQueue<>();
+  private long checkedNanos = System.nanoTime(); // guarded by the lock of this object
+
+  /** Waits for the broker. */
+  WritePermissions(
+      AmqpConnection connection, String queue, boolean retries, @Nullable Address deadLetter)
+      throws IOException {
+    this.connection = connection;
+    this.queue = queue;
+    if (retries) {
+      check(DEFAULT_EXCHANGE, "retries wait in this process", "call declareRetryQueues(false)");
+    }
+    if (deadLetter != null) {
+      String exchange = PublishChannel.exchange(deadLetter);
+      check(
+          exchange.isEmpty() ? DEFAULT_EXCHANGE : exchange,
+          "dead letters stay unacknowledged",
+          "name another one with deadLetterExchange");
+    }
+  }
+
+  private void check(String exchange, String consequence, String alternative) throws IOException {
+    if (isRefused(exchange)) {
+      String problem = "the user may not write to exchange '" + exchange + "', so " + consequence;
+      String advice = "grant the permission write on this exchange, or " + alternative;
+      LOG.warn("Consumer of queue '{}': {}; {}", queue, problem, advice);
+      missing.add(
+          new Missing(
+              exchange,
+              new Health.Finding("permission-missing", "queue '" + queue + "'", problem, advice)));
+    }
+  }
+
+  /**
+   * The broker never unbinds from the default exchange, but first checks the write permission on
+   * the destination. A published probe could reach a queue, or get the connection blocked.
+   */
+  private boolean isRefused(String exchange) throws IOException {
+    return connection
+        .refusalOf(c -> c.exchangeUnbind(exchange, "", ""))
+        .contains("access to exchange '" + exchange + "'");
+  }
+
+  /** Returns the last result, and renews it in the background. */
+  synchronized List<Health.Finding> findings() {
+    if (!missing.isEmpty() && System.nanoTime() - checkedNanos > RECHECK_NANOS) {
+      checkedNanos = System.nanoTime();
+      Threads.start("floatvalve-rabbit-permissions", this::removeGranted);
+    }
+    return missing.stream().map(Missing::finding).toList();
+  }
+
+  private void removeGranted() {
+    try {
+      for (Missing each : List.copyOf(missing)) {
+        if (!isRefused(each.exchange())) {
+          missing.remove(each);
+        }
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("checking the permissions for {} failed", queue, e);
+    }
+  }
+}

@@ -1,0 +1,127 @@
+package io.floatvalve.rabbitmq.internal.deadletter;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.spi.DeadLetterReader;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Publishes a few messages to queues, and waits for their confirms. Each batch has a new channel,
+ * because a quorum queue that was full refuses an old channel until a fifth of the queue is free.
+ */
+final class ConfirmedBatch {
+  /** The copy of a delivery, and its destination. */
+  @SuppressWarnings("ArrayRecordComponent") // copies are never compared
+  record Copy(long deliveryTag, String queue, BasicProperties properties, byte[] body) {}
+
+  private final ConcurrentNavigableMap<Long, Copy> unconfirmed = new ConcurrentSkipListMap<>();
+  private final Map<Long, String> refusals = new ConcurrentHashMap<>();
+  private final Set<String> missingQueues = ConcurrentHashMap.newKeySet();
+  private final CompletableFuture<Void> answered = new CompletableFuture<>();
+  private volatile boolean allSent;
+
+  private ConfirmedBatch() {}
+
+  /**
+   * Returns the delivery tags of the copies that were not stored, each with the reason. Ignores
+   * interrupts.
+   */
+  static Map<Long, String> send(AmqpConnection connection, List<Copy> copies) throws IOException {
+    return copies.isEmpty()
+        ? Map.of()
+        : connection.onNewChannel(channel -> new ConfirmedBatch().run(connection, channel, copies));
+  }
+
+  private Map<Long, String> run(AmqpConnection connection, Channel channel, List<Copy> copies)
+      throws IOException {
+    listen(connection, channel);
+    try {
+      publish(channel, copies);
+    } catch (IOException | ShutdownSignalException e) {
+      answered.completeExceptionally(e);
+    }
+    try {
+      answered.join();
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof TimeoutException) {
+        String blocked = connection.blockedReason();
+        throw new BrokerException(
+            Kind.UNREACHABLE,
+            blocked == null
+                ? "the broker sent no confirm"
+                : "the broker blocks publishers: " + blocked,
+            null);
+      }
+      throw new IOException(e.getCause());
+    }
+    return refusals;
+  }
+
+  private void listen(AmqpConnection connection, Channel channel) throws IOException {
+    channel.confirmSelect();
+    channel.addReturnListener(returned -> missingQueues.add(returned.getRoutingKey()));
+    channel.addConfirmListener(
+        (tag, multiple) -> answer(tag, multiple, true),
+        (tag, multiple) -> answer(tag, multiple, false));
+    connection.addShutdownListener(channel, answered::completeExceptionally);
+    var unused =
+        answered
+            .orTimeout(DeadLetterReader.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .whenComplete(
+                (nothing, failure) -> {
+                  if (failure instanceof TimeoutException) {
+                    connection.socket().abort(); // nothing else ends a blocked write
+                  }
+                });
+  }
+
+  private void publish(Channel channel, List<Copy> copies) throws IOException {
+    long tag = 1; // the client's own number also counts a message that it has refused
+    for (Copy copy : copies) {
+      unconfirmed.put(tag, copy);
+      try {
+        channel.basicPublish("", copy.queue(), true, copy.properties(), copy.body());
+        tag++;
+      } catch (IllegalArgumentException e) {
+        unconfirmed.remove(tag);
+        refusals.put(copy.deliveryTag(), "the message cannot be published: " + e.getMessage());
+      }
+    }
+    allSent = true;
+    completeIfAnswered();
+  }
+
+  private void answer(long tag, boolean multiple, boolean ack) {
+    Map<Long, Copy> copies = unconfirmed.subMap(multiple ? 0 : tag, true, tag, true);
+    for (Copy copy : copies.values()) {
+      if (!ack) {
+        refusals.put(
+            copy.deliveryTag(), "queue '" + copy.queue() + "' refused the message. It may be full");
+      } else if (missingQueues.contains(copy.queue())) {
+        refusals.put(copy.deliveryTag(), "queue '" + copy.queue() + "' does not exist");
+      }
+    }
+    copies.clear();
+    completeIfAnswered();
+  }
+
+  private void completeIfAnswered() {
+    if (allSent && unconfirmed.isEmpty()) {
+      answered.complete(null);
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** Reads and replays the messages of a dead-letter queue. */
+@NullMarked
+package io.floatvalve.rabbitmq.internal.deadletter;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,87 @@
+package io.floatvalve.rabbitmq.internal.management;
+
+import io.floatvalve.Health;
+import io.floatvalve.internal.admin.AdminHttp;
+import io.floatvalve.internal.admin.Json;
+import io.floatvalve.internal.admin.RefreshingCache;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** Finds policies that can delete retries or dead letters, through the management API. */
+public final class HarmfulPolicies {
+  private static final String POLICY = "effective_policy_definition";
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  private final RefreshingCache<String, Json> queues;
+
+  HarmfulPolicies(AdminHttp http, String virtualHost) {
+    String path = "/api/queues/" + AdminHttp.encoded(virtualHost) + "/";
+    this.queues =
+        new RefreshingCache<>(
+            INTERVAL, Duration.ofMinutes(5), queue -> read(http, path + AdminHttp.encoded(queue)));
+  }
+
+  /**
+   * The statistics of a new queue lack the policy for some seconds. RabbitMQ 4 names it at once in
+   * an answer without statistics, but 3.10 never does.
+   */
+  private static CompletableFuture<Json> read(AdminHttp http, String path) {
+    return http.get(path + "?disable_stats=true")
+        .thenCompose(
+            queue ->
+                queue.at(POLICY).exists()
+                    ? CompletableFuture.completedFuture(queue)
+                    : http.get(path));
+  }
+
+  /** Returns whether the last answer names the policy of a queue, or its absence. Does not wait. */
+  public boolean isKnown(String queue) {
+    return queues.of(queue).filter(last -> last.value().at(POLICY).exists()).isPresent();
+  }
+
+  /** Returns the findings from the last answer about a queue. Does not wait. */
+  public List<Health.Finding> findings(String queue) {
+    List<String> rules = queues.of(queue).map(last -> harmfulRules(last.value())).orElse(List.of());
+    return rules.isEmpty()
+        ? List.of()
+        : List.of(
+            new Health.Finding(
+                "harmful-policy",
+                "queue '" + queue + "'",
+                "a policy can remove failed messages: " + String.join(", ", rules),
+                "exclude the queue from the pattern of the policy or operator policy"));
+  }
+
+  /** Returns a number of the queue's policy, from the last answer. Does not wait. */
+  public OptionalLong value(String queue, String key) {
+    return queues
+        .of(queue)
+        .map(last -> last.value().at(POLICY).at(key).number())
+        .orElse(OptionalLong.empty());
+  }
+
+  private static List<String> harmfulRules(Json queue) {
+    Json policy = queue.at(POLICY);
+    List<String> keys = new ArrayList<>(List.of("message-ttl", "expires"));
+    if (queue.at("type").text().equals("quorum")) {
+      keys.add("delivery-limit");
+    }
+    if (dropsWhenFull(policy.at("overflow"), queue.at("arguments").at("x-overflow"))) {
+      keys.addAll(List.of("max-length", "max-length-bytes"));
+    }
+    return keys.stream()
+        .filter(key -> policy.at(key).number().orElse(-1) >= 0)
+        .map(key -> key + " " + policy.at(key).number().orElseThrow())
+        .toList();
+  }
+
+  /** Assumes the worse of both, because precedence depends on the version and the queue type. */
+  private static boolean dropsWhenFull(Json policy, Json argument) {
+    return (!policy.exists() && !argument.exists())
+        || policy.text().equals("drop-head")
+        || argument.text().equals("drop-head");
+  }
+}

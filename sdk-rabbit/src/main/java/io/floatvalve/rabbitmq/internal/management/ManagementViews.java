@@ -1,0 +1,131 @@
+package io.floatvalve.rabbitmq.internal.management;
+
+import io.floatvalve.internal.admin.AdminHttp;
+import io.floatvalve.internal.admin.Json;
+import io.floatvalve.internal.admin.RefreshingCache;
+import io.floatvalve.internal.health.BrokerStatistics;
+import io.floatvalve.internal.health.BrokerStatistics.Member;
+import io.floatvalve.internal.health.BrokerStatistics.Spread;
+import io.floatvalve.internal.health.BrokerStatisticsReader;
+import io.floatvalve.internal.spi.Address;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Reads statistics of queues, and alarms, from RabbitMQ's management API. */
+final class ManagementViews implements BrokerStatisticsReader {
+  private static final int MAX_AGE_IN_INTERVALS = 4;
+
+  /**
+   * An answer of the broker.
+   *
+   * @param queue the statistics of the queue; null for an exchange
+   * @param alarm the resources that are exhausted, such as {@code memory, disk}; or empty
+   */
+  private record Answer(@Nullable Json queue, String alarm) {}
+
+  private final AdminHttp http;
+  private final String virtualHost;
+  private final RefreshingCache<Address, Answer> cache;
+
+  ManagementViews(AdminHttp http, String virtualHost, Duration interval) {
+    this.http = http;
+    this.virtualHost = virtualHost;
+    this.cache =
+        new RefreshingCache<>(interval, interval.multipliedBy(MAX_AGE_IN_INTERVALS), this::request);
+  }
+
+  @Override
+  public Optional<BrokerStatistics> of(
+      List<Address> addresses, @Nullable String group, String name) {
+    if (addresses.size() != 1 || addresses.get(0).kind() == Address.Kind.TOPIC) {
+      return Optional.empty();
+    }
+    Address address = addresses.get(0);
+    return cache
+        .of(address)
+        .map(last -> toStatistics(last.value(), last.age(), name))
+        .or(() -> Optional.of(BrokerStatistics.unavailable(cache.whyEmpty(address))));
+  }
+
+  private CompletableFuture<Answer> request(Address address) {
+    // A user without the tag `monitoring` is not allowed to read alarms.
+    CompletableFuture<String> alarm =
+        http.get("/api/nodes").handle((nodes, error) -> error == null ? alarm(nodes) : "");
+    if (address.kind() != Address.Kind.QUEUE) {
+      // Every user may send this request, so its failure is worth reporting.
+      return http.get("/api/whoami").thenCombine(alarm, (user, raised) -> new Answer(null, raised));
+    }
+    return http.get(
+            "/api/queues/"
+                + AdminHttp.encoded(virtualHost)
+                + "/"
+                + AdminHttp.encoded(address.name()))
+        .thenCombine(alarm, Answer::new);
+  }
+
+  private static String alarm(Json nodes) {
+    List<String> raised = new ArrayList<>();
+    for (Json each : nodes.elements()) {
+      if (each.at("mem_alarm").isTrue() && !raised.contains("memory")) {
+        raised.add("memory");
+      }
+      if (each.at("disk_free_alarm").isTrue() && !raised.contains("disk")) {
+        raised.add("disk");
+      }
+    }
+    return String.join(", ", raised);
+  }
+
+  private BrokerStatistics toStatistics(Answer answer, Duration age, String name) {
+    Json queue = answer.queue();
+    OptionalLong unknown = OptionalLong.empty();
+    OptionalLong backlog = queue == null ? unknown : queue.at("messages").number();
+    OptionalLong unacked = queue == null ? unknown : queue.at("messages_unacknowledged").number();
+    // The broker reports these numbers only after it has collected statistics.
+    boolean collected = backlog.isPresent() && unacked.isPresent();
+    return new BrokerStatistics(
+        "RabbitMQ management at " + http,
+        age,
+        queue == null ? Spread.UNKNOWN : spread(queue),
+        collected ? backlog : unknown,
+        collected ? unacked : unknown,
+        /* unackedLimit= */ unknown,
+        queue == null ? List.of() : consumers(queue, name),
+        /* drainingKeys= */ unknown,
+        /* drainingUnacked= */ unknown,
+        /* drainingHolder= */ "",
+        /* dispatchThrottled= */ unknown,
+        /* publishThrottled= */ unknown,
+        queue == null ? unknown : queue.at("message_bytes").number(),
+        answer.alarm());
+  }
+
+  private static Spread spread(Json queue) {
+    if (queue.at("type").text().equals("stream")) {
+      return Spread.UNKNOWN;
+    }
+    boolean single = queue.at("arguments").at("x-single-active-consumer").isTrue();
+    return single ? Spread.ONE : Spread.SHARED;
+  }
+
+  private static List<Member> consumers(Json queue, String name) {
+    List<Member> members = new ArrayList<>();
+    boolean ownCounted = false;
+    for (Json each : queue.at("consumer_details").elements()) {
+      String tag = each.at("consumer_tag").text();
+      boolean own = !name.isEmpty() && tag.startsWith(name);
+      // While the prefetch is being changed, this application has two consumers on the queue. Only
+      // one of them is counted.
+      if (!own || !ownCounted) {
+        members.add(new Member(tag, own, OptionalLong.empty(), OptionalLong.empty(), false));
+      }
+      ownCounted |= own;
+    }
+    return members;
+  }
+}

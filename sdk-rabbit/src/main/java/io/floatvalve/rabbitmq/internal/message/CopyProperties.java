@@ -1,0 +1,121 @@
+package io.floatvalve.rabbitmq.internal.message;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.GetResponse;
+import io.floatvalve.internal.spi.ReceiveLink.CopyDetails;
+import java.util.Date;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the AMQP properties for copies of failed messages. A copy is published to the retry queue
+ * or as a dead letter.
+ */
+@SuppressWarnings("JavaUtilDate") // the type that RabbitMQ's client uses for timestamps
+public final class CopyProperties {
+
+  private static final int MAX_REASON_LENGTH = 1_000;
+
+  private CopyProperties() {}
+
+  public static BasicProperties forRetryQueue(ReceivedMessage original, CopyDetails copy) {
+    long delay = copy.delay().plusNanos(999_999).toMillis();
+    Map<String, Object> headers = headersOf(original.properties());
+    headers.put(StoredHeaders.RETRY_ATTEMPTS, copy.attempts());
+    headers.put(StoredHeaders.RETRY_AT, copy.at().plusNanos(999_999).toEpochMilli() + delay);
+    headers.put(StoredHeaders.DELAY, delay);
+    headers.put(StoredHeaders.ORIGIN_KEY, original.routingKey());
+    return withHeaders(original, headers);
+  }
+
+  /**
+   * Returns the properties of a message that is moved to the end of the retry queue. The time of
+   * its next attempt stays the same.
+   */
+  public static BasicProperties forMoveToEnd(ReceivedMessage original) {
+    Map<String, Object> headers = headersOf(original.properties());
+    for (String name :
+        new String[] {
+          StoredHeaders.RETRY_ATTEMPTS,
+          StoredHeaders.RETRY_AT,
+          StoredHeaders.DELAY,
+          StoredHeaders.ORIGIN_KEY
+        }) {
+      Object value = original.header(name);
+      if (value != null) {
+        headers.put(name, value);
+      }
+    }
+    return withHeaders(original, headers);
+  }
+
+  /** Keeps the history of a dead letter, also if the broker or another client has stored it. */
+  public static BasicProperties forRenewal(GetResponse deadLetter) {
+    BasicProperties original = deadLetter.getProps();
+    Map<String, Object> headers =
+        new HashMap<>(Objects.requireNonNullElse(original.getHeaders(), Map.of()));
+    headers
+        .keySet()
+        .removeIf(
+            name -> name.equals("CC") || name.equals("BCC") || MessageMapper.isDeliveryCount(name));
+    headers.putIfAbsent(StoredHeaders.ORIGIN_KEY, deadLetter.getEnvelope().getRoutingKey());
+    headers.put(StoredHeaders.SEND_ID, new byte[Long.BYTES]);
+    return original.builder().headers(headers).userId(null).build();
+  }
+
+  public static BasicProperties forDeadLetter(
+      ReceivedMessage original, String queue, CopyDetails copy) {
+    Map<String, Object> headers = headersOf(original.properties());
+    if (copy.headers()) {
+      headers.put(StoredHeaders.ATTEMPTS, copy.attempts());
+      headers.put(StoredHeaders.REASON, shorten(copy.reason()));
+      headers.put(StoredHeaders.FAILED_AT, Date.from(copy.at()));
+      headers.put(StoredHeaders.ORIGIN_QUEUE, queue);
+      headers.put(StoredHeaders.ORIGIN_KEY, original.routingKey());
+    }
+    return withHeaders(original, headers);
+  }
+
+  /**
+   * Returns the application's headers for a copy, and the header that identifies a returned copy.
+   * Leaves out headers to which the broker reacts, such as {@code CC} and {@code x-death}.
+   */
+  public static Map<String, Object> headersOf(BasicProperties original) {
+    Map<String, Object> headers = new HashMap<>();
+    if (original.getHeaders() != null) {
+      original
+          .getHeaders()
+          .forEach(
+              (name, value) -> {
+                if (!isRemoved(name)) {
+                  headers.put(name, value);
+                }
+              });
+    }
+    headers.put(StoredHeaders.SEND_ID, new byte[Long.BYTES]);
+    return headers;
+  }
+
+  private static boolean isRemoved(String name) {
+    return switch (name) {
+      case "CC", "BCC", "x-stream-offset", "x-delay" -> true;
+      case StoredHeaders.KEY, StoredHeaders.MOVED_BY -> false;
+      default ->
+          (name.startsWith(StoredHeaders.PREFIX) && !StoredHeaders.EXPLANATIONS.contains(name))
+              || MessageMapper.isDeathHeader(name)
+              || MessageMapper.isDeliveryCount(name);
+    };
+  }
+
+  private static BasicProperties withHeaders(
+      ReceivedMessage original, Map<String, Object> headers) {
+    return original.properties().builder().headers(headers).userId(null).expiration(null).build();
+  }
+
+  private static String shorten(@Nullable String reason) {
+    String text = String.valueOf(reason);
+    return text.length() <= MAX_REASON_LENGTH ? text : text.substring(0, MAX_REASON_LENGTH) + "…";
+  }
+}

@@ -1,0 +1,184 @@
+package io.floatvalve.rabbitmq.internal.publish;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Channel;
+import io.floatvalve.Message;
+import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.PublishLink;
+import io.floatvalve.internal.util.MessageProperties;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.connection.WriteBuffer;
+import io.floatvalve.rabbitmq.internal.message.MessageMapper;
+import java.io.IOException;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes through an AMQP channel in confirm mode. The engine numbers the messages from 1, like
+ * the delivery tags in the broker's confirms.
+ */
+public final class PublishChannel implements PublishLink {
+  /*
+   * Most messages of a publisher differ only in their payload. Creating AMQP properties is slow,
+   * because RabbitMQ's client copies the headers. So messages with the same `CachedValues` share
+   * one properties object. Its only header contains the array `sendId`, which is overwritten before
+   * each message. That is safe: only one thread sends, and RabbitMQ's client encodes the properties
+   * before `basicPublish` returns.
+   */
+  private record CachedValues(
+      @Nullable String contentType, int priority, boolean persistent, boolean mandatory) {
+    boolean matches(Message message, boolean sentAsMandatory) {
+      return message.persistent() == persistent
+          && sentAsMandatory == mandatory
+          && message.priority() == priority
+          && Objects.equals(message.contentType(), contentType);
+    }
+  }
+
+  private static final VarHandle BIG_ENDIAN_LONG =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+
+  /** How long `startClosing` waits for a blocked write before it closes the connection. */
+  private static final Duration BLOCKED_WRITE_TIMEOUT = Duration.ofMillis(500);
+
+  private final AmqpConnection connection;
+  private final Channel channel;
+  private final ConfirmHandler confirms;
+  private final Address address;
+  private final Routing routing;
+  private final long generation;
+  private final WriteBuffer out;
+  private final int frameMax;
+
+  // Only the thread that sends messages uses the following fields.
+  private final byte[] sendId = new byte[2 * Long.BYTES];
+  // No message has a priority of -1, so the first message replaces these values.
+  private CachedValues cachedValues = new CachedValues(null, -1, false, false);
+  private BasicProperties cachedProperties = new BasicProperties();
+
+  PublishChannel(
+      AmqpConnection connection,
+      Channel channel,
+      ConfirmHandler confirms,
+      Address address,
+      Routing routing,
+      long generation)
+      throws IOException {
+    this.connection = connection;
+    this.channel = channel;
+    this.confirms = confirms;
+    this.address = address;
+    this.routing = routing;
+    this.generation = generation;
+    this.out = connection.socket().output();
+    this.frameMax = connection.clientConnection().getFrameMax();
+  }
+
+  @Override
+  public @Nullable String refusal(Message message) {
+    if (MessageMapper.isDelay(message.deliverAfter())) {
+      return "RabbitMQ cannot deliver a message later: do not set deliverAfter";
+    }
+    String refusal = AmqpLimits.shortStringRefusal("routing key", message.routingKey());
+    return refusal == null ? MessageMapper.refusal(message, frameMax) : refusal;
+  }
+
+  /** Returns why an address cannot be used for publishing, or null if it can. */
+  public static @Nullable String refusal(Address address) {
+    if (address.kind() == Address.Kind.TOPIC) {
+      return address + " is not an address of RabbitMQ: use a queue or an exchange";
+    }
+    String refusal = AmqpLimits.shortStringRefusal("exchange name", exchange(address));
+    return refusal == null
+        ? AmqpLimits.shortStringRefusal("routing key", address.routingKey())
+        : refusal;
+  }
+
+  /**
+   * Returns the exchange of an address. Messages to a queue are published to the default exchange,
+   * whose name is empty.
+   */
+  public static String exchange(Address address) {
+    return address.kind() == Address.Kind.QUEUE ? "" : address.name();
+  }
+
+  @Override
+  public void send(long sequence, Message message) throws IOException {
+    boolean mandatory = routing.isMandatory(message);
+    if (mandatory) {
+      BIG_ENDIAN_LONG.set(sendId, 0, ConfirmHandler.sendId(generation, sequence));
+      BIG_ENDIAN_LONG.set(sendId, Long.BYTES, System.currentTimeMillis());
+    }
+    BasicProperties properties = properties(message, mandatory);
+    out.ignoreFlushes();
+    try {
+      channel.basicPublish(
+          exchange(address), routing.key(message), mandatory, properties, message.payload());
+    } finally {
+      out.allowFlushes();
+    }
+  }
+
+  private BasicProperties properties(Message message, boolean mandatory) {
+    if (!MessageProperties.isPlain(message)) {
+      return MessageMapper.toAmqp(message, mandatory ? sendId : null);
+    }
+    if (!cachedValues.matches(message, mandatory)) {
+      cachedValues =
+          new CachedValues(
+              message.contentType(), message.priority(), message.persistent(), mandatory);
+      cachedProperties = MessageMapper.toAmqp(message, mandatory ? sendId : null);
+    }
+    return cachedProperties;
+  }
+
+  @Override
+  public void flush() throws IOException {
+    out.flushAll();
+  }
+
+  @Override
+  public void close(Duration timeout) {
+    Thread closer = startClosing();
+    if (closer != null) {
+      Threads.join(closer, timeout);
+    }
+  }
+
+  @Override
+  public void abort() {
+    startClosing();
+  }
+
+  /**
+   * Closes the channel on a new thread, which waits for the broker. Returns that thread, or null if
+   * the channel was already closed. If a write is blocked, closes the connection, because closing
+   * the channel would block too.
+   */
+  private @Nullable Thread startClosing() {
+    confirms.stop();
+    connection.removeListener(confirms);
+    if (!channel.isOpen()) {
+      return null;
+    }
+    Threads.start(
+        "floatvalve-rabbit-guard",
+        () -> {
+          if (!connection.socket().acceptsWrites(BLOCKED_WRITE_TIMEOUT)) {
+            connection.socket().abort();
+          }
+        });
+    return Threads.start("floatvalve-rabbit-close", () -> AmqpConnection.abort(channel));
+  }
+
+  @Override
+  public String toString() {
+    return "PublishChannel[" + address + ", generation " + generation + "]";
+  }
+}

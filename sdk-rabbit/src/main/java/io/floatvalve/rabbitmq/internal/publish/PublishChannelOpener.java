@@ -1,0 +1,80 @@
+package io.floatvalve.rabbitmq.internal.publish;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import io.floatvalve.internal.spi.Broker.PublishRequest;
+import io.floatvalve.internal.spi.PublishLink;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
+import io.floatvalve.rabbitmq.internal.topology.ChannelOpener;
+import io.floatvalve.rabbitmq.internal.topology.Declarations;
+import java.io.IOException;
+
+/** Opens a channel in confirm mode. */
+public final class PublishChannelOpener extends ChannelOpener<PublishLink> {
+  private final PublishRequest request;
+  private final Routing routing;
+  private final ConfirmHandler confirms;
+
+  public PublishChannelOpener(
+      SharedConnection sharedConnection,
+      Declarations declarations,
+      PublishRequest request,
+      Routing routing,
+      ConfirmHandler confirms) {
+    super(
+        sharedConnection,
+        declarations,
+        confirms,
+        "publish to " + request.address(),
+        request.timeout());
+    this.request = request;
+    this.routing = routing;
+    this.confirms = confirms;
+  }
+
+  @Override
+  public PublishLink open(AmqpConnection openConnection) throws IOException {
+    String exchange = PublishChannel.exchange(request.address());
+    if (!exchange.isEmpty()) {
+      declarations().restoreIfSelfDeleting(request.address(), openConnection);
+      Channel probe = newChannel(openConnection);
+      try {
+        // The broker closes this separate channel if the exchange does not exist.
+        probe.exchangeDeclarePassive(exchange);
+      } finally {
+        AmqpConnection.abort(probe);
+      }
+    }
+    Channel channel = newChannel(openConnection);
+    try {
+      channel.addConfirmListener(confirms);
+      channel.addReturnListener(confirms);
+      openConnection.addShutdownListener(
+          channel,
+          signal -> {
+            confirms.handleChannelLoss(signal);
+            openConnection.removeListener(confirms);
+          });
+      // After `confirmSelect`, RabbitMQ's client would store the tag of each unconfirmed message.
+      // This command enables confirms without that.
+      channel.rpc(new AMQP.Confirm.Select.Builder().build());
+      return new PublishChannel(
+          openConnection, channel, confirms, request.address(), routing, request.generation());
+    } catch (IOException | RuntimeException e) {
+      confirms.stop();
+      AmqpConnection.abort(channel);
+      throw e;
+    }
+  }
+
+  @Override
+  public void stopNotifications() {
+    confirms.stop();
+  }
+
+  @Override
+  public void closeAfterTimeout(PublishLink openedChannel) {
+    openedChannel.abort();
+  }
+}

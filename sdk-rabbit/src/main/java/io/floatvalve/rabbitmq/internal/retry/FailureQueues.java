@@ -1,0 +1,135 @@
+package io.floatvalve.rabbitmq.internal.retry;
+
+import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.Broker.ReceiveRequest;
+import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
+import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
+import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
+import io.floatvalve.rabbitmq.internal.topology.Declarations;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
+import io.floatvalve.rabbitmq.internal.topology.QueueType;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the retry queue and the dead-letter queue of a consumer. Waits for the broker. */
+public final class FailureQueues {
+  /**
+   * The delivery limit of the created quorum queues. The broker drops a message that exceeds it, so
+   * the limit is higher than any real number of deliveries.
+   */
+  private static final int DELIVERY_LIMIT = 1_000_000;
+
+  private static final String EXPIRES = "x-expires";
+  private static final long DELETION_NANOS = 1_000_000_000L;
+
+  private final String source;
+  private final QueueProperties properties;
+  private final RabbitConsumerSettings settings;
+
+  public FailureQueues(String source, QueueProperties properties, RabbitConsumerSettings settings) {
+    this.source = source;
+    this.properties = properties;
+    this.settings = settings;
+  }
+
+  /** Returns why the name of the retry queue cannot be used, or null if it can. */
+  public static @Nullable String retryQueueRefusal(
+      ReceiveRequest request, RabbitConsumerSettings settings) {
+    String chosen = settings.retryQueue();
+    if (!settings.retryQueues() || request.ordering() != Ordering.NONE) {
+      return chosen == null
+          ? null
+          : "retryQueue cannot be combined with an order or declareRetryQueues(false)";
+    }
+    String source = request.addresses().get(0).name();
+    if (chosen != null && (chosen.equals(source) || chosen.equals(deadLetterQueue(request)))) {
+      return "retryQueue must differ from the consumed queue and the dead-letter queue";
+    }
+    String refusal =
+        AmqpLimits.shortStringRefusal("the name of the retry queue", settings.retryQueueOf(source));
+    return refusal == null
+        ? null
+        : refusal + "; or call declareRetryQueues(false), and failed messages wait in this process";
+  }
+
+  /** Returns null if there are no dead letters, or if they go to an exchange. */
+  public static @Nullable String deadLetterQueue(ReceiveRequest request) {
+    Address to = request.deadLetter();
+    return to != null && PublishChannel.exchange(to).isEmpty() ? to.routingKey() : null;
+  }
+
+  /** Returns the type of new queues. In doubt, a quorum queue is safer: it is replicated. */
+  public QueueType type() {
+    return properties.type() == QueueType.CLASSIC ? QueueType.CLASSIC : QueueType.QUORUM;
+  }
+
+  /**
+   * A stream keeps its messages. A retry queue would outlive a queue that deletes itself, and with
+   * an expiry of its own it could vanish first. An expiring quorum queue needs one all the same,
+   * because long waits in the process use up its delivery limit.
+   */
+  public boolean needsRetryQueue() {
+    return properties.type() != QueueType.STREAM
+        && properties.autoDelete() != QueueProperties.Answer.YES
+        && !(type() == QueueType.CLASSIC && properties.arguments().containsKey(EXPIRES));
+  }
+
+  /** Never creates the consumed queue, which belongs to the application. */
+  public void createIfMissing(AmqpConnection connection, String queue) throws IOException {
+    if (!queue.equals(source) && !Declarations.exists(connection, queue)) {
+      connection.onNewChannel(c -> c.queueDeclare(queue, true, false, false, arguments()));
+    }
+  }
+
+  /** RabbitMQ 4 cancels the consumers of a quorum queue a moment before it removes the queue. */
+  void createAfterDeletion(AmqpConnection connection, String queue) throws IOException {
+    long start = System.nanoTime();
+    while (System.nanoTime() - start < DELETION_NANOS && Declarations.exists(connection, queue)) {
+      LockSupport.parkNanos(DELETION_NANOS / 50);
+    }
+    createIfMissing(connection, queue);
+  }
+
+  private Map<String, Object> arguments() {
+    Map<String, Object> arguments = new HashMap<>();
+    // By default, a full queue drops its oldest messages. With this argument, it refuses new
+    // messages instead.
+    arguments.put("x-overflow", "reject-publish");
+    if (type() == QueueType.CLASSIC) {
+      arguments.put("x-queue-type", "classic");
+    } else {
+      arguments.put("x-queue-type", "quorum");
+      arguments.put("x-delivery-limit", DELIVERY_LIMIT);
+    }
+    return arguments;
+  }
+
+  /** Asks the broker about the retry queue, which must exist. */
+  public RetryQueue inspectRetryQueue(AmqpConnection connection) throws IOException {
+    String name = settings.retryQueueOf(source);
+    if (connection
+        .refusalOf(c -> c.queueDeclare(name, true, false, false, arguments()))
+        .isEmpty()) {
+      return new RetryQueue(name, type(), RetryQueue.Owner.FLOATVALVE);
+    }
+    QueueProperties found = QueueProperties.ask(connection, name);
+    return new RetryQueue(name, found.type(), owner(found.arguments()));
+  }
+
+  private RetryQueue.Owner owner(Map<String, Object> arguments) {
+    if (settings.retryQueue() != null) {
+      return RetryQueue.Owner.FLOATVALVE;
+    }
+    // A dead-letter exchange alone may be an operator's safeguard on a retry queue.
+    boolean delays =
+        arguments.containsKey("x-dead-letter-exchange")
+            && (arguments.containsKey("x-message-ttl")
+                || source.equals(arguments.get("x-dead-letter-routing-key")));
+    return delays ? RetryQueue.Owner.OTHERS : RetryQueue.Owner.UNKNOWN;
+  }
+}

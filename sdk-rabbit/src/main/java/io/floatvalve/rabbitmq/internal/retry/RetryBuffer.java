@@ -1,0 +1,123 @@
+package io.floatvalve.rabbitmq.internal.retry;
+
+import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The unacknowledged messages of a retry queue. Each is waiting, ready for a handler, polled by the
+ * engine, or being moved. Callers hold the lock of this object, except for {@link #readyCount}.
+ */
+final class RetryBuffer {
+  private final Set<RetryMessage> all = new LinkedHashSet<>();
+  private final NavigableSet<RetryMessage> waiting =
+      new TreeSet<>(
+          Comparator.comparingLong((RetryMessage m) -> m.retryNanos)
+              .thenComparingLong(m -> m.receivedNanos)
+              .thenComparingLong(RetryMessage::tag));
+  private final Set<RetryMessage> ready = new LinkedHashSet<>();
+  private final Set<RetryMessage> polled = new LinkedHashSet<>();
+  private volatile int readyCount;
+  private long bytes;
+
+  void add(RetryMessage message) {
+    all.add(message);
+    waiting.add(message);
+    bytes += message.bytes;
+  }
+
+  /** Returns false if the message was removed before. */
+  boolean remove(RetryMessage message) {
+    if (!all.remove(message)) {
+      return false;
+    }
+    bytes -= message.bytes;
+    polled.remove(message);
+    reserve(message);
+    return true;
+  }
+
+  void removeIf(Predicate<RetryMessage> filter) {
+    select(filter).forEach(this::remove);
+  }
+
+  /** Keeps a message from the handlers. Returns false if it is neither waiting nor ready. */
+  boolean reserve(RetryMessage message) {
+    boolean found = ready.remove(message) || waiting.remove(message);
+    readyCount = ready.size();
+    return found;
+  }
+
+  /** Lets a polled or reserved message wait again. */
+  void release(RetryMessage message) {
+    if (all.contains(message)) {
+      polled.remove(message);
+      waiting.add(message);
+    }
+  }
+
+  void releasePolled() {
+    List.copyOf(polled).forEach(this::release);
+  }
+
+  /** Makes due messages ready. Returns whether there were any. */
+  boolean promote(long now) {
+    int before = ready.size();
+    while (nextDueNanos() <= now) {
+      ready.add(waiting.pollFirst());
+    }
+    readyCount = ready.size();
+    return readyCount > before;
+  }
+
+  /** Lets the ready messages wait until the next {@link #promote}. */
+  void demote() {
+    waiting.addAll(ready);
+    ready.clear();
+    readyCount = 0;
+  }
+
+  @Nullable RetryMessage poll() {
+    if (ready.isEmpty()) {
+      return null;
+    }
+    RetryMessage next = ready.iterator().next();
+    reserve(next);
+    polled.add(next);
+    return next;
+  }
+
+  long nextDueNanos() {
+    return waiting.isEmpty() ? ConnectionTimer.NEVER : waiting.first().retryNanos;
+  }
+
+  /** Returns messages in the order of their arrival. */
+  List<RetryMessage> select(Predicate<RetryMessage> filter) {
+    return all.stream().filter(filter).toList();
+  }
+
+  List<RetryMessage> dueLast(int limit, long afterNanos) {
+    return waiting.descendingSet().stream()
+        .limit(limit)
+        .filter(each -> each.retryNanos > afterNanos)
+        .toList();
+  }
+
+  int readyCount() {
+    return readyCount;
+  }
+
+  int size() {
+    return all.size();
+  }
+
+  long bytes() {
+    return bytes;
+  }
+}

@@ -1,0 +1,384 @@
+package io.floatvalve.rabbitmq.internal.retry;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.topology.Declarations;
+import io.floatvalve.rabbitmq.internal.topology.QueueType;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a consumer on the retry queue, which fills a {@link RetryBuffer}. It replaces a lost
+ * channel itself, so that the channel of the source is not disturbed.
+ *
+ * <p>The lock of the buffer guards this object. Commands that wait for the broker run without it,
+ * on one thread at a time.
+ */
+final class RetryConsumer implements RetryChannel.Listener {
+  private static final Logger LOG = LoggerFactory.getLogger(RetryConsumer.class);
+  private static final Pattern TIMEOUT = Pattern.compile("Timeout value used: (\\d{1,12}) ms");
+  private static final long SECOND = 1_000_000_000L;
+
+  /** If a server sends more than this, the connection is closed, to protect the memory. */
+  private static final int MAX_UNACKNOWLEDGED = RetryPrefetch.MAX + RetryPrefetch.MAX / 4;
+
+  private interface Commands {
+    void run() throws IOException;
+  }
+
+  private final AmqpConnection connection;
+  private final RetryQueue queue;
+  private final FailureQueues queues;
+  private final RetryBuffer buffer;
+  private final RetryPrefetch prefetches;
+  private final Runnable onChange;
+  private final Consumer<String> onConnectionLost;
+  private final TimedOutRetries timedOut;
+
+  private @Nullable RetryChannel channel;
+  private int prefetch; // 0 if there is no consumer
+  private boolean changing;
+  private int failures;
+  private long receivedCount;
+  private boolean deleted;
+  private boolean nodeWasDown;
+  private boolean stopped;
+  private boolean closed;
+  private boolean foreign;
+  private boolean forbidden;
+  private List<RetryMessage> unsaved = List.of(); // when this consumer was closed
+  private volatile @Nullable String problem;
+
+  /** A third of the broker's consumer timeout, which is 30 minutes unless the broker names it. */
+  private long maxAgeNanos = 600 * SECOND;
+
+  RetryConsumer(
+      AmqpConnection connection,
+      RetryQueue queue,
+      FailureQueues queues,
+      RetryBuffer buffer,
+      RetryPrefetch prefetches,
+      Runnable onChange,
+      Consumer<String> onConnectionLost) {
+    this.connection = connection;
+    this.queue = queue;
+    this.queues = queues;
+    this.buffer = buffer;
+    this.timedOut = new TimedOutRetries(buffer);
+    this.prefetches = prefetches;
+    this.onChange = onChange;
+    this.onConnectionLost = onConnectionLost;
+  }
+
+  /** What a consumer has learned from its timeouts, and the retries that they may have deleted. */
+  record Remains(long maxAgeNanos, List<RetryMessage> timedOut) {}
+
+  /** Returns what the consumer on the next connection needs. Each retry is returned only once. */
+  Remains removeRemains() {
+    Remains remains = new Remains(maxAgeNanos, unsaved);
+    unsaved = List.of();
+    return remains;
+  }
+
+  void continueAfter(Remains earlier) {
+    maxAgeNanos = earlier.maxAgeNanos();
+    timedOut.addFromLostConnection(earlier.timedOut());
+  }
+
+  /** Opens the channel and waits for the broker. Caller must not hold the lock. */
+  void open(QueueType type) throws IOException {
+    RetryChannel opened = new RetryChannel(connection, queue.name(), type, this);
+    synchronized (buffer) {
+      if (closed) {
+        opened.close();
+      } else {
+        channel = opened;
+      }
+    }
+  }
+
+  /** Starts the next command that the state requires, if any. */
+  void advance() {
+    if (!closed && !changing && timedOut.isOverdue()) {
+      timedOut.stopWaiting();
+    }
+    RetryChannel current = channel;
+    if (changing || closed || hasEnded()) {
+      return;
+    }
+    if (current == null) {
+      change(this::reopen);
+      return;
+    }
+    int from = prefetch;
+    int to = stopped ? 0 : prefetches.next(from, buffer.size(), buffer.bytes());
+    if (to != from && (from == 0 || current.suspendAcksIfUsed(to == 0 ? 0 : from))) {
+      boolean awaitQuiet = stopped && current.usedPrefetch() < from;
+      prefetch = to;
+      change(() -> resubscribe(current, awaitQuiet, from, to));
+    }
+  }
+
+  private void resubscribe(RetryChannel current, boolean awaitQuiet, int from, int to)
+      throws IOException {
+    if (awaitQuiet) {
+      current.awaitQuiet();
+    }
+    if (from > 0) {
+      current.cancel();
+    }
+    if (to > 0) {
+      current.consume(to);
+      synchronized (buffer) {
+        failures = 0;
+        problem = foreign ? problem : null;
+      }
+    }
+  }
+
+  private void change(Commands commands) {
+    changing = true;
+    Threads.start(
+        "floatvalve-rabbit-retries",
+        () -> {
+          try {
+            commands.run();
+          } catch (IOException | RuntimeException e) {
+            Threads.backOff(countFailure(e));
+          } finally {
+            synchronized (buffer) {
+              changing = false;
+              timedOut.waitLonger();
+              onChange.run();
+            }
+          }
+        });
+  }
+
+  private int countFailure(Exception failure) {
+    synchronized (buffer) {
+      if (!closed && connection.isUsable()) {
+        dropChannel(failure);
+      }
+      return ++failures;
+    }
+  }
+
+  private void reopen() throws IOException {
+    boolean wasDeleted;
+    boolean wasDown;
+    synchronized (buffer) {
+      wasDeleted = deleted;
+      wasDown = nodeWasDown;
+    }
+    boolean restored = wasDown && Declarations.exists(connection, queue.name());
+    if (wasDeleted && !restored) {
+      queues.createAfterDeletion(connection, queue.name());
+    }
+    synchronized (buffer) {
+      // A queue that returns with its node still contains its persistent messages.
+      buffer.removeIf(each -> restored && each.isPersistent());
+      deleted = false;
+      nodeWasDown = false;
+    }
+    open(QueueType.of(connection, queue.name())); // a new queue can have another type
+  }
+
+  @Override
+  public void received(RetryMessage message) {
+    if (message.channel.usedPrefetch() > MAX_UNACKNOWLEDGED) {
+
+      onConnectionLost.accept(
+          "the server sends more than the prefetch of " + RetryPrefetch.MAX + " allows");
+      connection.socket().abort();
+      return;
+    }
+    synchronized (buffer) {
+      if (!message.channel.equals(channel)) {
+        return;
+      }
+      if (queue.owner() == RetryQueue.Owner.UNKNOWN && !message.isCopy()) {
+        leaveToOthers("it contains messages that Floatvalve did not put there");
+      } else {
+        timedOut.received(message);
+        buffer.add(message);
+        receivedCount++;
+        prefetches.received(message.bytes, buffer.bytes());
+      }
+      advance();
+      onChange.run();
+    }
+  }
+
+  /** Stops using a queue that has another purpose. */
+  void leaveToOthers(String reason) {
+    report(reason + ". Choose another name with retryQueue(name)");
+    foreign = true;
+    stop();
+  }
+
+  @Override
+  public void cancelledByBroker(RetryChannel cancelled) {
+    synchronized (buffer) {
+      if (cancelled.equals(channel)) {
+        LOG.warn(
+            "Queue '{}' was deleted, or its node has stopped. Floatvalve creates a deleted queue"
+                + " again, and publishes the unhandled messages to it",
+            queue.name());
+        deleted = true;
+        dropChannel();
+      }
+    }
+  }
+
+  @Override
+  public void closedByBroker(RetryChannel lost, ShutdownSignalException signal) {
+    synchronized (buffer) {
+      // The channel of the source reports the loss of their connection.
+      if (lost.equals(channel) && !signal.isHardError()) {
+        dropChannel(signal);
+      }
+    }
+  }
+
+  private void dropChannel(Exception cause) {
+    BrokerErrors.CloseReason reason = BrokerErrors.closeReason(cause);
+    deleted |= reason != null && reason.code() == AMQP.NOT_FOUND;
+    forbidden = reason != null && reason.code() == AMQP.ACCESS_REFUSED;
+    nodeWasDown |= BrokerErrors.isQueueUnavailable(cause);
+    Matcher timeout = TIMEOUT.matcher(String.valueOf(reason));
+    if (timeout.find()) {
+      maxAgeNanos = Math.min(maxAgeNanos, Long.parseLong(timeout.group(1)) * 1_000_000 / 3);
+      buffer.select(each -> each.channel.equals(channel)).forEach(timedOut::add);
+      if (stopped) {
+        timedOut.stopWaiting(); // nothing arrives any more
+      }
+    }
+    report(BrokerErrors.detail(cause));
+    dropChannel();
+  }
+
+  /** Keeps only the messages that may be deleted. The broker redelivers the others. */
+  private void dropChannel() {
+    RetryChannel last = channel;
+    if (last != null) {
+      last.close();
+      buffer.removeIf(each -> !deleted && !each.timedOut && each.channel.equals(last));
+    }
+    buffer.demote();
+    channel = null;
+    prefetch = 0;
+    onChange.run();
+  }
+
+  private void report(String reason) {
+    if (!foreign && !reason.equals(problem)) {
+      LOG.warn("Retry queue '{}' cannot be used: {}", queue.name(), reason);
+      problem = reason;
+    }
+  }
+
+  /** Returns why the queue is not consumed, or null. Needs no lock. */
+  @Nullable String problem() {
+    return problem;
+  }
+
+  /** Returns the problem if it lasts until somebody removes its cause, otherwise null. */
+  @Nullable String lastingProblem() {
+    return foreign || forbidden ? problem : null;
+  }
+
+  /**
+   * Returns whether a message must be moved before the broker's consumer timeout. The longer
+   * timeout that a consumer has asked for ends with that consumer.
+   */
+  boolean isTooOld(RetryMessage message, long now) {
+    return now - message.receivedNanos
+        > (message.channel.hasConsumerOf(message) ? maxAgeNanos : SECOND);
+  }
+
+  /** Returns whether the prefetch is nearly used up and cannot grow. */
+  boolean isAtLimit() {
+    return channel != null
+        && !changing
+        && 10 * channel.usedPrefetch() >= 9 * prefetch
+        && prefetches.next(prefetch, buffer.size(), buffer.bytes()) <= prefetch;
+  }
+
+  /**
+   * Returns how many more messages can arrive at once. It is unlimited if waiting would not help.
+   */
+  int unusedPrefetch() {
+    if (stopped || channel == null) {
+      return RetryWindow.UNLIMITED;
+    }
+    if (changing) {
+      return 0;
+    }
+    return prefetches.next(prefetch, buffer.size(), buffer.bytes()) > prefetch
+        ? prefetch - channel.usedPrefetch()
+        : RetryWindow.UNLIMITED;
+  }
+
+  /**
+   * Returns how many consumers the broker can count for this object at most. A quorum queue counts
+   * a cancelled consumer until its messages are settled.
+   */
+  int consumersAtBroker() {
+    RetryChannel current = channel;
+    boolean draining =
+        current != null
+            && current.queueType() != QueueType.CLASSIC
+            && !buffer.select(each -> !current.hasConsumerOf(each)).isEmpty();
+    return changing || draining ? Integer.MAX_VALUE : Math.min(1, prefetch);
+  }
+
+  long receivedCount() {
+    return receivedCount;
+  }
+
+  boolean isForeign() {
+    return foreign;
+  }
+
+  @Nullable RetryChannel channel() {
+    return channel;
+  }
+
+  void stop() {
+    stopped = true;
+    timedOut.stopWaiting();
+    buffer.demote();
+    onChange.run();
+  }
+
+  boolean isStopped() {
+    return stopped;
+  }
+
+  /** Returns whether {@link #stop} has taken effect. Retries of a deleted queue need a new one. */
+  boolean hasEnded() {
+    return stopped
+        && (channel == null ? buffer.size() == 0 || failures > 2 : !changing && prefetch == 0);
+  }
+
+  /** Returns the thread that closes the channel, or null if there is no channel. */
+  @Nullable Thread close() {
+    RetryChannel last = channel;
+    if (!closed) {
+      unsaved = timedOut.removeAll();
+    }
+    closed = true;
+    channel = null;
+    return last == null ? null : last.close();
+  }
+}

@@ -1,0 +1,68 @@
+package io.floatvalve.rabbitmq.internal.retry;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Envelope;
+import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
+import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
+import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
+import io.floatvalve.rabbitmq.internal.message.StoredHeaders;
+import java.util.Map;
+
+/**
+ * A message from the retry queue. Its headers contain the number of earlier attempts, and the time
+ * of the next attempt.
+ */
+public final class RetryMessage extends ReceivedMessage {
+  /** The estimated memory that a message takes in addition to its body and headers. */
+  private static final int OBJECT_BYTES = 1_000;
+
+  /** The time of the next attempt, measured with {@code ConnectionTimer#now}. */
+  final long retryNanos;
+
+  final long receivedNanos;
+  final RetryChannel channel;
+
+  /** The estimated memory that the message takes. */
+  final long bytes;
+
+  /** Whether a consumer timeout has ended this delivery. The lock of the buffer guards it. */
+  boolean timedOut;
+
+  RetryMessage(
+      RetryChannel channel,
+      String queue,
+      Envelope envelope,
+      BasicProperties properties,
+      byte[] body,
+      long nowNanos) {
+    super(
+        queue,
+        new DeliveryTracker.ConsumerDeliveries(),
+        envelope,
+        properties,
+        body,
+        System.nanoTime());
+    Map<String, Object> headers = properties.getHeaders();
+    this.bytes =
+        (long) OBJECT_BYTES + body.length + (headers == null ? 0 : AmqpLimits.tableBytes(headers));
+    this.channel = channel;
+    this.receivedNanos = nowNanos;
+    this.retryNanos = nowNanos + waitMillis(System.currentTimeMillis()) * 1_000_000;
+  }
+
+  /** Returns whether Floatvalve has published this message as a retry. */
+  boolean isCopy() {
+    return header(StoredHeaders.RETRY_AT) != null;
+  }
+
+  /** Returns whether a durable classic queue keeps this message when its node restarts. */
+  boolean isPersistent() {
+    Integer mode = properties().getDeliveryMode();
+    return mode != null && mode == 2;
+  }
+
+  @Override
+  public boolean isRetry() {
+    return true;
+  }
+}

@@ -1,0 +1,383 @@
+package io.floatvalve.rabbitmq.internal.retry;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import io.floatvalve.Health;
+import io.floatvalve.internal.spi.ReceiveLink.CopyListener;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.connection.WriteBuffer;
+import io.floatvalve.rabbitmq.internal.publish.CopySender;
+import io.floatvalve.rabbitmq.internal.subscription.ReceiveNotifier;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The retries of one consumer. Keeps each message of the retry queue unacknowledged until its next
+ * attempt. It never requeues: a message that has to leave this process goes through the {@link
+ * RetryMover}. Thread-safe; deadlines are values of {@link System#nanoTime}.
+ */
+public final class RetrySubscription implements ConnectionTimer.Task {
+  private static final long SECOND = 1_000_000_000L;
+  private static final long CLOSE_NANOS = 30 * SECOND;
+  private static final long FINDING_NANOS = 10 * SECOND;
+  private static final long WINDOW_CHECK_NANOS = SECOND / 100;
+  private static final int MAX_PASSED_PER_SECOND = 250;
+
+  private final AmqpConnection connection;
+  private final RetryQueue queue;
+  private final CopySender copies;
+  private final RetryWindow window = new RetryWindow(this::start);
+  private final ConnectionTimer timer;
+  private volatile ReceiveNotifier notifier;
+  private volatile Consumer<String> onConnectionLost;
+  private volatile long nextRunNanos = ConnectionTimer.NEVER;
+  private volatile long lateUntilNanos;
+
+  // The lock of the buffer guards all of the following.
+  private final RetryBuffer buffer = new RetryBuffer();
+  private final RetryPrefetch prefetches;
+  private final RetryConsumer consumer;
+  private final RetryMover mover;
+  private long nextCheckNanos;
+  private boolean wasEmpty;
+  private boolean handOverPlanned;
+  private boolean closing;
+  private boolean closed;
+
+  /**
+   * Opens a channel. Consuming begins with {@link #start}.
+   *
+   * @param maxBytes the memory limit for the messages of the retry queue
+   */
+  public RetrySubscription(
+      AmqpConnection connection,
+      RetryQueue queue,
+      FailureQueues queues,
+      long maxBytes,
+      CopySender copies,
+      ReceiveNotifier notifier,
+      Consumer<String> onConnectionLost)
+      throws IOException {
+    this.connection = connection;
+    this.queue = queue;
+    this.copies = copies;
+    this.notifier = notifier;
+    this.onConnectionLost = onConnectionLost;
+    this.timer = connection.timer();
+    this.prefetches = new RetryPrefetch(maxBytes);
+
+    this.mover = new RetryMover(queue.name(), buffer, this::sendCopy, this::runSoon);
+    this.consumer =
+        new RetryConsumer(
+            connection,
+            queue,
+            queues,
+            buffer,
+            prefetches,
+            this::runSoon,
+            detail -> this.onConnectionLost.accept(detail));
+    if (queue.owner() == RetryQueue.Owner.OTHERS) {
+      consumer.leaveToOthers("it is a delay queue with a dead-letter exchange of its own");
+    } else {
+      consumer.open(queue.type());
+    }
+    timer.add(this);
+  }
+
+  public String queue() {
+    return queue.name();
+  }
+
+  /** Starts to consume. Does not wait. */
+  public void start() {
+    synchronized (buffer) {
+      runSoon();
+    }
+  }
+
+  public boolean uses(AmqpConnection other) {
+    return connection.equals(other);
+  }
+
+  /** Returns whether the connection works, and the subscription was not stopped. */
+  public boolean isUsable() {
+    synchronized (buffer) {
+      if (closed || consumer.isStopped()) {
+        return false;
+      }
+    }
+    return connection.isUsable();
+  }
+
+  /**
+   * Continues beside a new channel of the consumed queue. The polled messages wait again, because
+   * the engine settles nothing that it has polled from a lost channel.
+   */
+  public void continueWith(ReceiveNotifier notifier, Consumer<String> onConnectionLost) {
+    this.notifier = notifier;
+    this.onConnectionLost = onConnectionLost;
+    synchronized (buffer) {
+      buffer.releasePolled();
+      runSoon();
+    }
+  }
+
+  /** Continues after the subscription of an earlier channel, which could not be kept. */
+  public void continueAfter(RetrySubscription earlier) {
+    RetryConsumer.Remains remains;
+    synchronized (earlier.buffer) {
+      remains = earlier.consumer.removeRemains();
+    }
+    synchronized (buffer) {
+      consumer.continueAfter(remains);
+    }
+  }
+
+  /** Returns whether the retry queue has another consumer. Waits for the broker. */
+  public boolean hasOtherConsumers() {
+    try {
+      long all = connection.onNewChannel(c -> c.consumerCount(queue.name()));
+      synchronized (buffer) {
+        return all > consumer.consumersAtBroker();
+      }
+    } catch (IOException | RuntimeException e) {
+      return false; // without an answer, the retries are safer here
+    }
+  }
+
+  /** Stores a failed message in the retry queue, unless nobody would read it there. */
+  public void publishCopy(BasicProperties retry, byte[] body, CopyListener done) {
+    String refusal;
+    synchronized (buffer) {
+      refusal = consumer.lastingProblem();
+    }
+    if (refusal != null) {
+      done.refused(refusal);
+    } else {
+      sendCopy(retry, body, done);
+    }
+  }
+
+  private void sendCopy(BasicProperties retry, byte[] body, CopyListener done) {
+    window.send(confirm -> copies.send("", queue.name(), retry, body, confirm), done);
+  }
+
+  /** Returns a message that is ready for a handler, or null. Never waits for the broker. */
+  public @Nullable RetryMessage poll() {
+    synchronized (buffer) {
+      return buffer.poll();
+    }
+  }
+
+  public int readyCount() {
+    return buffer.readyCount();
+  }
+
+  /** Returns false if the channel was lost: the broker then redelivers the message. */
+  public boolean ack(RetryMessage message) {
+    synchronized (buffer) {
+      message.channel.ack(message);
+      return buffer.remove(message);
+    }
+  }
+
+  /** Accepts a polled message that no handler has started. */
+  public void release(RetryMessage message) {
+    synchronized (buffer) {
+      buffer.release(message);
+      handOverPlanned = false;
+      runSoon();
+    }
+  }
+
+  private void runSoon() {
+    nextRunNanos = 0;
+    timer.wakeAt(timer.now());
+  }
+
+  @Override
+  public long nextRunNanos() {
+    return nextRunNanos;
+  }
+
+  /** The {@link RetryChannel} writes the acknowledgements. */
+  @Override
+  public void run(WriteBuffer out) {
+    boolean newlyReady;
+    synchronized (buffer) {
+      newlyReady = !closed && advance(timer.now());
+      if (window.update(consumer.unusedPrefetch(), consumer.receivedCount())) {
+        nextRunNanos = Math.min(nextRunNanos, timer.now() + WINDOW_CHECK_NANOS);
+      }
+      buffer.notifyAll();
+    }
+    window.sendWaiting();
+    if (newlyReady) {
+      notifier.messageAvailable();
+    }
+  }
+
+  /** Returns whether messages have become ready. */
+  private boolean advance(long now) {
+    nextRunNanos = now + SECOND;
+    consumer.advance();
+    if (consumer.isForeign()) {
+      startClosing();
+    }
+    if (consumer.channel() == null) {
+      handOverPlanned = false; // the messages of the lost channel may need new copies
+      return false;
+    }
+    if (consumer.isStopped()) {
+      handOver();
+      return false;
+    }
+    if (now >= nextCheckNanos) {
+      nextCheckNanos = now + SECOND;
+      noticeEmptyQueue();
+      planMoves(now);
+    }
+    boolean newlyReady = buffer.promote(now);
+    nextRunNanos = Math.min(nextCheckNanos, buffer.nextDueNanos());
+    mover.sendCopies();
+    return newlyReady;
+  }
+
+  /** The buffer is also empty for a moment between two consumers, so one check proves nothing. */
+  private void noticeEmptyQueue() {
+    if (wasEmpty && buffer.size() == 0) {
+      prefetches.queueIsEmpty();
+    }
+    wasEmpty = buffer.size() == 0;
+  }
+
+  private void planMoves(long now) {
+    List<RetryMessage> moves = new ArrayList<>(buffer.select(m -> consumer.isTooOld(m, now)));
+    // At the limit, the longest delays make room for the messages behind them.
+    if (consumer.isAtLimit() && moves.addAll(buffer.dueLast(MAX_PASSED_PER_SECOND, now + SECOND))) {
+      lateUntilNanos = now + FINDING_NANOS;
+    }
+    mover.plan(moves);
+  }
+
+  /** Moves all messages when the consumer is cancelled, so that they stay in the queue. */
+  private void handOver() {
+    if (consumer.hasEnded()) {
+      if (!handOverPlanned) {
+        handOverPlanned = true;
+        mover.plan(buffer.select(each -> true));
+      }
+      mover.sendCopies();
+    }
+  }
+
+  private boolean isHandingOver() {
+    if (closed || !consumer.isStopped()) {
+      return false;
+    }
+    return !consumer.hasEnded()
+        || (consumer.channel() != null
+            && !(handOverPlanned && (mover.isIdle() || mover.isStalled())));
+  }
+
+  public List<Health.Finding> findings() {
+    String source = "queue '" + queue() + "'";
+    String problem = consumer.problem();
+    if (problem != null) {
+      return List.of(
+          new Health.Finding(
+              "retries-not-read",
+              source,
+              "the retry queue is not read: " + problem,
+              "remove the cause. Until then, the messages in that queue are not handled"));
+    }
+    return timer.now() >= lateUntilNanos
+        ? List.of()
+        : List.of(
+            new Health.Finding(
+                "retries-late",
+                source,
+                "the retries have reached the limit of this process. Further ones can be late, and"
+                    + " a message TTL can delete them",
+                "remove the cause of the failures, start more consumers, or raise memoryLimit"));
+  }
+
+  /** Cancels the consumer, and moves the messages that are not polled. Does not wait. */
+  public void stop() {
+    synchronized (buffer) {
+      consumer.stop();
+    }
+  }
+
+  /** Waits for {@link #stop} and the acknowledgements. Returns how many duplicates may follow. */
+  public int flush(long deadline) {
+    RetryChannel channel;
+    int unconfirmed;
+    synchronized (buffer) {
+      Threads.await(buffer, () -> !isHandingOver(), deadline);
+      channel = consumer.channel();
+      unconfirmed = consumer.isStopped() ? mover.unconfirmed() : 0;
+    }
+    return channel == null ? 0 : unconfirmed + channel.flush(deadline);
+  }
+
+  /** Moves all messages and closes the channel. The broker requeues what could not be moved. */
+  public void close(long deadline) {
+    synchronized (buffer) {
+      closing = true;
+      buffer.releasePolled();
+      handOverPlanned = false;
+      consumer.stop();
+    }
+    if (connection.isUsable()) {
+      flush(deadline);
+    }
+    Thread closer = closeChannels();
+    if (closer != null) {
+      Threads.join(closer, Duration.ofNanos(Math.min(SECOND, deadline - System.nanoTime())));
+    }
+  }
+
+  /** Closes like {@link #close} if the connection still works. Does not wait. */
+  public void closeInBackground() {
+    if (connection.isUsable()) {
+      startClosing();
+    } else {
+      closeChannels();
+    }
+  }
+
+  private void startClosing() {
+    synchronized (buffer) {
+      if (!closing) {
+        closing = true;
+        consumer.stop();
+        Threads.start("floatvalve-rabbit-close", () -> close(System.nanoTime() + CLOSE_NANOS));
+      }
+    }
+  }
+
+  private @Nullable Thread closeChannels() {
+    Thread closer;
+    synchronized (buffer) {
+      closed = true;
+      closer = consumer.close();
+      buffer.removeIf(each -> true);
+      buffer.notifyAll();
+    }
+    timer.remove(this);
+    copies.close();
+    window.disable(); // the closed sender reports the waiting copies as failed
+    return closer;
+  }
+
+  @Override
+  public String toString() {
+    return "RetrySubscription[" + queue() + "]";
+  }
+}

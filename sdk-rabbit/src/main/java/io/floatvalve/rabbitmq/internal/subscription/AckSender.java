@@ -1,0 +1,174 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import com.rabbitmq.client.Channel;
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.connection.WriteBuffer;
+import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
+import io.floatvalve.rabbitmq.internal.message.DeliveryTracker.Commands;
+import java.io.IOException;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes the acknowledgements and requeues of one channel to the socket, several at a time. Callers
+ * hold the lock of the subscription, except for {@link #run} and {@link #flush}.
+ */
+final class AckSender implements ConnectionTimer.Task {
+  private static final Logger LOG = LoggerFactory.getLogger(AckSender.class);
+
+  /** The methods are called with the lock. */
+  interface Subscription {
+    boolean isClosed();
+
+    /** Returns how many acknowledgements may be sent together. */
+    int ackBatch();
+
+    /** Records that the broker may soon send messages. */
+    void expectMessages();
+
+    /** Returns the time of the next step, or {@link ConnectionTimer#NEVER}. */
+    long continuePrefetchChange();
+  }
+
+  private final Subscription subscription;
+  private final Channel channel;
+  private final ConnectionTimer timer;
+  private final long delayNanos;
+  private final Object lock;
+  private final DeliveryTracker deliveries;
+  private final Commands commands = new Commands(); // used by the thread of the timer
+  private volatile long nextRunNanos = ConnectionTimer.NEVER; // written under lock
+  private boolean sendingAll;
+  private int writing; // how many acknowledgements are being written to the socket
+
+  AckSender(
+      Subscription subscription,
+      Channel channel,
+      ConnectionTimer timer,
+      Duration delay,
+      Object lock,
+      DeliveryTracker deliveries) {
+    this.subscription = subscription;
+    this.channel = channel;
+    this.timer = timer;
+    this.delayNanos = delay.toNanos();
+    this.lock = lock;
+    this.deliveries = deliveries;
+  }
+
+  /** Must be called after each acknowledgement. */
+  void acknowledged(boolean prefetchChanges) {
+    int batch = subscription.ackBatch();
+    boolean enough =
+        !prefetchChanges && (deliveries.leadingAcks() >= batch || deliveries.unsent() >= 2 * batch);
+    runAt(enough ? 0 : timer.now() + delayNanos);
+  }
+
+  boolean isDelayingAny() {
+    return !sendingAll && deliveries.unsent() > 0;
+  }
+
+  void sendAll() {
+    sendingAll = true;
+    runAt(0);
+  }
+
+  /** Makes the timer call {@link #run} at this value of {@link ConnectionTimer#now}, or earlier. */
+  void runAt(long nanos) {
+    if (nanos < nextRunNanos) {
+      nextRunNanos = nanos;
+      timer.wakeAt(nanos);
+    }
+  }
+
+  @Override
+  public long nextRunNanos() {
+    return nextRunNanos;
+  }
+
+  @Override
+  public void run(WriteBuffer out) {
+    synchronized (lock) {
+      nextRunNanos = ConnectionTimer.NEVER;
+      if (subscription.isClosed()) {
+        return;
+      }
+      collectCommands();
+      long nextStep = subscription.continuePrefetchChange();
+      if (deliveries.unsent() > 0) {
+        runAt(timer.now() + delayNanos);
+      }
+      runAt(Math.max(timer.now() + 1_000_000, nextStep));
+    }
+    boolean written = commands.count() == 0 || write(out);
+    synchronized (lock) {
+      if (written) {
+        writing = 0;
+      }
+      lock.notifyAll();
+    }
+  }
+
+  private void collectCommands() {
+    int before = deliveries.unsent();
+    boolean all =
+        sendingAll || deliveries.leadingAcks() == 0 || before >= 2 * subscription.ackBatch();
+    sendingAll = false;
+    deliveries.collectCommands(all, commands);
+    writing = before - deliveries.unsent();
+    if (writing > 0) {
+      subscription.expectMessages();
+    }
+  }
+
+  /**
+   * Writes the collected commands to the socket. Returns false if the channel was closed before all
+   * were written.
+   */
+  private boolean write(WriteBuffer out) {
+    boolean written = true;
+    out.ignoreFlushes();
+    try {
+      for (int i = 0; i < commands.count(); i++) {
+        long tag = commands.tag(i);
+        switch (commands.kind(i)) {
+          case Commands.ACK -> channel.basicAck(tag, false);
+          case Commands.ACK_UP_TO -> channel.basicAck(tag, true);
+          default -> channel.basicNack(tag, false, true);
+        }
+      }
+    } catch (IOException | RuntimeException e) {
+      // The shutdown listener reports the reason to the engine.
+      LOG.debug("{} was closed: {}", this, BrokerErrors.detail(e));
+      written = false;
+    } finally {
+      commands.clear();
+      out.allowFlushes();
+    }
+    try {
+      out.flushAll();
+    } catch (IOException e) {
+      LOG.debug("{} was closed: {}", this, BrokerErrors.detail(e));
+      written = false;
+    }
+    return written;
+  }
+
+  /** Returns how many acknowledgements were not written before this {@link System#nanoTime}. */
+  int flush(long deadline) {
+    synchronized (lock) {
+      sendAll();
+      Threads.await(
+          lock, () -> subscription.isClosed() || deliveries.unsent() + writing == 0, deadline);
+      return deliveries.unsent() + writing;
+    }
+  }
+
+  @Override
+  public String toString() {
+    return subscription.toString();
+  }
+}

@@ -1,0 +1,88 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Consumer;
+import com.rabbitmq.client.Envelope;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
+
+/** A consumer on a channel. Its prefetch cannot be changed. */
+final class ChannelConsumer implements Consumer {
+  /** Is called on the reader thread of RabbitMQ's client, without the lock of the subscription. */
+  interface Listener {
+    void acceptedByBroker();
+
+    void bufferMessage(
+        ChannelConsumer consumer, Envelope envelope, BasicProperties properties, byte[] body);
+
+    void cancelledByBroker();
+  }
+
+  private final Listener listener;
+  private final String tag;
+  private final int prefetch;
+  private final DeliveryTracker.ConsumerDeliveries deliveries =
+      new DeliveryTracker.ConsumerDeliveries();
+  private long delivered; // guarded by the subscription's lock
+
+  /**
+   * Creates a consumer that is not subscribed yet.
+   *
+   * @param prefetch the limit of unacknowledged messages; 0 for the default consumer of a channel,
+   *     which is never subscribed
+   */
+  ChannelConsumer(Listener listener, String tag, int prefetch) {
+    this.listener = listener;
+    this.tag = tag;
+    this.prefetch = prefetch;
+  }
+
+  String tag() {
+    return tag;
+  }
+
+  int prefetch() {
+    return prefetch;
+  }
+
+  DeliveryTracker.ConsumerDeliveries deliveries() {
+    return deliveries;
+  }
+
+  /**
+   * Returns how many messages this consumer has received. Caller must hold the subscription's lock.
+   */
+  long delivered() {
+    return delivered;
+  }
+
+  /** Caller must hold the subscription's lock. */
+  void countDelivery() {
+    delivered++;
+  }
+
+  @Override
+  public void handleDelivery(
+      String consumerTag, Envelope envelope, BasicProperties properties, byte[] body) {
+    listener.bufferMessage(this, envelope, properties, body);
+  }
+
+  @Override
+  public void handleCancel(String consumerTag) {
+    listener.cancelledByBroker();
+  }
+
+  @Override
+  public void handleConsumeOk(String consumerTag) {
+    listener.acceptedByBroker();
+  }
+
+  @Override
+  public void handleCancelOk(String consumerTag) {}
+
+  @Override
+  public void handleShutdownSignal(String consumerTag, ShutdownSignalException signal) {}
+
+  @Override
+  public void handleRecoverOk(String consumerTag) {}
+}

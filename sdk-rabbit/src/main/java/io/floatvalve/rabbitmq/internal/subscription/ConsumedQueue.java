@@ -1,0 +1,85 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
+import io.floatvalve.rabbitmq.internal.topology.QueueType;
+import java.util.Map;
+
+/**
+ * The queue to consume from, and how.
+ *
+ * @param exclusive whether the consumer is exclusive
+ * @param arguments the arguments of the consumers
+ * @param majorVersion the major version of the broker
+ * @param oneConsumerPerChannel whether the broker has refused a second consumer on a channel
+ */
+public record ConsumedQueue(
+    String name,
+    boolean exclusive,
+    Map<String, Object> arguments,
+    QueueProperties properties,
+    int majorVersion,
+    boolean ordered,
+    boolean oneConsumerPerChannel) {
+  public static final String PRIORITY = "x-priority";
+
+  boolean classic() {
+    return properties.type() == QueueType.CLASSIC;
+  }
+
+  boolean isOrderedQuorum() {
+    return ordered && properties.type() == QueueType.QUORUM;
+  }
+
+  boolean stream() {
+    return properties.type() == QueueType.STREAM;
+  }
+
+  /** Returns whether a second consumer is known to receive messages beside the first. */
+  boolean isShared() {
+    return !exclusive && properties.singleActive() == Answer.NO;
+  }
+
+  /** False for a quorum queue, and if another consumer could take over while handlers run. */
+  boolean isCancellableAtAnyTime() {
+    return (classic() && isShared()) || stream();
+  }
+
+  /** If the broker did not say whether the queue has a single active consumer, assumes not. */
+  Replacement replacement() {
+    if (properties.type() == QueueType.UNKNOWN) {
+      return Replacement.NEVER; // a stream would send its messages to both consumers
+    }
+    if (stream() || exclusive) {
+      return cancelFirstUnlessItDeletes();
+    }
+    if (oneConsumerPerChannel) {
+      return Replacement.NEVER;
+    }
+    return properties.singleActive() == Answer.YES
+        ? replacementIfSingleActive()
+        : Replacement.SIDE_BY_SIDE;
+  }
+
+  Replacement replacementIfSingleActive() {
+    if (majorVersion < 4) {
+      // A classic queue can crash if the next in line is on the same channel.
+      return classic() ? cancelFirstUnlessItDeletes() : Replacement.IN_LINE;
+    }
+    return classic() || arguments.containsKey(PRIORITY)
+        ? Replacement.IN_LINE
+        : Replacement.FIRST_IN_LINE;
+  }
+
+  private Replacement cancelFirstUnlessItDeletes() {
+    return stream() || properties.autoDelete() == Answer.NO
+        ? Replacement.CANCEL_FIRST
+        : Replacement.NEVER;
+  }
+
+  /** Returns whether the first prefetch may have to last. */
+  boolean needsGenerousStart() {
+    return replacement() != Replacement.SIDE_BY_SIDE
+        || (!isShared() && replacementIfSingleActive() == Replacement.NEVER);
+  }
+}

@@ -1,0 +1,92 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import com.rabbitmq.client.Channel;
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Cancels the consumers of a channel that will be closed. Called without the subscription's lock.
+ *
+ * <p>A quorum queue requeues the messages that are on their way to a cancelled consumer. It also
+ * delays acknowledgements while 32 commands of the channel are pending, and loses them when the
+ * channel is closed; it answers a cancel only after these commands. So its consumers are cancelled
+ * just before the channel is closed, unless neither can happen.
+ */
+final class ConsumerCanceller {
+  private static final Logger LOG = LoggerFactory.getLogger(ConsumerCanceller.class);
+  private static final int MAX_PENDING_COMMANDS = 32;
+
+  private final Channel channel;
+  private final ConsumedQueue queue;
+  private final PrefetchSwitcher switcher;
+  private final DeliveryTracker deliveries;
+  private final Object lock;
+  private final List<ChannelConsumer> cancelled = new ArrayList<>(); // guarded by lock
+
+  ConsumerCanceller(
+      Channel channel,
+      ConsumedQueue queue,
+      PrefetchSwitcher switcher,
+      DeliveryTracker deliveries,
+      Object lock) {
+    this.channel = channel;
+    this.queue = queue;
+    this.switcher = switcher;
+    this.deliveries = deliveries;
+    this.lock = lock;
+  }
+
+  /**
+   * Cancels now if that is safe. Otherwise, each further acknowledgement fetches a message that is
+   * then requeued.
+   *
+   * @param acksToCome how many messages may still be acknowledged
+   */
+  void stop(int acksToCome, Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    synchronized (lock) {
+      switcher.stop(deadline);
+      if (!queue.isCancellableAtAnyTime()) {
+        if (!isSharedAndFull() || acksToCome == 0 || acksToCome >= MAX_PENDING_COMMANDS) {
+          return;
+        }
+        switcher.subscribed().forEach(each -> deliveries.suspend(each.deliveries()));
+      }
+    }
+    Threads.join(
+        Threads.start("floatvalve-rabbit-cancel", this::cancelAll),
+        Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
+    synchronized (lock) {
+      switcher.subscribed().forEach(each -> deliveries.resume(each.deliveries()));
+    }
+  }
+
+  private boolean isSharedAndFull() {
+    return queue.isShared() && !switcher.isChanging() && switcher.isPrefetchExhausted();
+  }
+
+  /** Waits for the broker. */
+  void cancelAll() {
+    List<ChannelConsumer> remaining;
+    synchronized (lock) {
+      remaining = switcher.subscribed();
+      remaining.removeAll(cancelled);
+      cancelled.addAll(remaining);
+    }
+    try {
+      for (ChannelConsumer each : remaining) {
+        channel.basicCancel(each.tag());
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.debug(
+          "a consumer of {} could not be cancelled: {}", queue.name(), BrokerErrors.detail(e));
+    }
+  }
+}

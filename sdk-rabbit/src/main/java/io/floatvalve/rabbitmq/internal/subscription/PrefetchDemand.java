@@ -1,0 +1,199 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides the prefetch of a consumer. It depends on how many messages should wait for a handler, on
+ * the limit of unacknowledged messages, and on the size of the messages. Not thread-safe.
+ */
+public final class PrefetchDemand {
+  /**
+   * The prefetch is changed only by this fraction or more, because each change replaces the
+   * consumer.
+   */
+  public static final double RESIZE_BY = 0.25;
+
+  // If a change is costly, this many times the wanted messages may wait, up to the maximum.
+  private static final int GENEROUS_FACTOR = 8;
+  private static final int MAX_GENEROUS = 30_000;
+
+  private final int handlers;
+  private final int maxWaiting;
+  private final long maxBytes;
+  // The estimated size of the largest messages; 0 before the first message.
+  private double peakBytes;
+  private boolean sizeKnown;
+  // How many messages should wait for a handler; 0 until `setWaiting` is called.
+  private int waiting;
+  // The waiting messages that the engine has polled. They may stay for long.
+  private int blocked;
+  private long blockedBytes;
+  private int maxUnacknowledged = Integer.MAX_VALUE;
+  private int lastWanted; // when the newest consumer was started
+
+  /**
+   * Creates the object for one consumer.
+   *
+   * @param handlers how many handlers can run at the same time
+   * @param maxWaiting the most messages that wait although they could start
+   * @param maxBytes the memory limit for waiting messages, in bytes
+   */
+  PrefetchDemand(int handlers, int maxWaiting, long maxBytes) {
+    this.handlers = handlers;
+    this.maxWaiting = maxWaiting;
+    this.maxBytes = maxBytes;
+  }
+
+  /** Returns the estimated size of the largest messages, or null before the first message. */
+  @Nullable Double peakBytes() {
+    return sizeKnown ? peakBytes : null;
+  }
+
+  /** Begins with the {@link #peakBytes} of an earlier channel. */
+  void continueWith(@Nullable Double earlierPeakBytes) {
+    sizeKnown = earlierPeakBytes != null;
+    peakBytes = earlierPeakBytes == null ? 0 : earlierPeakBytes;
+  }
+
+  /**
+   * Updates the estimated message size after a message has arrived. Returns whether the message is
+   * the first, or much larger than expected.
+   */
+  boolean updateMessageSize(int size) {
+    boolean grows = !sizeKnown || size > 2 * peakBytes;
+    peakBytes = sizeKnown ? PrefetchCalculator.updatePeakBytes(peakBytes, size) : size;
+    sizeKnown = true;
+    return grows;
+  }
+
+  /** Sets how many messages should wait for a handler, and how many of them are blocked now. */
+  void setWaiting(int waiting, int blocked, long blockedBytes) {
+    this.waiting = waiting;
+    this.blocked = blocked;
+    this.blockedBytes = blockedBytes;
+  }
+
+  void limitUnacknowledged(int messages) {
+    maxUnacknowledged = messages;
+  }
+
+  boolean isLimited() {
+    return maxUnacknowledged != Integer.MAX_VALUE;
+  }
+
+  private int wanted(int messages) {
+    return Math.min(maxUnacknowledged, PrefetchCalculator.prefetch(messages, handlers));
+  }
+
+  /** Returns how many messages fit into twice the memory limit. Blocked ones have a known size. */
+  private int fitting(double bytes) {
+    return (int) Math.max(1, blocked + (2.0 * maxBytes - blockedBytes) / Math.max(1, bytes));
+  }
+
+  private int fitting() {
+    return fitting(sizeKnown || isLimited() ? peakBytes : PrefetchCalculator.ASSUMED_BYTES);
+  }
+
+  /** Returns the prefetch of the first consumer; 0 before {@link #setWaiting} is called. */
+  int first(boolean generous) {
+    if (waiting == 0) {
+      return 0;
+    }
+    lastWanted = wanted(waiting);
+    if (!generous) {
+      return Math.min(lastWanted, fitting());
+    }
+    int messages =
+        isLimited() ? maxWaiting : PrefetchCalculator.fixedWaiting(waiting, maxWaiting, handlers);
+    return Math.min(wanted(messages), fitting(peakBytes));
+  }
+
+  /**
+   * Returns the prefetch of a consumer that must now replace the current one, or 0.
+   *
+   * @param current the prefetch of the current consumer
+   * @param draining how many messages of replaced consumers are unacknowledged
+   */
+  int next(int current, int draining) {
+    int wanted = wanted(waiting);
+    int total = Math.min(wanted, fitting());
+    int next =
+        total < current
+            ? lowered(total, current, draining, wanted < current)
+            : raised(total, current, draining, wanted > lastWanted);
+    if (next > 0) {
+      lastWanted = wanted;
+    }
+    return next;
+  }
+
+  /** The new consumer receives further messages at once, so those of earlier ones must be few. */
+  private int lowered(int total, int current, int draining, boolean asked) {
+    boolean worthIt = asked || total < (1 - RESIZE_BY) * current;
+    return worthIt && draining - blocked <= Math.max(handlers, current - total)
+        ? Math.max(Math.min(total, handlers), total - blocked)
+        : 0;
+  }
+
+  /**
+   * Blocked messages stay with their replaced consumer, so the new one gets the rest of the total.
+   * When they have drained, another change makes up for them. That one does not subtract the
+   * messages of the current consumer, because the changes would never end.
+   */
+  private int raised(int total, int current, int draining, boolean asked) {
+    int missing = total - current - draining;
+    if (missing <= 0 || (!asked && draining > 0 && missing < RESIZE_BY * (total - blocked))) {
+      return 0;
+    }
+    int staying = Math.min(blocked, asked ? draining + current : draining);
+    int next = Math.min(total - staying, fitting() - draining - current);
+    return next > 0 && next + staying > current + Math.min(blocked, draining) ? next : 0;
+  }
+
+  /** Like {@link #next}, if changes are costly: raises by far, and lowers only for the memory. */
+  int nextGenerous(int current, int draining) {
+    if (fitting() < current / 2) {
+      return draining == 0 ? fitting() : 0;
+    }
+    int generous = wanted(Math.max(waiting, Math.min(MAX_GENEROUS, GENEROUS_FACTOR * waiting)));
+    int next = Math.min(generous, fitting() - current) - draining;
+    boolean tooSmall = Math.min(maxUnacknowledged, waiting + handlers) > current + draining;
+    return tooSmall && next > (1 + RESIZE_BY) * current ? next : 0;
+  }
+
+  /** Returns whether a lower prefetch would do, although this one fits into the memory. */
+  boolean isBelow(int prefetch) {
+    return !isLimited() && wanted(waiting) < prefetch && prefetch <= fitting();
+  }
+
+  /**
+   * Returns how many of further {@code messages} the limits allow beside the unacknowledged ones.
+   */
+  int allowed(int messages, int unacknowledged) {
+    int room = isLimited() ? 0 : Math.min(MAX_GENEROUS, fitting()) - unacknowledged;
+    return Math.max(0, Math.min(messages, room));
+  }
+
+  /** Returns the part of a prefetch that was added for acknowledgements. A fixed limit has none. */
+  int roomForAcks(int prefetch) {
+    return prefetch == maxUnacknowledged ? 0 : ackBatch(prefetch);
+  }
+
+  /** Returns how many acknowledgements may be sent together. */
+  int ackBatch(int prefetch) {
+    // If the limit of unacknowledged messages is not higher than the number of handlers, a handler
+    // is idle until the broker has received its acknowledgement. So each acknowledgement is sent at
+    // once.
+    return maxUnacknowledged <= handlers ? 1 : PrefetchCalculator.ackBatch(prefetch, handlers);
+  }
+
+  /**
+   * Returns whether acknowledgements must be sent at once, because the broker may soon stop sending
+   * messages.
+   *
+   * @param unused how many more messages the broker can send without an acknowledgement
+   */
+  boolean needsAcksNow(int unused) {
+    return 2 * unused < Math.max(1, waiting - blocked);
+  }
+}

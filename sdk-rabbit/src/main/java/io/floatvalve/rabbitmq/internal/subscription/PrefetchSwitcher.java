@@ -1,0 +1,545 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import com.rabbitmq.client.Channel;
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
+import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes the prefetch of a channel by replacing its consumer. During the change, the channel has
+ * two consumers.
+ *
+ * <p>Callers must hold the lock of the subscription, unless a method says otherwise. Invariants:
+ *
+ * <ol>
+ *   <li>At most two consumers are subscribed: {@code current}, and the one that it replaces.
+ *   <li>One thread at a time sends commands to the broker, without the lock. {@code
+ *       waitingForBroker} is true while it runs, and no other step begins.
+ *   <li>Acknowledgements are suspended only while that thread runs. It resumes them, or the channel
+ *       is closed.
+ *   <li>A consumer of a quorum queue is cancelled only when its prefetch is used up, unless {@code
+ *       cancelEarly} is set or it has only waited in line.
+ *   <li>A cancelled consumer stays in {@code draining} until its messages are settled.
+ * </ol>
+ */
+final class PrefetchSwitcher {
+  /*
+   * AMQP cannot change the prefetch of a running consumer. So a second consumer with the new
+   * prefetch starts on the same channel, and then the old consumer is cancelled. The messages of
+   * the old consumer can still be acknowledged, because delivery tags belong to the channel.
+   *
+   * Quorum queues: if a consumer is cancelled while messages are on their way to it, the queue
+   * requeues them. They lose their order, and the queue counts a failed delivery for each. So the
+   * acknowledgements of the old consumer are suspended until it has as many unacknowledged messages
+   * as its prefetch allows. Then no message is on its way, and the consumer can be cancelled. If
+   * that takes too long, both consumers continue, and another attempt follows after further
+   * messages. Classic queues do not have this problem, so their consumers are cancelled at once.
+   *
+   * Slow handlers: when waiting messages are requeued for other consumers, their order does not
+   * matter, so the old consumer is cancelled at once.
+   *
+   * Single active and exclusive consumers: after the cancel, another process may take over. So the
+   * old consumer is cancelled when it is full and all its messages are handled, or earlier if the
+   * new consumer is next in line. If the broker did not say whether the queue has a single active
+   * consumer, it shows when messages are ready and the new consumer receives none.
+   *
+   * Streams: the new consumer continues at the offset behind the last received message.
+   */
+  // The maximum duration of an attempt to cancel the old consumer.
+  private static final long MAX_WAIT_NANOS = 200_000_000L;
+  // The pause after the first failed attempt to cancel the old consumer. Each further pause is
+  // twice as long, up to the maximum.
+  private static final long MIN_PAUSE_NANOS = 500_000_000L;
+  private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
+  // The longest time for which a full consumer waits for its handlers before it is replaced.
+  private static final long MAX_DRAIN_NANOS = 4_000_000_000L;
+  private static final int REQUEUED_FOR_NEW_CONSUMER = 8;
+
+  /** Only {@link #isClosed} and {@link #expectMessages} need the lock. */
+  interface Subscription extends ChannelConsumer.Listener {
+    /** Returns the value of {@link ConnectionTimer#now}. */
+    long now();
+
+    boolean isClosed();
+
+    /** Records that the broker may soon send messages. */
+    void expectMessages();
+
+    /** Writes acknowledgements and calls {@link #continuePrefetchChange}, on another thread. */
+    void writeAcksSoon();
+
+    /** Returns how many acknowledgements were not written before this {@link System#nanoTime}. */
+    int flush(long deadline);
+
+    /** Returns the offset at which a new consumer continues a stream, or null if it is unknown. */
+    @Nullable Long nextOffset();
+
+    void closeAfterFailure(boolean connection, String detail);
+  }
+
+  private final Subscription subscription;
+  private final Channel channel;
+  private final Subscriber subscriber;
+  private final ConsumedQueue queue;
+  private final String tagPrefix;
+  private final PrefetchDemand demand;
+  private final Object lock;
+  private final DeliveryTracker deliveries;
+  private final RequeuedMessages requeued;
+
+  private @Nullable ChannelConsumer current;
+  // The consumer that is being replaced, or null.
+  private @Nullable ChannelConsumer old;
+  // Consumers that were cancelled, but still have unacknowledged messages.
+  private final List<ChannelConsumer> draining = new ArrayList<>(1);
+  private int consumersCreated;
+  private Replacement replacement;
+  private boolean shared; // whether two consumers are known to receive messages side by side
+  private boolean waitingForBroker; // whether a thread is waiting for the broker
+  private boolean receivedSinceAttempt;
+  private boolean cancelEarly; // whether to cancel `old` even if messages are on their way to it
+  private boolean stopped;
+  private long nextAttemptNanos; // the earliest time of the next attempt
+  private long pauseNanos = MIN_PAUSE_NANOS;
+
+  PrefetchSwitcher(
+      Subscription subscription,
+      Channel channel,
+      Subscriber subscriber,
+      ConsumedQueue queue,
+      String tagPrefix,
+      PrefetchDemand demand,
+      Object lock,
+      DeliveryTracker deliveries,
+      RequeuedMessages requeued) {
+    this.subscription = subscription;
+    this.requeued = requeued;
+    this.channel = channel;
+    this.subscriber = subscriber;
+    this.queue = queue;
+    this.tagPrefix = tagPrefix;
+    this.demand = demand;
+    this.lock = lock;
+    this.deliveries = deliveries;
+    this.replacement = queue.replacement();
+    this.shared = queue.isShared();
+  }
+
+  /** Returns how many more messages the channel must receive to keep their order. */
+  private int missingForOrder() {
+    int outstanding = deliveries.outstanding();
+    return queue.isOrderedQuorum() ? demand.allowed(requeued.missing(outstanding), outstanding) : 0;
+  }
+
+  /** Returns the prefetch of the newest consumer, or 0 if there is none. */
+  int prefetch() {
+    ChannelConsumer now = current;
+    return now == null ? 0 : now.prefetch();
+  }
+
+  /** Returns how many unacknowledged messages all consumers of the channel can have in total. */
+  int maxUnacknowledged() {
+    int limit = 0;
+    for (ChannelConsumer each : subscribed()) {
+      limit += each.prefetch();
+    }
+    for (ChannelConsumer each : draining) {
+      limit += each.deliveries().outstanding();
+    }
+    return limit;
+  }
+
+  /** Returns how many more messages the broker can send without receiving an acknowledgement. */
+  int unusedPrefetch() {
+    int unused = 0;
+    ChannelConsumer now = current;
+    if (now != null && (old == null || isSideBySide())) {
+      unused += Math.max(0, now.prefetch() - now.deliveries().outstanding());
+    }
+    ChannelConsumer oldConsumer = old;
+    if (oldConsumer != null) {
+      unused += Math.max(0, oldConsumer.prefetch() - oldConsumer.deliveries().outstanding());
+    }
+    return unused;
+  }
+
+  /** A quorum queue counts a cancelled consumer until its messages are settled. */
+  int consumersAtBroker() {
+    synchronized (lock) {
+      return subscribed().size() + (queue.classic() ? 0 : draining.size());
+    }
+  }
+
+  List<ChannelConsumer> subscribed() {
+    List<ChannelConsumer> subscribed = new ArrayList<>(2);
+    // The newest is cancelled first, so that it does not become the single active consumer.
+    if (current != null) {
+      subscribed.add(current);
+    }
+    if (old != null) {
+      subscribed.add(old);
+    }
+    return subscribed;
+  }
+
+  /**
+   * Returns whether a consumer is still subscribed. If so, the broker may redeliver requeued
+   * messages to it at once.
+   */
+  boolean isSubscribed(DeliveryTracker.ConsumerDeliveries consumer) {
+    return hasDeliveries(current, consumer) || hasDeliveries(old, consumer);
+  }
+
+  private static boolean hasDeliveries(
+      @Nullable ChannelConsumer consumer, DeliveryTracker.ConsumerDeliveries deliveries) {
+    return consumer != null && consumer.deliveries() == deliveries;
+  }
+
+  /**
+   * If the prefetch is being changed, cancels the old consumer as soon as the new one is known to
+   * receive messages. This can change the order of messages.
+   *
+   * @return how many messages the caller must requeue for the new consumer
+   */
+  int cancelOldEarly() {
+    ChannelConsumer oldConsumer = old;
+    ChannelConsumer newConsumer = current;
+    if (oldConsumer == null || newConsumer == null) {
+      return 0;
+    }
+    cancelEarly = true;
+    receivedSinceAttempt = true;
+    nextAttemptNanos = subscription.now();
+    deliveries.resume(oldConsumer.deliveries());
+    lock.notifyAll();
+    return shared ? 0 : REQUEUED_FOR_NEW_CONSUMER;
+  }
+
+  boolean isSideBySide() {
+    return replacement == Replacement.SIDE_BY_SIDE;
+  }
+
+  /** Returns whether the broker needs an acknowledgement before it can send more messages. */
+  boolean isPrefetchExhausted() {
+    return unusedPrefetch() == 0;
+  }
+
+  /** Returns whether the prefetch is being changed. Some acknowledgements are then sent later. */
+  boolean isChanging() {
+    return waitingForBroker;
+  }
+
+  /** Must be called when a consumer has received a message. */
+  void handleDelivery(ChannelConsumer consumer, boolean redelivered) {
+    consumer.countDelivery();
+    requeued.received(redelivered);
+    if (redelivered && isPrefetchExhausted(consumer) && missingForOrder() > 0) {
+      subscription.writeAcksSoon(); // continues the change of the prefetch
+    }
+    if (!receivedSinceAttempt) {
+      receivedSinceAttempt = true;
+    }
+    ChannelConsumer oldConsumer = old;
+    if (oldConsumer != null && isSideBySide()) {
+      shared |= consumer == current;
+      if (shared && !waitingForBroker && isPrefetchExhausted(oldConsumer)) {
+        nextAttemptNanos = 0; // this attempt cannot fail, and a further raise may wait for it
+        continuePrefetchChange(subscription.now());
+      }
+    }
+    if (waitingForBroker && (consumer.delivered() == 1 || isPrefetchExhausted(consumer))) {
+      lock.notifyAll();
+    }
+  }
+
+  /** Must be called when a polled message was acknowledged or requeued. */
+  void handleSettled() {
+    if (waitingForBroker && isAllHandled()) {
+      lock.notifyAll();
+    }
+  }
+
+  private boolean isAllHandled() {
+    return deliveries.unsent() == deliveries.outstanding();
+  }
+
+  private static boolean isPrefetchExhausted(ChannelConsumer consumer) {
+    return consumer.deliveries().outstanding() >= consumer.prefetch();
+  }
+
+  /**
+   * Returns the time at which {@link #continuePrefetchChange} must be called, measured with {@link
+   * ConnectionTimer#now}, or {@link ConnectionTimer#NEVER}.
+   */
+  long nextStepNanos() {
+    boolean open = !waitingForBroker && !stopped && receivedSinceAttempt;
+    return open && old != null ? nextAttemptNanos : ConnectionTimer.NEVER;
+  }
+
+  /**
+   * Starts the next step of changing the prefetch, if that is needed and possible.
+   *
+   * @param now the current value of {@link ConnectionTimer#now}
+   */
+  void continuePrefetchChange(long now) {
+    draining.removeIf(each -> each.deliveries().outstanding() == 0);
+    if (waitingForBroker || stopped || subscription.isClosed()) {
+      return;
+    }
+    ChannelConsumer newest = current;
+    if (newest == null) {
+      int prefetch = demand.first(queue.needsGenerousStart());
+      if (prefetch > 0) {
+        ChannelConsumer first = newConsumer(Math.max(prefetch, missingForOrder()));
+        current = first;
+        startThread("floatvalve-rabbit-consume", () -> consume(first));
+      }
+      return;
+    }
+    if (replacement == Replacement.NEVER || now < nextAttemptNanos) {
+      return;
+    }
+    ChannelConsumer oldConsumer = old;
+    if (oldConsumer == null) {
+      replaceIfNeeded(newest);
+    } else if (receivedSinceAttempt) {
+      suspend(oldConsumer);
+      startThread("floatvalve-rabbit-resize", () -> cancelOldConsumer(oldConsumer, newest));
+    }
+  }
+
+  private void replaceIfNeeded(ChannelConsumer consumer) {
+    if (consumer.delivered() == 0 && !(shared && isSideBySide())) {
+      return; // it may wait in line, or not know its offset
+    }
+    int others = deliveries.outstanding() - consumer.deliveries().outstanding();
+    int prefetch =
+        isSideBySide()
+            ? nextSideBySide(consumer, others)
+            : demand.nextGenerous(consumer.prefetch(), others);
+    if (prefetch == 0) {
+      return;
+    }
+    ChannelConsumer newConsumer = newConsumer(prefetch);
+    if (replacement == Replacement.CANCEL_FIRST) {
+      startThread("floatvalve-rabbit-resize", () -> cancelThenConsume(consumer, newConsumer));
+      return;
+    }
+    if (replacement == Replacement.FIRST_IN_LINE) {
+      startThread("floatvalve-rabbit-resize", () -> overtake(consumer, newConsumer));
+      return;
+    }
+    old = consumer;
+    current = newConsumer;
+    // A quorum queue requeues the messages of a closed channel consumer by consumer. So the old one
+    // must receive nothing after the new one.
+    if (!queue.classic() || prefetch < consumer.prefetch() || demand.isLimited()) {
+      suspend(consumer);
+    }
+    startThread(
+        "floatvalve-rabbit-resize",
+        () -> {
+          consume(newConsumer);
+          cancelOldConsumer(consumer, newConsumer);
+        });
+  }
+
+  private int nextSideBySide(ChannelConsumer consumer, int others) {
+    int missing = isPrefetchExhausted(consumer) ? missingForOrder() : 0;
+    if (missing > 0) {
+      return missing;
+    }
+    // A lower prefetch needs a new consumer, so each channel would receive more than the last one.
+    boolean mayLower =
+        !(queue.isOrderedQuorum()
+            && deliveries.oldestUnsettled() instanceof ReceivedMessage oldest
+            && oldest.redelivered());
+    return mayLower || !demand.isBelow(consumer.prefetch())
+        ? demand.next(consumer.prefetch(), others)
+        : 0;
+  }
+
+  private void suspend(ChannelConsumer consumer) {
+    if (!cancelEarly) {
+      deliveries.suspend(consumer.deliveries());
+    }
+  }
+
+  private ChannelConsumer newConsumer(int prefetch) {
+    subscription.expectMessages();
+    // RabbitMQ 3 requeues the messages of a quorum queue's consumers in the order of their tags.
+    return new ChannelConsumer(
+        subscription, tagPrefix + String.format("%08x", ++consumersCreated), prefetch);
+  }
+
+  private interface BrokerCommands {
+    void run() throws IOException;
+  }
+
+  private void startThread(String name, BrokerCommands commands) {
+    waitingForBroker = true;
+    Threads.start(
+        name,
+        () -> {
+          try {
+            commands.run();
+          } catch (IOException | RuntimeException e) {
+            subscription.closeAfterFailure(false, "consuming failed: " + BrokerErrors.detail(e));
+          } finally {
+            synchronized (lock) {
+              waitingForBroker = false;
+              lock.notifyAll();
+            }
+            subscription.writeAcksSoon();
+          }
+        });
+  }
+
+  /** Subscribes a consumer. Called without the lock. */
+  private void consume(ChannelConsumer consumer) throws IOException {
+    consume(consumer, queue.arguments());
+  }
+
+  private void consume(ChannelConsumer consumer, Map<String, Object> given) throws IOException {
+    Map<String, Object> arguments = new HashMap<>(given);
+    Long offset = subscription.nextOffset();
+    if (queue.stream() && offset != null) {
+      arguments.put(ReceivedMessage.STREAM_OFFSET, offset);
+    }
+    subscriber.consume(
+        queue.name(), consumer.prefetch(), consumer.tag(), queue.exclusive(), arguments, consumer);
+  }
+
+  /** Replaces a consumer that allows no second one beside it. Called without the lock. */
+  private void cancelThenConsume(ChannelConsumer oldConsumer, ChannelConsumer newConsumer)
+      throws IOException {
+    if (!queue.stream() && !awaitCancellable(oldConsumer, true)) {
+      return;
+    }
+    cancel(oldConsumer, newConsumer);
+    // The broker closes the channel if another exclusive consumer was faster.
+    subscription.flush(System.nanoTime() + MAX_DRAIN_NANOS);
+    consume(newConsumer);
+  }
+
+  /** Replaces the single active consumer of a quorum queue. Called without the lock. */
+  private void overtake(ChannelConsumer oldConsumer, ChannelConsumer newConsumer)
+      throws IOException {
+    if (awaitCancellable(oldConsumer, false)) {
+      consume(newConsumer, Map.of(ConsumedQueue.PRIORITY, 1));
+      cancel(oldConsumer, newConsumer);
+    }
+  }
+
+  /** Makes one attempt to end the time with two consumers. Called without the lock. */
+  private void cancelOldConsumer(ChannelConsumer oldConsumer, ChannelConsumer newConsumer)
+      throws IOException {
+    Replacement how = findReplacement();
+    if (how != Replacement.SIDE_BY_SIDE && how != Replacement.IN_LINE) {
+      cancel(newConsumer, oldConsumer);
+      return;
+    }
+    // A quorum queue does not count the consumers that wait in line.
+    boolean othersInLine =
+        how == Replacement.IN_LINE
+            && (!queue.classic() || channel.consumerCount(queue.name()) != 2);
+    if (awaitCancellable(oldConsumer, othersInLine)) {
+      cancel(oldConsumer, newConsumer);
+    }
+  }
+
+  /** Looks for a single active consumer that the broker did not name. Called without the lock. */
+  private Replacement findReplacement() throws IOException {
+    synchronized (lock) {
+      if (!isSideBySide() || await(() -> shared, MAX_WAIT_NANOS)) {
+        return replacement;
+      }
+    }
+    boolean ready = channel.messageCount(queue.name()) > 0;
+    synchronized (lock) {
+      if (ready && !await(() -> shared, MAX_WAIT_NANOS)) {
+        replacement = queue.replacementIfSingleActive();
+        cancelEarly = false;
+      }
+      return replacement;
+    }
+  }
+
+  /**
+   * Waits for a short time until a consumer can be cancelled. After a timeout, plans the next
+   * attempt and returns false. Called without the lock.
+   *
+   * @param handsOver whether another process may receive the following messages
+   */
+  private boolean awaitCancellable(ChannelConsumer consumer, boolean handsOver) {
+    synchronized (lock) {
+      suspend(consumer);
+      if (await(() -> mayCancel(consumer), MAX_WAIT_NANOS)
+          && (!handsOver
+              || (await(() -> stopped || isAllHandled(), MAX_DRAIN_NANOS) && !stopped))) {
+        return true;
+      }
+      deliveries.resume(consumer.deliveries());
+      // Without further messages, only a full consumer can show that it is the single active one.
+      receivedSinceAttempt = !shared && isSideBySide() && isPrefetchExhausted(consumer);
+      nextAttemptNanos = subscription.now() + pauseNanos;
+      pauseNanos = Math.min(MAX_PAUSE_NANOS, 2 * pauseNanos);
+      return false;
+    }
+  }
+
+  private boolean mayCancel(ChannelConsumer consumer) {
+    boolean full = isPrefetchExhausted(consumer);
+    return isSideBySide() ? shared && (full || cancelEarly || queue.classic()) : full;
+  }
+
+  /** Called without the lock. */
+  private void cancel(ChannelConsumer cancelled, ChannelConsumer remaining) throws IOException {
+    channel.basicCancel(cancelled.tag());
+    synchronized (lock) {
+      deliveries.resume(cancelled.deliveries());
+      deliveries.resume(remaining.deliveries());
+      draining.add(cancelled);
+      current = remaining;
+      old = null;
+      cancelEarly = false;
+      pauseNanos = MIN_PAUSE_NANOS;
+    }
+  }
+
+  /** Returns false if the time has passed or the channel is closed. */
+  private boolean await(BooleanSupplier condition, long nanos) {
+    long deadline = System.nanoTime() + nanos;
+    while (!subscription.isClosed()) {
+      if (condition.getAsBoolean()) {
+        return true;
+      }
+      long millis = (deadline - System.nanoTime()) / 1_000_000;
+      if (millis <= 0) {
+        break;
+      }
+      try {
+        lock.wait(millis);
+      } catch (InterruptedException e) {
+        break; // nobody should interrupt this thread
+      }
+    }
+    return false;
+  }
+
+  /** Stops changing the prefetch. Waits for a running change until a {@link System#nanoTime}. */
+  void stop(long deadline) {
+    stopped = true;
+    lock.notifyAll();
+    Threads.await(lock, () -> !waitingForBroker || subscription.isClosed(), deadline);
+  }
+}

@@ -1,0 +1,650 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Envelope;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.floatvalve.internal.spi.Broker.ReceiveRequest;
+import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
+import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
+import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Consumes one queue on an AMQP channel. Keeps each message until the consumer engine has settled
+ * it.
+ */
+public final class QueueSubscription
+    implements PrefetchSwitcher.Subscription, AckSender.Subscription {
+  /*
+   * If a server sends several times as many unacknowledged messages as the prefetch allows, this
+   * class closes the connection, to protect the memory.
+   */
+  private static final long MAX_PREFETCH_FACTOR = 4;
+  private static final long MAX_PREFETCH_EXCESS = 1_000;
+
+  private static final Duration BLOCKED_WRITE_TIMEOUT = Duration.ofMillis(500);
+  private static final long IDLE_NANOS = 200_000_000L;
+
+  /** The broker accepts any consumer timeout, but one below this is of no use. */
+  private static final long SHORTEST_CONSUMER_TIMEOUT_NANOS = 500_000_000L;
+
+  private final AmqpConnection connection;
+  private final Channel channel;
+  private final ReceiveNotifier notifier;
+  private final ReceiveRequest request;
+  private final ConnectionTimer timer;
+  private final ConsumedQueue consumed;
+  private final boolean stream;
+  private final boolean canRequeue;
+  private final String queue;
+
+  private final String name;
+  private final Instant firstOpened;
+  private final ConsumerCanceller canceller;
+  private final OtherConsumers others;
+  private final Object lock = new Object();
+
+  // `lock` guards the following fields, up to `nextOffset`.
+  private final DeliveryTracker deliveries = new DeliveryTracker();
+  private final PrefetchSwitcher switcher;
+  private final PrefetchDemand demand;
+  private final RequeuedMessages requeued;
+  private final AckSender acks;
+  private final WaitingMessages waiting = new WaitingMessages();
+  private long received;
+  // The messages that were polled, and neither acknowledged nor requeued.
+  private int polled;
+  private long polledBytes;
+
+  /** Whether to notify the engine when the next message arrives. */
+  private boolean notifyNext;
+
+  private boolean stopped;
+  private boolean closed;
+  private ChannelEnd end = ChannelEnd.CLOSED_BY_CLIENT;
+  private final List<Runnable> onClosed = new ArrayList<>(2);
+
+  /** Whether {@link #close} is waiting until no message is on its way from the broker. */
+  private boolean closing;
+
+  /** The time of the last delivery or acknowledgement. */
+  private long lastActivityNanos = System.nanoTime() - IDLE_NANOS;
+
+  /** The stream offset of the next message. */
+  private @Nullable Long nextOffset;
+
+  private volatile boolean accepted;
+
+  public QueueSubscription(
+      AmqpConnection connection,
+      Channel channel,
+      ReceiveNotifier notifier,
+      ReceiveRequest request,
+      RabbitConsumerSettings settings,
+      Subscriber subscriber,
+      ConsumedQueue consumed,
+      SubscriptionHistory history)
+      throws IOException {
+    this.connection = connection;
+    this.channel = channel;
+    this.notifier = notifier;
+    this.request = request;
+    this.queue = consumed.name();
+    this.stream = consumed.stream();
+    this.timer = connection.timer();
+    this.consumed = consumed;
+    this.demand = new PrefetchDemand(request.handlers(), request.maxPrefetch(), request.maxBytes());
+    // The consumer tags begin with this name. The channel can have several consumers, because each
+    // change of the prefetch starts a new one.
+    this.name =
+        String.format(
+            "floatvalve-%08x-%d-", ThreadLocalRandom.current().nextInt(), request.generation());
+    this.firstOpened = history.firstOpened();
+    this.nextOffset = history.nextOffset();
+    this.requeued = new RequeuedMessages(history.requeued());
+    demand.continueWith(history.peakBytes());
+    this.switcher =
+        new PrefetchSwitcher(
+            this, channel, subscriber, consumed, name, demand, lock, deliveries, requeued);
+    this.canceller = new ConsumerCanceller(channel, consumed, switcher, deliveries, lock);
+    this.others = new OtherConsumers(connection, queue, switcher::consumersAtBroker);
+    this.canRequeue = request.ordering() == Ordering.NONE && !consumed.stream();
+    this.acks =
+        new AckSender(this, channel, timer, settings.acknowledgementDelay(), lock, deliveries);
+    timer.add(acks);
+    // RabbitMQ's client passes messages with an unknown consumer tag to this consumer. Without it,
+    // the client would throw an exception.
+    channel.setDefaultConsumer(new ChannelConsumer(this, "", 0));
+    // If the channel is already closed, RabbitMQ's client calls the listener at once.
+    connection.addShutdownListener(channel, this::handleChannelClosed);
+  }
+
+  public String queue() {
+    return queue;
+  }
+
+  public String name() {
+    return name;
+  }
+
+  /** Returns what the next channel must know. Meaningless while this channel is open. */
+  public SubscriptionHistory history() {
+    synchronized (lock) {
+      return new SubscriptionHistory(
+          firstOpened,
+          nextOffset,
+          demand.peakBytes(),
+          requeued.afterClosing(deliveries.outstanding(), end == ChannelEnd.OTHER_FAILURE));
+    }
+  }
+
+  /** Meaningless while the channel is open. */
+  public ChannelEnd end() {
+    synchronized (lock) {
+      return end;
+    }
+  }
+
+  @Override
+  public void acceptedByBroker() {
+    accepted = true;
+  }
+
+  /** Returns whether the broker had accepted a consumer on this channel before it was lost. */
+  public boolean wasLostWhileConsuming() {
+    return accepted && end() != ChannelEnd.CLOSED_BY_CLIENT;
+  }
+
+  /** Returns an unacknowledged message that is near the limit, or null. */
+  public @Nullable ReceivedMessage near(DeliveryLimit limit) {
+    synchronized (lock) {
+      return (ReceivedMessage)
+          deliveries.oldestUnsettled(
+              each -> limit.isNear(((ReceivedMessage) each).countedDeliveries()));
+    }
+  }
+
+  public boolean isResizable() {
+    return consumed.replacement() == Replacement.SIDE_BY_SIDE;
+  }
+
+  public boolean limitsDeliveries() {
+    return !consumed.classic() && !stream;
+  }
+
+  /**
+   * Returns whether single messages can be requeued. For an ordered consumer, this would break the
+   * order.
+   */
+  public boolean canRequeue() {
+    return canRequeue;
+  }
+
+  /**
+   * Adds an action that runs when the channel is lost or closed. If the channel is already closed,
+   * runs the action now.
+   */
+  public void onClosed(Runnable action) {
+    synchronized (lock) {
+      if (!closed) {
+        onClosed.add(action);
+        return;
+      }
+    }
+    action.run();
+  }
+
+  private String describeQueue() {
+    return "queue '" + queue + "'";
+  }
+
+  @Override
+  public long now() {
+    return timer.now();
+  }
+
+  @Override
+  public boolean isClosed() {
+    return closed;
+  }
+
+  // The following methods receive messages.
+
+  /**
+   * Buffers a message that the broker has delivered. Called on the reader thread of RabbitMQ's
+   * client.
+   */
+  @Override
+  public void bufferMessage(
+      ChannelConsumer consumer, Envelope envelope, BasicProperties properties, byte[] body) {
+    ReceivedMessage message =
+        new ReceivedMessage(
+            queue, consumer.deliveries(), envelope, properties, body, System.nanoTime());
+    boolean notifyNow;
+    boolean tooMany;
+    synchronized (lock) {
+      if (closed) {
+        return; // the broker redelivers the message
+      }
+      deliveries.track(message);
+      waiting.add(message);
+      received++;
+      notifyNow = notifyNext;
+      notifyNext = false;
+      if (stream) {
+        nextOffset = message.streamOffset() + 1;
+      }
+      switcher.handleDelivery(consumer, message.redelivered());
+      lastActivityNanos = message.arrivedNanos();
+      if (closing) {
+        lock.notifyAll();
+      }
+      if (demand.updateMessageSize(body.length)) {
+        switcher.continuePrefetchChange(now());
+      }
+      acks.runAt(switcher.nextStepNanos());
+      tooMany =
+          consumer.deliveries().outstanding()
+              > consumer.prefetch() * MAX_PREFETCH_FACTOR + MAX_PREFETCH_EXCESS;
+    }
+    if (tooMany) {
+      closeAfterFailure(
+          true, "the server sends more than the prefetch of " + consumer.prefetch() + " allows");
+      connection.socket().abort();
+      return;
+    }
+    if (notifyNow) {
+      notifier.messageAvailable();
+    }
+  }
+
+  /** Returns the next message, or null. Never waits for the broker. */
+  public @Nullable ReceivedMessage poll() {
+    synchronized (lock) {
+      ReceivedMessage next = waiting.poll();
+      if (next == null) {
+        notifyNext = true;
+        writeAcksIfPrefetchIsNearlyExhausted();
+        return null;
+      }
+      polled++;
+      polledBytes += next.size();
+      return next;
+    }
+  }
+
+  public int waiting() {
+    return waiting.count();
+  }
+
+  private void writeAcksIfPrefetchIsNearlyExhausted() {
+    if (acks.isDelayingAny() && demand.needsAcksNow(switcher.unusedPrefetch())) {
+      acks.sendAll();
+    }
+  }
+
+  /**
+   * Returns measurements of this channel.
+   *
+   * @param allWaiting how many messages wait for a handler, including messages from the retry queue
+   */
+  public ReceiveLink.Observation observe(int allWaiting) {
+    synchronized (lock) {
+      int notWaiting = request.handlers() + demand.roomForAcks(switcher.prefetch());
+      int limit = switcher.maxUnacknowledged();
+      int window = limit == 0 ? 0 : Math.max(1, limit - notWaiting);
+      int unusedPrefetch = switcher.unusedPrefetch();
+      return new ReceiveLink.Observation(
+          !closed,
+          window,
+          allWaiting,
+          waiting.bytes(),
+          unusedPrefetch,
+          window - unusedPrefetch - waiting.count(),
+          received,
+          0,
+          -1);
+    }
+  }
+
+  // The following methods set the prefetch.
+
+  /** Sets how many messages should wait for a handler. The first call subscribes to the queue. */
+  public void setPrefetch(int messages, int blocked) {
+    synchronized (lock) {
+      int here = Math.min(blocked, polled); // the others came through other channels
+      demand.setWaiting(messages, here, polledBytes / Math.max(1, polled) * here);
+      switcher.continuePrefetchChange(now());
+    }
+  }
+
+  public void limitUnacknowledged(int messages) {
+    synchronized (lock) {
+      demand.limitUnacknowledged(messages);
+      switcher.continuePrefetchChange(now());
+    }
+  }
+
+  @Override
+  public long continuePrefetchChange() {
+    switcher.continuePrefetchChange(now());
+    return switcher.nextStepNanos();
+  }
+
+  @Override
+  public void expectMessages() {
+    lastActivityNanos = System.nanoTime();
+  }
+
+  @Override
+  public int ackBatch() {
+    return demand.ackBatch(switcher.prefetch());
+  }
+
+  // The following methods acknowledge and requeue messages.
+
+  /**
+   * Acknowledges a message. The command to the broker follows a moment later, together with others.
+   * Returns false if the channel was lost: the broker then redelivers the message.
+   */
+  public boolean ack(ReceivedMessage message) {
+    synchronized (lock) {
+      if (closed) {
+        return false;
+      }
+      if (deliveries.ack(message)) {
+        countSettled(message);
+        acks.acknowledged(switcher.isChanging());
+      }
+    }
+    return true;
+  }
+
+  private void countSettled(ReceivedMessage message) {
+    polled--;
+    polledBytes -= message.size();
+    switcher.handleSettled();
+  }
+
+  public void requeue(List<ReceivedMessage> messages) {
+    synchronized (lock) {
+      if (isRequeuedByClosing()) {
+        return;
+      }
+      for (ReceivedMessage each : messages) {
+        if (deliveries.requeue(each)) {
+          countSettled(each);
+        }
+      }
+      acks.runAt(0);
+    }
+  }
+
+  /**
+   * Requeues the messages that wait for a handler, except the first {@code keep} of them. Returns
+   * how many were requeued.
+   */
+  public int requeueWaiting(int keep, boolean mayBeDropped, Duration consumerTimeout) {
+    synchronized (lock) {
+      if (isRequeuedByClosing()
+          || (!stopped && (mayBeDropped || !isRequeueUseful(consumerTimeout)))) {
+        return 0;
+      }
+      List<ReceivedMessage> surplus =
+          waiting.removeBeyond(keep, stopped ? any -> true : mayLeaveForOthers());
+      surplus.forEach(deliveries::requeue);
+      acks.runAt(0);
+      return surplus.size();
+    }
+  }
+
+  /**
+   * Three kinds of messages are not requeued. If the consumer of a message is still subscribed, the
+   * broker would redeliver the message to it at once. If a message was delivered before, another
+   * requeue could exceed the delivery limit of the queue. A message with an expiration can expire
+   * only in the queue.
+   */
+  private Predicate<ReceivedMessage> mayLeaveForOthers() {
+    AtomicInteger forNewConsumer = new AtomicInteger(switcher.cancelOldEarly());
+    return message ->
+        !message.redelivered()
+            && message.properties().getExpiration() == null
+            && (!switcher.isSubscribed(message.consumer()) || forNewConsumer.getAndDecrement() > 0);
+  }
+
+  /** An unknown policy can drop requeued messages, so a requeue needs a reason. */
+  private boolean isRequeueUseful(Duration consumerTimeout) {
+    ReceivedMessage oldest = waiting.peek();
+    if (oldest == null || !switcher.isSideBySide()) {
+      return false;
+    }
+    Duration waited = Duration.ofNanos(System.nanoTime() - oldest.arrivedNanos());
+    return waited.compareTo(consumerTimeout.dividedBy(2)) > 0 || others.exist();
+  }
+
+  /** Returns whether messages are requeued only when the channel is closed. */
+  private boolean isRequeuedByClosing() {
+    return closed || stream || !canRequeue || (stopped && !consumed.isCancellableAtAnyTime());
+  }
+
+  @Override
+  public void writeAcksSoon() {
+    synchronized (lock) {
+      if (!closed) {
+        acks.runAt(0);
+      }
+    }
+  }
+
+  @Override
+  public int flush(long deadline) {
+    return acks.flush(deadline);
+  }
+
+  // The following methods stop consuming and close the channel.
+
+  /**
+   * Stops consuming. Messages that have arrived can still be handled and acknowledged. Returns
+   * false if the consumer was already stopped or closed.
+   *
+   * @param timeout how long to wait for the broker
+   */
+  public boolean stop(Duration timeout) {
+    int acksToCome;
+    synchronized (lock) {
+      if (stopped || closed) {
+        return false;
+      }
+      stopped = true;
+      acksToCome = polled + deliveries.unsent();
+    }
+    canceller.stop(acksToCome, timeout);
+    return true;
+  }
+
+  /** Stops reporting events of this channel to the consumer engine. */
+  public void stopNotifications() {
+    notifier.stop();
+  }
+
+  /**
+   * Closes the channel. The broker then requeues all unacknowledged messages.
+   *
+   * @param deadline a value of {@link System#nanoTime}
+   */
+  public void close(long deadline) {
+    boolean mayCancel = awaitIdle(deadline);
+    if (!markClosed(ChannelEnd.CLOSED_BY_CLIENT)) {
+      return;
+    }
+    Threads.start(
+        "floatvalve-rabbit-guard",
+        () -> {
+          if (!connection.socket().acceptsWrites(BLOCKED_WRITE_TIMEOUT)) {
+            connection.socket().abort();
+          }
+        });
+    Thread closer =
+        Threads.start(
+            "floatvalve-rabbit-close",
+            () -> {
+              if (mayCancel) {
+                canceller.cancelAll();
+              }
+              AmqpConnection.abort(channel);
+            });
+    Threads.join(closer, Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
+  }
+
+  /**
+   * Waits until no message can be on its way from the broker, or until there was no delivery or
+   * acknowledgement for 200 ms.
+   *
+   * @return whether the consumer may be cancelled before the channel is closed
+   */
+  private boolean awaitIdle(long deadline) {
+    synchronized (lock) {
+      if (stream || consumed.classic()) {
+        return false;
+      }
+      closing = true;
+      while (!closed && !switcher.isPrefetchExhausted()) {
+        long now = System.nanoTime();
+        long nanos = Math.min(deadline - now, lastActivityNanos + IDLE_NANOS - now);
+        if (nanos <= 0) {
+          break;
+        }
+        try {
+          lock.wait(nanos / 1_000_000 + 1);
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt();
+          break;
+        }
+      }
+      return request.ordering() == Ordering.NONE || switcher.isPrefetchExhausted();
+    }
+  }
+
+  /**
+   * The queue was deleted or has moved to another node. From 4.3 on, a quorum queue also cancels a
+   * consumer at its timeout, with the same frame.
+   */
+  @Override
+  public void cancelledByBroker() {
+    ReceivedMessage oldest = oldestUnsettled();
+    String gone = describeQueue() + " was deleted or has moved";
+    if (connection.isAtLeast(4, 3)
+        && limitsDeliveries()
+        && oldest != null
+        && System.nanoTime() - oldest.arrivedNanos() >= SHORTEST_CONSUMER_TIMEOUT_NANOS) {
+      closeAfterFailure(
+          false,
+          "the broker cancelled the consumer: it has timed out, or " + gone + describe(oldest),
+          ChannelEnd.CONSUMER_TIMEOUT);
+    } else {
+      closeAfterFailure(
+          false, "the broker cancelled the consumer: " + gone, ChannelEnd.OTHER_FAILURE);
+    }
+  }
+
+  /**
+   * Called when the channel was closed, on the reader thread of RabbitMQ's client or on the thread
+   * that closes the channel.
+   */
+  private void handleChannelClosed(ShutdownSignalException signal) {
+    String detail = BrokerErrors.detail(signal);
+    ReceivedMessage oldest = signal.isHardError() ? null : oldestUnsettled();
+    closeAfterFailure(
+        signal.isHardError(),
+        oldest == null ? detail : detail + describe(oldest),
+        ChannelEnd.of(detail));
+  }
+
+  private @Nullable ReceivedMessage oldestUnsettled() {
+    synchronized (lock) {
+      return (ReceivedMessage) deliveries.oldestUnsettled();
+    }
+  }
+
+  private static String describe(ReceivedMessage oldest) {
+    long seconds = (System.nanoTime() - oldest.arrivedNanos()) / 1_000_000_000;
+    return "; oldest unacknowledged message (" + seconds + " s): " + oldest.describe();
+  }
+
+  /**
+   * Closes the channel after a failure, and notifies the engine, which then opens another channel.
+   * Called without the lock.
+   *
+   * @param connection whether the whole connection has failed, and not only this channel
+   * @param detail the reason, for logs and events
+   */
+  @Override
+  public void closeAfterFailure(boolean connection, String detail) {
+    closeAfterFailure(connection, detail, ChannelEnd.of(detail));
+  }
+
+  private void closeAfterFailure(boolean connection, String detail, ChannelEnd cause) {
+    if (!markClosed(cause)) {
+      return;
+    }
+    // During a change of the prefetch, the refusal of the new consumer can overtake the cancel.
+    boolean missing =
+        detail.contains(describeQueue())
+            && (detail.contains("404 NOT_FOUND") || detail.contains("{shutdown,delete}"));
+    notifier.reportLoss(
+        connection, missing ? describeQueue() + " was deleted or has moved: " + detail : detail);
+    if (channel.isOpen()) {
+      Threads.start("floatvalve-rabbit-close", () -> AmqpConnection.abort(channel));
+    }
+  }
+
+  /**
+   * Marks the channel as closed, and removes the waiting messages from the buffer. The broker
+   * redelivers them. Returns false if the channel was already closed.
+   */
+  private boolean markClosed(ChannelEnd cause) {
+    synchronized (lock) {
+      if (closed) {
+        return false;
+      }
+      closed = true;
+      end = cause;
+      if (stream && deliveries.oldestUnsettled() instanceof ReceivedMessage open) {
+        nextOffset = open.streamOffset();
+      }
+      waiting.clear();
+      lock.notifyAll();
+    }
+    timer.remove(acks);
+    connection.removeListener(notifier);
+    onClosed.forEach(Runnable::run); // the list does not change any more
+    return true;
+  }
+
+  @Override
+  public @Nullable Long nextOffset() {
+    synchronized (lock) {
+      return nextOffset;
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "QueueSubscription[" + queue + ", generation " + request.generation() + "]";
+  }
+}

@@ -1,0 +1,80 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Notifies the engine of events on the channel of one consumer. After the channel was lost or
+ * closed, the engine is not notified any more. No method throws, because RabbitMQ's client would
+ * then close the channel.
+ */
+public final class ReceiveNotifier implements AmqpConnection.ConnectionListener {
+  private static final Logger LOG = LoggerFactory.getLogger(ReceiveNotifier.class);
+
+  private final ReceiveLink.Listener listener;
+  private final long generation;
+  private final AtomicBoolean open = new AtomicBoolean(true);
+  private final AtomicBoolean logged = new AtomicBoolean();
+
+  public ReceiveNotifier(ReceiveLink.Listener listener, long generation) {
+    this.listener = listener;
+    this.generation = generation;
+  }
+
+  boolean isOpen() {
+    return open.get();
+  }
+
+  /** Stops calling the listener. A call that is already running continues. */
+  public void stop() {
+    open.set(false);
+  }
+
+  public void messageAvailable() {
+    if (open.get()) {
+      try {
+        listener.messageAvailable();
+      } catch (Throwable e) {
+        logOnce(e);
+      }
+    }
+  }
+
+  /**
+   * Reports that the channel was lost. Returns false if it had already been lost or closed.
+   *
+   * @param connection whether the whole connection was lost, and not only this channel
+   * @param detail the reason, for logs and events
+   */
+  boolean reportLoss(boolean connection, String detail) {
+    boolean first = open.compareAndSet(true, false);
+    if (first) {
+      try {
+        boolean retryable = true; // another attempt to open the channel may succeed
+        listener.lost(connection, retryable, detail);
+      } catch (Throwable e) {
+        logOnce(e);
+      }
+    }
+    return first;
+  }
+
+  /** Does nothing, because the broker blocks only connections that publish. */
+  @Override
+  public void blocked(String reason) {}
+
+  @Override
+  public void unblocked() {}
+
+  private void logOnce(Throwable e) {
+    if (logged.compareAndSet(false, true)) {
+      LOG.error(
+          "The listener of consuming channel {} failed. Its further failures are not logged",
+          generation,
+          e);
+    }
+  }
+}

@@ -1,0 +1,14 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+/** How a consumer can be replaced by one with another prefetch. */
+enum Replacement {
+  /** The new consumer receives messages before the old one is cancelled. */
+  SIDE_BY_SIDE,
+  /** The new consumer waits in line until the single active consumer is cancelled. */
+  IN_LINE,
+  /** The same, but a higher priority puts the new consumer before those of other processes. */
+  FIRST_IN_LINE,
+  /** The new consumer subscribes after the old one was cancelled. */
+  CANCEL_FIRST,
+  NEVER
+}

@@ -1,0 +1,85 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import io.floatvalve.rabbitmq.internal.management.HarmfulPolicies;
+import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
+import io.floatvalve.rabbitmq.internal.topology.QueueType;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The rules by which the broker drops messages of a consumed queue. They come from its arguments
+ * and, with the management API, from its policy. No method waits.
+ */
+public final class SourceLimits {
+  private static final Logger LOG = LoggerFactory.getLogger(SourceLimits.class);
+  private static final long REFRESH_NANOS = 30_000_000_000L;
+
+  private final ConsumedQueue queue;
+  private final DeliveryLimit withoutPolicy;
+  private final @Nullable HarmfulPolicies policies;
+  private volatile long refreshedNanos = System.nanoTime() - REFRESH_NANOS;
+
+  public SourceLimits(
+      ConsumedQueue queue, DeliveryLimit withoutPolicy, @Nullable HarmfulPolicies policies) {
+    this.queue = queue;
+    this.withoutPolicy = withoutPolicy;
+    this.policies = policies;
+  }
+
+  /** Must be called regularly, so that the policy is known when a channel is lost. */
+  public void refresh() {
+    long now = System.nanoTime();
+    if (now - refreshedNanos >= REFRESH_NANOS && isPolicyKnown()) {
+      refreshedNanos = now;
+    }
+  }
+
+  /** Also asks the broker again, in the background. */
+  private boolean isPolicyKnown() {
+    return policies != null && policies.isKnown(queue.name());
+  }
+
+  /** Must be called after a consumer timeout, which can count as a delivery. */
+  public void warnIfDeliveryLimitIsUnknown() {
+    if (queue.properties().type() == QueueType.QUORUM && !isPolicyKnown()) {
+      LOG.warn(
+          "Queue '{}': the consumer timeout may have counted a delivery for unacknowledged messages."
+              + " Floatvalve cannot see the queue's policy. If it sets a low delivery-limit,"
+              + " further timeouts drop messages. Set managementUri, so that the consumer pauses"
+              + " in time",
+          queue.name());
+    }
+  }
+
+  public DeliveryLimit deliveryLimit() {
+    return queue.classic() || queue.stream()
+        ? withoutPolicy
+        : withoutPolicy.withPolicy(policy("delivery-limit"), queue.majorVersion());
+  }
+
+  /**
+   * Returns whether the queue should have a consumer even in a pause, so that it does not expire.
+   * For a classic queue that costs no delivery, so it needs no known reason.
+   */
+  public boolean needsConsumer() {
+    return queue.classic() || has("expires");
+  }
+
+  /** Returns whether a known rule can drop a message after its first requeue. */
+  public boolean mayDropRequeued() {
+    return deliveryLimit().isNear(1)
+        || has("message-ttl")
+        || has("max-length")
+        || has("max-length-bytes");
+  }
+
+  private boolean has(String rule) {
+    return queue.properties().arguments().containsKey("x-" + rule) || policy(rule).isPresent();
+  }
+
+  private OptionalLong policy(String key) {
+    return policies == null ? OptionalLong.empty() : policies.value(queue.name(), key);
+  }
+}

@@ -1,0 +1,34 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the next channel of a consumer must know about the earlier ones.
+ *
+ * @param firstOpened when the first channel was opened
+ * @param nextOffset where a stream continues; null if no message has shown an offset
+ * @param peakBytes the estimated size of the largest messages; null before the first message
+ * @param requeued the messages that the earlier channels have left to the broker
+ */
+public record SubscriptionHistory(
+    Instant firstOpened,
+    @Nullable Long nextOffset,
+    @Nullable Double peakBytes,
+    RequeuedMessages.Estimate requeued) {
+
+  public static SubscriptionHistory beginningNow() {
+    return new SubscriptionHistory(Instant.now(), null, null, RequeuedMessages.Estimate.NONE);
+  }
+
+  /** Returns where the next channel begins in a stream. */
+  public StreamOffset streamOffset(@Nullable StreamOffset configured) {
+    if (nextOffset != null) {
+      return new StreamOffset(nextOffset);
+    }
+    // No message has shown an offset, and the end of the stream may have moved.
+    return configured == null || configured.followsTheEnd()
+        ? StreamOffset.since(firstOpened)
+        : configured;
+  }
+}

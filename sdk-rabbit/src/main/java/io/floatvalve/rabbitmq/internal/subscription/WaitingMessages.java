@@ -1,0 +1,68 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The received messages that the engine has not polled yet, oldest first. The lock of the
+ * subscription guards this object, except for {@link #count}.
+ */
+final class WaitingMessages {
+  private final ArrayDeque<ReceivedMessage> messages = new ArrayDeque<>();
+  private long bytes;
+  private volatile int count;
+
+  void add(ReceivedMessage message) {
+    messages.add(message);
+    bytes += message.size();
+    count = messages.size();
+  }
+
+  @Nullable ReceivedMessage poll() {
+    ReceivedMessage next = messages.poll();
+    if (next != null) {
+      bytes -= next.size();
+      count = messages.size();
+    }
+    return next;
+  }
+
+  @Nullable ReceivedMessage peek() {
+    return messages.peek();
+  }
+
+  /** Keeps the first messages. Removes and returns those of the others that the filter accepts. */
+  List<ReceivedMessage> removeBeyond(int keep, Predicate<ReceivedMessage> filter) {
+    List<ReceivedMessage> removed = new ArrayList<>();
+    int all = messages.size();
+    for (int i = 0; i < all; i++) {
+      ReceivedMessage next = messages.remove();
+      if (i >= keep && filter.test(next)) {
+        bytes -= next.size();
+        removed.add(next);
+      } else {
+        messages.add(next);
+      }
+    }
+    count = messages.size();
+    return removed;
+  }
+
+  void clear() {
+    messages.clear();
+    bytes = 0;
+    count = 0;
+  }
+
+  int count() {
+    return count;
+  }
+
+  long bytes() {
+    return bytes;
+  }
+}

@@ -1,0 +1,155 @@
+package io.floatvalve.rabbitmq.internal.topology;
+
+import com.rabbitmq.client.Channel;
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens one channel within a timeout. The methods of RabbitMQ's client have timeouts of their own
+ * and ignore interrupts, so a separate thread calls them. If the channel is opened after the
+ * timeout, this thread closes it.
+ *
+ * @param <L> the type of the channel
+ */
+public abstract class ChannelOpener<L> {
+  private final SharedConnection sharedConnection;
+  private final Declarations declarations;
+  private final AmqpConnection.ConnectionListener listener;
+  private final String purpose;
+  private final Duration timeout;
+  private final CompletableFuture<L> result = new CompletableFuture<>();
+  private volatile @Nullable AmqpConnection connection;
+
+  /**
+   * Creates an object that opens the channel when {@link #await} is called.
+   *
+   * @param listener notified when the broker blocks the connection
+   * @param purpose the text after "cannot" in the messages of exceptions, such as {@code publish to
+   *     queue 'q'}
+   */
+  public ChannelOpener(
+      SharedConnection sharedConnection,
+      Declarations declarations,
+      AmqpConnection.ConnectionListener listener,
+      String purpose,
+      Duration timeout) {
+    this.sharedConnection = sharedConnection;
+    this.declarations = declarations;
+    this.listener = listener;
+    this.purpose = purpose;
+    this.timeout = timeout;
+  }
+
+  /** Opens the channel. Waits for the broker. */
+  public abstract L open(AmqpConnection openConnection) throws IOException;
+
+  /** Stops reporting events of this channel. Called if the channel could not be opened. */
+  public abstract void stopNotifications();
+
+  /** Closes a channel that was opened after the timeout. */
+  public abstract void closeAfterTimeout(L channel);
+
+  /** Opens the channel and returns it. Waits for at most the timeout. */
+  public final L await() {
+    Threads.start("floatvalve-rabbit-open", this::openOnSharedConnection);
+    BrokerException failure;
+    try {
+      return result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      failure = exceptionFor(e.getCause());
+    } catch (TimeoutException e) {
+      failure = exception(Kind.UNREACHABLE, "no answer within " + timeout, null);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      failure = exception(Kind.UNREACHABLE, "interrupted while waiting", e);
+    }
+    stopNotifications();
+    if (!result.completeExceptionally(failure) && !result.isCompletedExceptionally()) {
+      closeAfterTimeout(result.join());
+    }
+    AmqpConnection openConnection = connection;
+    if (openConnection != null) {
+      if (failure.kind() == Kind.UNREACHABLE) {
+        openConnection.removeListenerAndCloseIfUnused(listener);
+      } else {
+        openConnection.removeListener(listener);
+      }
+    }
+    throw failure;
+  }
+
+  private void openOnSharedConnection() {
+    try {
+      AmqpConnection openConnection = sharedConnection.get(timeout);
+      connection = openConnection;
+      declarations.sendStoredDeclarations();
+      openConnection.addListener(listener);
+      L opened = open(openConnection);
+      if (!result.complete(opened)) {
+        closeAfterTimeout(opened);
+      }
+    } catch (Throwable e) {
+      AmqpConnection openConnection = connection;
+      if (!result.completeExceptionally(e) && openConnection != null) {
+        openConnection.removeListener(listener);
+      }
+    }
+  }
+
+  public final Declarations declarations() {
+    return declarations;
+  }
+
+  public final Channel newChannel(AmqpConnection openConnection) throws IOException {
+    Channel channel = openConnection.clientConnection().createChannel();
+    if (channel == null) {
+      throw exception(
+          Kind.UNREACHABLE,
+          "all "
+              + openConnection.clientConnection().getChannelMax()
+              + " channels of the connection are in use",
+          null);
+    }
+    return channel;
+  }
+
+  private BrokerException exceptionFor(@Nullable Throwable cause) {
+    if (cause instanceof BrokerException known) {
+      return known;
+    }
+    if (cause == null) {
+      return exception(Kind.UNREACHABLE, "unknown cause", null);
+    }
+    Kind kind =
+        BrokerErrors.isQueueUnavailable(cause)
+            ? Kind.UNREACHABLE
+            : BrokerErrors.openFailureKind(cause);
+    return exception(kind, BrokerErrors.detail(cause), cause);
+  }
+
+  public final BrokerException exception(Kind kind, String why, @Nullable Throwable cause) {
+    AmqpConnection openConnection = connection;
+    String blocked = openConnection == null ? null : openConnection.blockedReason();
+    return new BrokerException(
+        kind,
+        "cannot "
+            + purpose
+            + " of "
+            + (openConnection == null ? sharedConnection.describe() : openConnection.toString())
+            + ": "
+            + why
+            + (blocked == null ? "" : "; the broker blocks the connection: " + blocked),
+        cause);
+  }
+}

@@ -1,0 +1,117 @@
+package io.floatvalve.rabbitmq.internal.topology;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.rabbitmq.internal.message.MessageMapper;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/** A queue as the application has described it, and the commands that create it. */
+public record QueueDeclaration(
+    String name, Flags flags, Map<String, Object> arguments, List<Binding> bindings) {
+  private static final String TYPE = "x-queue-type";
+  private static final String DELIVERY_LIMIT = "x-delivery-limit";
+
+  public record Flags(boolean durable, boolean exclusive, boolean autoDelete) {}
+
+  public QueueDeclaration {
+    name = AmqpLimits.requireName("queue", name);
+    arguments = Map.copyOf(arguments);
+    bindings = List.copyOf(bindings);
+  }
+
+  public static QueueDeclaration durable(String name, String type) {
+    return new QueueDeclaration(name, new Flags(true, false, false), Map.of(TYPE, type), List.of());
+  }
+
+  public static QueueDeclaration exclusive(String name) {
+    return new QueueDeclaration(name, new Flags(false, true, true), Map.of(), List.of());
+  }
+
+  public static QueueDeclaration temporary(String prefix) {
+    return exclusive(AmqpLimits.requireName("prefix", prefix) + "." + UUID.randomUUID());
+  }
+
+  public QueueDeclaration withArgument(String argument, Object value) {
+    return new QueueDeclaration(
+        name, flags, DeclarationArguments.with(arguments, argument, value), bindings);
+  }
+
+  public boolean isClassic() {
+    return "classic".equals(arguments.getOrDefault(TYPE, "classic"));
+  }
+
+  /** Returns whether the queue ends with its last consumer, as an exclusive queue does. */
+  public boolean isAutoDelete() {
+    return flags.autoDelete();
+  }
+
+  boolean isSelfDeleting() {
+    return isAutoDelete() || arguments.containsKey("x-expires");
+  }
+
+  /** Declares the queue, without its bindings. Waits for the broker. */
+  public AMQP.Queue.DeclareOk declare(Channel channel) throws IOException {
+    return channel.queueDeclare(
+        name,
+        flags.durable(),
+        flags.exclusive(),
+        flags.autoDelete(),
+        MessageMapper.toAmqp(arguments));
+  }
+
+  /**
+   * Declares the queue, and returns it as it is on the broker. Also accepts the queue if {@link
+   * #createIfMissing} has created it.
+   */
+  QueueDeclaration create(AmqpConnection connection) throws IOException {
+    try {
+      connection.onNewChannel(this::declare);
+      return this;
+    } catch (IOException e) {
+      if (arguments.containsKey(DELIVERY_LIMIT)
+          || !DELIVERY_LIMIT.equals(BrokerErrors.inequivalentArgument(e))) {
+        throw e;
+      }
+      QueueDeclaration unlimited = withoutDeliveryLimit(connection);
+      try {
+        connection.onNewChannel(unlimited::declare);
+      } catch (IOException second) {
+        throw DELIVERY_LIMIT.equals(BrokerErrors.inequivalentArgument(second)) ? e : second;
+      }
+      return unlimited;
+    }
+  }
+
+  /** Creates the queue without a delivery limit, unless it exists, even on a stopped node. */
+  void createIfMissing(AmqpConnection connection) throws IOException {
+    try {
+      if (!Declarations.exists(connection, name)) {
+        connection.onNewChannel(withoutDeliveryLimit(connection)::declare);
+      }
+    } catch (IOException e) {
+      if (!BrokerErrors.isQueueUnavailable(e) && BrokerErrors.inequivalentArgument(e) == null) {
+        throw e;
+      }
+    }
+  }
+
+  /**
+   * Returns the declaration of a quorum queue without a delivery limit. RabbitMQ 4 has a default
+   * limit, and would drop a message after 21 deliveries. The argument -1 switches the limit off.
+   * RabbitMQ 3 has no default limit, and would drop messages because of this argument.
+   */
+  private QueueDeclaration withoutDeliveryLimit(AmqpConnection connection) {
+    return connection.majorVersion() >= 4 ? withArgument(DELIVERY_LIMIT, -1) : this;
+  }
+
+  @Override
+  public String toString() {
+    return "queue '" + name + "'";
+  }
+}

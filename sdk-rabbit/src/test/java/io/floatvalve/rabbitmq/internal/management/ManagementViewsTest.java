@@ -1,0 +1,104 @@
+package io.floatvalve.rabbitmq.internal.management;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import io.floatvalve.internal.health.BrokerStatistics;
+import io.floatvalve.internal.health.BrokerStatisticsReader;
+import io.floatvalve.internal.spi.Address;
+import io.floatvalve.rabbitmq.internal.connection.Credentials;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIf;
+
+class ManagementViewsTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final String QUEUE = "a queue/with a slash";
+
+  static boolean cannotStartNode() {
+    return RabbitNode.whyCannotStart().isPresent();
+  }
+
+  @Test
+  @NeedsRabbit
+  @DisabledIf("cannotStartNode")
+  @Tag("slow")
+  void queueStatistics_areRead_andErrorsContainNoPassword() throws Exception {
+    try (RabbitNode node = RabbitNode.startManaged()) {
+      ConnectionFactory factory = new ConnectionFactory();
+      factory.setUri(node.uri());
+      try (Connection connection = factory.newConnection();
+          Channel channel = connection.createChannel()) {
+        channel.queueDeclare(QUEUE, true, false, false, Map.of("x-single-active-consumer", true));
+        channel.basicQos(3);
+        channel.basicConsume(QUEUE, false, "mine-1", (tag, m) -> {}, tag -> {});
+        channel.basicConsume(QUEUE, false, "mine-2", (tag, m) -> {}, tag -> {});
+        for (int i = 0; i < 10; i++) {
+          channel.basicPublish("", QUEUE, null, new byte[10]);
+        }
+        Management management =
+            Management.at(node.managementUrl()).withInterval(Duration.ofMillis(200));
+        BrokerStatisticsReader reader = management.statisticsReader();
+        List<Address> addresses = List.of(Address.queue(QUEUE));
+
+        BrokerStatistics view =
+            await()
+                .atMost(TIMEOUT)
+                .until(
+                    () -> reader.of(addresses, null, "mine-"),
+                    v ->
+                        v.isPresent()
+                            && v.get().undelivered().equals(java.util.OptionalLong.of(7))
+                            && !v.get().consumers().isEmpty())
+                .orElseThrow();
+        assertThat(view.backlog()).hasValue(10);
+        assertThat(view.unacked()).hasValue(3);
+        assertThat(view.storedBytes()).hasValue(100);
+        assertThat(view.spread()).isEqualTo(BrokerStatistics.Spread.ONE);
+        assertThat(view.alarm()).isEmpty();
+        assertThat(view.consumers())
+            .singleElement()
+            .satisfies(
+                member -> {
+                  assertThat(member.name()).startsWith("mine-");
+                  assertThat(member.own()).isTrue();
+                });
+        BrokerStatisticsReader refused =
+            management.withCredentials(() -> new Credentials("guest", "s3cret")).statisticsReader();
+        await()
+            .atMost(TIMEOUT)
+            .until(
+                () -> {
+                  BrokerStatistics none = refused.of(addresses, null, "").orElseThrow();
+                  assertThat(none.isEmpty()).isTrue();
+                  assertThat(none.source()).doesNotContain("s3cret");
+                  return none.source().contains("status 401");
+                });
+      }
+    }
+  }
+
+  @Test
+  void exceptionForInvalidAddress_containsNoPassword() {
+    assertThatThrownBy(() -> Management.at("http://u:s3cret@h:1"))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageNotContaining("s3cret");
+    assertThat(Management.at("http://h:1").withCredentials(() -> new Credentials("u", "s3cret")))
+        .asString()
+        .doesNotContain("s3cret");
+    assertThat(
+            Management.at("http://127.0.0.1:1")
+                .statisticsReader()
+                .of(List.of(Address.topic("t")), "g", ""))
+        .isEmpty();
+  }
+}

@@ -1,0 +1,53 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class PrefetchDemandTest {
+  private final PrefetchDemand demand = new PrefetchDemand(16, 1_000, 32 << 20);
+
+  @Test
+  void unknownMessageSize_countsAsOneMebibyte() {
+    demand.setWaiting(1_000, 0, 0);
+
+    assertThat(demand.first(false)).isEqualTo(64);
+  }
+
+  @Test
+  void hugeMessages_lowerThePrefetchToOne() {
+    demand.setWaiting(1_000, 0, 0);
+    demand.updateMessageSize(100 << 20);
+
+    assertThat(demand.next(64, 0)).isEqualTo(1);
+    assertThat(demand.nextGenerous(64, 0)).isEqualTo(1);
+  }
+
+  @Test
+  void blockedMessages_countAgainstTheTotal_untilTheyHaveDrained() {
+    demand.updateMessageSize(100);
+    demand.setWaiting(920, 300, 30_000); // 1,000 with handlers and acknowledgements
+
+    assertThat(demand.next(200, 100)).isEqualTo(700);
+    assertThat(demand.next(700, 250)).isZero();
+    assertThat(demand.next(700, 0)).isEqualTo(1_000);
+    assertThat(demand.next(1_000, 0)).isZero();
+  }
+
+  @Test
+  void smallBlockedMessages_leaveRoomForLargeOnes() {
+    demand.updateMessageSize(1 << 20);
+    demand.setWaiting(3_000, 1_000, 1 << 20);
+
+    assertThat(demand.next(600, 400)).isEqualTo(63);
+  }
+
+  @Test
+  void prefetch_isLoweredOnlyWhileReplacedConsumersHaveFewMessages() {
+    demand.updateMessageSize(100);
+    demand.setWaiting(920, 0, 0);
+
+    assertThat(demand.next(1_500, 501)).isZero();
+    assertThat(demand.next(1_500, 500)).isEqualTo(1_000);
+  }
+}
