@@ -12,6 +12,8 @@ import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import io.floatvalve.testkit.Rooms;
+import java.io.IOException;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -45,11 +47,29 @@ class ArchitectureTest {
   }
 
   @Test
+  void eachRoom_isSmallAndUsesOnlyRoomsBelowIt() throws IOException {
+    Rooms.check(
+        "io.floatvalve.rabbitmq",
+        "request",
+        "consume",
+        "retry",
+        "subscription",
+        "deadletter",
+        "publish",
+        "topology",
+        "management",
+        "message",
+        "connection");
+  }
+
+  @Test
   void onlyClassesOfTheApi_arePublic() {
     ArchRule rule =
         classes()
             .that()
             .areTopLevelClasses()
+            .and()
+            .resideInAPackage("io.floatvalve.rabbitmq")
             .and(describe("are public", c -> c.getModifiers().contains(JavaModifier.PUBLIC)))
             .should()
             .haveNameMatching(
