@@ -16,7 +16,7 @@ public final class RetryMessage extends ReceivedMessage {
   /** The estimated memory that a message takes in addition to its body and headers. */
   private static final int OBJECT_BYTES = 1_000;
 
-  /** The time of the next attempt, measured with {@code ConnectionTimer#now}. */
+  /** The time of the next attempt, by the timer of the connection. */
   final long retryNanos;
 
   final long receivedNanos;
