@@ -212,17 +212,18 @@ class ConsumerIncidentsTest {
       slow.publish(queue, 0, 3);
       Set<Integer> done = ConcurrentHashMap.newKeySet();
       CountDownLatch first = new CountDownLatch(1);
+      var builder = slow.messaging.consumer(queue).ordered();
+      if (node.timesOutInQueues()) {
+        builder.prefetch(10); // on a quiet quorum queue, a change of it leaves two consumer tags
+      }
       try (MessageConsumer consumer =
-          slow.messaging
-              .consumer(queue)
-              .ordered()
-              .start(
-                  delivery -> {
-                    if (number(delivery) == 0 && !delivery.redelivered()) {
-                      first.await();
-                    }
-                    done.add(number(delivery));
-                  })) {
+          builder.start(
+              delivery -> {
+                if (number(delivery) == 0 && !delivery.redelivered()) {
+                  first.await();
+                }
+                done.add(number(delivery));
+              })) {
         await()
             .atMost(TIMEOUT)
             .until(
