@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>At most two consumers are subscribed: {@code current}, and the one that it replaces.
  *   <li>One thread at a time sends commands to the broker, without the lock. {@code
  *       waitingForBroker} is true while it runs, and no other step begins.
- *   <li>Acknowledgements are suspended only while that thread runs. It resumes them, or the channel
- *       is closed.
- *   <li>A consumer of a quorum queue is cancelled only when its prefetch is used up, unless {@code
- *       cancelEarly} is set or it has only waited in line.
+ *   <li>A change suspends acknowledgements only while that thread runs. It resumes them, or the
+ *       channel is closed.
+ *   <li>A change cancels a consumer of a quorum queue only when its prefetch is used up, unless
+ *       {@code cancelEarly} is set or it has only waited in line.
  *   <li>A cancelled consumer stays in {@code draining} until its messages are settled.
  * </ol>
  */

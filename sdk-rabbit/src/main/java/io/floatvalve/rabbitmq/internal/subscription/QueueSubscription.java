@@ -31,6 +31,13 @@ import org.jspecify.annotations.Nullable;
 public final class QueueSubscription
     implements PrefetchSwitcher.Subscription, AckSender.Subscription {
   /*
+   * `lock` guards the received messages and their acknowledgements. No thread holds it while it
+   * calls RabbitMQ's client or the engine. The client's reader thread adds messages, the engine
+   * polls them, and any thread acknowledges them. The timer of the connection writes the
+   * acknowledgements to the socket, without the lock.
+   */
+
+  /*
    * If a server sends several times as many unacknowledged messages as the prefetch allows, this
    * class closes the connection, to protect the memory.
    */
