@@ -193,8 +193,8 @@ class TlsTest {
     BrokerException e =
         refusal(at(node.tlsPort(), TRUSTED_AUTHORITY.context(UNKNOWN_AUTHORITY.issue("client"))));
 
-    assertThat(e.kind()).isEqualTo(Kind.INVALID);
     assertThat(e).hasMessageContaining("client certificate");
+    assertThat(e.kind()).isEqualTo(Kind.INVALID);
   }
 
   @Test
