@@ -1,6 +1,7 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
@@ -11,6 +12,8 @@ import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
@@ -117,6 +120,50 @@ class RetryTimeoutTest {
       proxy.cut(FaultProxy.Cut.RESET);
 
       awaitDifferentMessages(consumer, 5);
+    }
+  }
+
+  @Test
+  void timedOutRetries_thatDoNotFitAtClose_areReported() throws Exception {
+    setTimeout(1_000, 200);
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    PrintStream original = System.err;
+    try (ConsumerFixture fixture = new ConsumerFixture(node)) {
+      String retries = ConsumerFixture.newName("retries");
+      fixture.declare(retries + ".dropped", "classic", Map.of());
+      fixture.declare(
+          retries,
+          "classic",
+          Map.of(
+              "x-max-length",
+              10,
+              "x-overflow",
+              "reject-publish",
+              "x-message-ttl",
+              900,
+              "x-dead-letter-exchange",
+              "",
+              "x-dead-letter-routing-key",
+              retries + ".dropped"));
+      PullConsumer<byte[]> consumer =
+          fixture.messaging.consumer(fixture.queue("classic")).retryQueue(retries).pull();
+      await().atMost(TIMEOUT).until(() -> fixture.consumers(retries) == 1);
+      for (int i = 0; i < 30; i++) {
+        if (i % 10 == 0) {
+          fixture.publish(retries, i, i + 10);
+        }
+        ConsumerFixture.next(consumer);
+      }
+      awaitTimeout(fixture, retries, 30);
+
+      System.setErr(new PrintStream(log, true, UTF_8));
+      consumer.close();
+
+      assertThat(log.toString(UTF_8).contains("Queue '" + retries + "' may have lost"))
+          .as(log.toString(UTF_8))
+          .isEqualTo(!node.timesOutInQueues());
+    } finally {
+      System.setErr(original);
     }
   }
 

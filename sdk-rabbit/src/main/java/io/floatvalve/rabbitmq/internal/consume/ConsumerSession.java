@@ -153,6 +153,7 @@ public final class ConsumerSession implements ReceiveSession {
     RetrySubscription last = retries;
     if (last != null) {
       last.close(System.nanoTime() + timeout.toNanos());
+      last.warnOfUnsavedRetries();
     }
   }
 

@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The retries of one consumer. Keeps each message of the retry queue unacknowledged until its next
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * RetryMover}. Thread-safe; deadlines are values of {@link System#nanoTime}.
  */
 public final class RetrySubscription implements ConnectionTimer.Task {
+  private static final Logger LOG = LoggerFactory.getLogger(RetrySubscription.class);
   private static final long SECOND = 1_000_000_000L;
   private static final long CLOSE_NANOS = 30 * SECOND;
   private static final long FINDING_NANOS = 10 * SECOND;
@@ -135,6 +138,22 @@ public final class RetrySubscription implements ConnectionTimer.Task {
     }
     synchronized (buffer) {
       consumer.continueAfter(remains);
+    }
+  }
+
+  /** Must be called after {@link #close} if no other subscription continues. */
+  public void warnOfUnsavedRetries() {
+    int unsaved;
+    synchronized (buffer) {
+      unsaved = consumer.removeRemains().timedOut().size();
+    }
+    if (unsaved > 0) {
+      LOG.warn(
+          "Queue '{}' may have lost {} retries. The broker requeued them at its consumer timeout,"
+              + " and they could not be stored again at close(). Keep TTLs and limits off this"
+              + " queue, and consumer_timeout above 10 minutes",
+          queue(),
+          unsaved);
     }
   }
 
