@@ -61,6 +61,21 @@ record RabbitDrop(int number, String queue, String reason, long nanos) {
         && !followsOurCopy(seen);
   }
 
+  /**
+   * Returns whether a policy deleted this retry at a consumer timeout, and the full retry queue
+   * then refused its copy during {@code close()}. The manual names this limit.
+   *
+   * @param refusedNanos when the newest copy was sent that the broker nacked, or null
+   */
+  boolean precedesRefusalAtClose(
+      Evidence seen, @Nullable Long refusedNanos, Interruptions interruptions) {
+    return queue.equals(RETRY)
+        && last(seen.ends()) == End.CONSUMER_TIMEOUT
+        && refusedNanos != null
+        && refusedNanos > nanos
+        && interruptions.count(refusedNanos, refusedNanos, RESTART) > 0;
+  }
+
   /** A plain client adds nothing to its source. A copy there can be dropped, or push others out. */
   boolean followsOurCopy(Evidence seen) {
     return queue.equals(SOURCE) && seen.firstCopyNanos() < nanos;

@@ -222,6 +222,7 @@ final class RabbitEpisode {
     RabbitDeliveries deliveries = new RabbitDeliveries(tap.events(), interruptions);
     Map<Integer, String> causes = new HashMap<>();
     Map<Integer, Long> retries = RabbitCopies.storedIn(RETRY, tap.events());
+    Map<Integer, Long> refused = RabbitCopies.refusedBy(RETRY, tap.events());
     long firstCopy = RabbitCopies.firstSentTo(SOURCE, tap.events());
     // A message is lost with its last copy, so only the deliveries and the drop of that one count.
     Map<Integer, RabbitDrop> lastDrops = new HashMap<>();
@@ -238,6 +239,8 @@ final class RabbitEpisode {
         ledger.excuse(drop.number(), what + " " + excuse);
       } else if (drop.followsSubscribingAgain(seen, setup)) {
         ledger.knownLimit(drop.number(), "subscribing again after a consumer timeout");
+      } else if (drop.precedesRefusalAtClose(seen, refused.get(drop.number()), interruptions)) {
+        ledger.knownLimit(drop.number(), "timed-out retry that did not fit at close()");
       } else {
         String copy = drop.followsOurCopy(seen) ? "a copy to that queue and " : "";
         causes.put(drop.number(), what + " after " + copy + "the deliveries " + ends);

@@ -98,6 +98,23 @@ final class RabbitDropTest {
         .isFalse();
   }
 
+  @Test
+  void timedOutRetry_isAKnownLimitOnlyIfRefusedAtClose() {
+    interruptions.add(RESTART, NOW - 5, NOW + 5);
+    assertThat(isRefusedAtClose(RETRY, CONSUMER_TIMEOUT, NOW + 1)).isTrue();
+    assertThat(isRefusedAtClose(RETRY, CONSUMER_TIMEOUT, null)).isFalse();
+    assertThat(isRefusedAtClose(RETRY, CONSUMER_TIMEOUT, NOW - 1)).isFalse();
+    assertThat(isRefusedAtClose(RETRY, CONSUMER_TIMEOUT, NOW + 6)).isFalse();
+    assertThat(isRefusedAtClose(RETRY, REQUEUED, NOW + 1)).isFalse();
+    assertThat(isRefusedAtClose(SOURCE, CONSUMER_TIMEOUT, NOW + 1)).isFalse();
+  }
+
+  private boolean isRefusedAtClose(String queue, End end, @Nullable Long refusedNanos) {
+    return new RabbitDrop(0, queue, "expired", NOW)
+        .precedesRefusalAtClose(
+            new Evidence(List.of(end), NO_COPY, false), refusedNanos, interruptions);
+  }
+
   private @Nullable String excuse(String queue, String reason, End... ends) {
     return excuse(queue, reason, new Evidence(List.of(ends), NO_COPY, false));
   }
