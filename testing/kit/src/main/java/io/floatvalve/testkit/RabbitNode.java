@@ -606,7 +606,8 @@ public final class RabbitNode implements AutoCloseable {
       if (node.serverEndedWithin(100)) {
         throw new IllegalStateException("RabbitMQ ended while starting: " + node.output());
       }
-      if (listens()) {
+      boolean tls = node.configuration.stream().anyMatch(line -> line.startsWith(TLS_PORT));
+      if (listens(port()) && (!tls || listens(tlsPort()))) { // the TLS port opens later
         try {
           version = readVersion(Duration.ofSeconds(10));
           node.findBrokerProcess();
@@ -621,9 +622,9 @@ public final class RabbitNode implements AutoCloseable {
     }
   }
 
-  private boolean listens() {
+  private boolean listens(int port) {
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(host(), port()), 1_000);
+      socket.connect(new InetSocketAddress(host(), port), 1_000);
       return true;
     } catch (IOException e) {
       return false;
