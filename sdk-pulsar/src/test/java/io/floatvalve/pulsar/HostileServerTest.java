@@ -105,10 +105,11 @@ final class HostileServerTest {
 
   @Test
   void serverThatSendsRandomBytes_isReportedAsUnreachable() throws Exception {
-    Random random = new Random(1);
     BrokerException e =
         failure(
             connection -> {
+              // Each connection gets the same bytes, because some others begin like TLS.
+              Random random = new Random(1);
               byte[] bytes = new byte[8_192];
               while (true) {
                 random.nextBytes(bytes);
