@@ -3,6 +3,7 @@ package io.floatvalve.benchmarks;
 import static picocli.CommandLine.ScopeType.INHERIT;
 
 import io.floatvalve.Messaging;
+import io.floatvalve.benchmarks.fleet.FleetCommand;
 import io.floatvalve.benchmarks.flow.FlowCommand;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
@@ -21,7 +22,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "testing/benchmarks/run",
     description = "Compares Floatvalve with other libraries on private brokers.",
-    subcommands = {RabbitCases.class, FlowCommand.class},
+    subcommands = {RabbitCases.class, FlowCommand.class, FleetCommand.class},
     mixinStandardHelpOptions = true,
     showDefaultValues = true)
 final class Main {

@@ -1,0 +1,136 @@
+package io.floatvalve.benchmarks.fleet;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The messages of a case, the work that they cause, and what happens to the instances. */
+final class FleetCase {
+  static final int INSTANCES = 4;
+  static final int HANDLERS = 4;
+  static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+  static final Duration BATCH_WAIT = Duration.ofMillis(200);
+
+  /** Says how long a call of a handler takes. */
+  interface Work {
+    int millis(int message, int instance, double second);
+  }
+
+  enum Action {
+    JOIN,
+    RESTART,
+    PAUSE,
+    RESUME,
+    CUT_OFF,
+    RECONNECT,
+    SIGSTOP,
+    SIGCONT,
+    SIGKILL
+  }
+
+  record Step(int second, Action action, int instance) {}
+
+  /** What may run at the same time without taking the processor from the case. */
+  enum Company {
+    OTHER_CASES,
+    OTHER_SETTINGS,
+    NONE
+  }
+
+  final String name;
+  final String description;
+  final List<Step> steps = new ArrayList<>();
+  int messages;
+
+  /** Messages per second, or 0 if all messages wait in the queue at the start. */
+  int rate;
+
+  /** How many messages come before the first one that is measured. */
+  int unmeasured;
+
+  int batch = 1;
+  boolean failsOnce;
+  Duration roundTrip = Duration.ZERO;
+  Work work = (message, instance, second) -> 20;
+  int limitSeconds = 35;
+  Company company = Company.OTHER_CASES;
+
+  FleetCase(String name, String description) {
+    this.name = name;
+    this.description = description;
+  }
+
+  FleetCase backlog(int count) {
+    messages = count;
+    return this;
+  }
+
+  FleetCase steady(int perSecond, int seconds) {
+    rate = perSecond;
+    messages = perSecond * seconds;
+    return this;
+  }
+
+  FleetCase measuredFrom(int message) {
+    unmeasured = message;
+    return this;
+  }
+
+  FleetCase work(Work millis) {
+    work = millis;
+    return this;
+  }
+
+  FleetCase millis(int millis) {
+    return work((message, instance, second) -> millis);
+  }
+
+  FleetCase inBatchesOf(int size) {
+    batch = size;
+    return this;
+  }
+
+  FleetCase failingOnce() {
+    failsOnce = true;
+    return this;
+  }
+
+  FleetCase roundTripMillis(int millis) {
+    roundTrip = Duration.ofMillis(millis);
+    return this;
+  }
+
+  FleetCase at(int second, Action action, int... instances) {
+    for (int each : instances) {
+      steps.add(new Step(second, action, each));
+    }
+    return this;
+  }
+
+  FleetCase cutOffAfter(int seconds) {
+    limitSeconds = seconds;
+    return this;
+  }
+
+  FleetCase beside(Company others) {
+    company = others;
+    return this;
+  }
+
+  /** A backlog is judged by the time until it is done, and a steady load by its p99. */
+  boolean isBacklog() {
+    return rate == 0;
+  }
+
+  double plannedSecond(int message) {
+    return isBacklog() ? 0 : (double) message / rate;
+  }
+
+  boolean has(Action action, int instance) {
+    return steps.stream().anyMatch(each -> each.action == action && each.instance == instance);
+  }
+
+  boolean needsProcesses() {
+    return steps.stream().anyMatch(each -> each.action.name().startsWith("SIG"));
+  }
+}

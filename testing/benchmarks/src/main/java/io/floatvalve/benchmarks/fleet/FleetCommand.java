@@ -1,0 +1,139 @@
+package io.floatvalve.benchmarks.fleet;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command that selects cases of a fleet and measures them. */
+@Command(
+    name = "fleet",
+    description = "Measures four instances on one queue, while one is slow, paused or gone.",
+    mixinStandardHelpOptions = true)
+public final class FleetCommand implements Callable<Integer> {
+  private static final int MAX_PARALLEL = 20;
+
+  @Parameters(paramLabel = "CASE", description = "The cases to measure. Default: all.")
+  private List<String> names = new ArrayList<>();
+
+  @Option(
+      names = "--broker",
+      split = ",",
+      defaultValue = "rabbit,pulsar",
+      description = "The brokers: ${COMPLETION-CANDIDATES}.")
+  private List<Broker.Kind> kinds = new ArrayList<>();
+
+  @Option(
+      names = "--settings",
+      split = ",",
+      defaultValue = "default,again,4,32,250,1000,peer",
+      description = "The columns: ${COMPLETION-CANDIDATES}.")
+  private List<Setting> settings = new ArrayList<>();
+
+  @Option(
+      names = "--parallel",
+      paramLabel = "N",
+      description = "Runs N light cases at once (default: 2). Raise it only with few settings.")
+  private int parallel = 2;
+
+  @Option(names = "--list", description = "Prints the cases.")
+  private boolean list;
+
+  @CommandLine.Spec
+  private CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+  private final List<Row> rows = new CopyOnWriteArrayList<>();
+  private volatile boolean failed;
+
+  @Override
+  public Integer call() {
+    if (list) {
+      System.out.print(FleetTables.descriptions());
+      return 0;
+    }
+    settings = List.copyOf(EnumSet.copyOf(settings));
+    checkOptions();
+    measure(names.isEmpty() ? FleetCases.ALL : names.stream().map(this::caseNamed).toList());
+    if (!rows.isEmpty()) {
+      System.out.print(new FleetTables(rows, settings).summary());
+    }
+    return failed ? 1 : 0;
+  }
+
+  private void checkOptions() {
+    if (parallel < 1 || parallel > MAX_PARALLEL) {
+      throw refusal("--parallel must be between 1 and " + MAX_PARALLEL);
+    }
+    for (String inherited : List.of("--messages", "--rounds", "--bulk-millis")) {
+      if (spec.commandLine().getParseResult().hasMatchedOption(inherited)) {
+        throw refusal(inherited + " does not apply to fleet. To repeat a case, name it again.");
+      }
+    }
+  }
+
+  private FleetCase caseNamed(String name) {
+    return FleetCases.named(name)
+        .orElseThrow(() -> refusal("There is no case '" + name + "'. See --list."));
+  }
+
+  private CommandLine.ParameterException refusal(String message) {
+    return new CommandLine.ParameterException(spec.commandLine(), message);
+  }
+
+  private void measure(List<FleetCase> cases) {
+    List<Broker> brokers = new CopyOnWriteArrayList<>();
+    try {
+      Threads.forEach(EnumSet.copyOf(kinds), kind -> start(kind, brokers));
+      Queue<Trial> light = new ConcurrentLinkedQueue<>();
+      Queue<Trial> heavy = new ConcurrentLinkedQueue<>();
+      for (FleetCase each : cases) {
+        Queue<Trial> trials = each.company == FleetCase.Company.OTHER_CASES ? light : heavy;
+        brokers.forEach(broker -> trials.add(new Trial(each, broker)));
+      }
+      Threads.forEach(Collections.nCopies(parallel, light), this::runAll);
+      runAll(heavy);
+    } finally {
+      Threads.forEach(brokers, Broker::close);
+    }
+  }
+
+  private void start(Broker.Kind kind, List<Broker> started) throws Exception {
+    int proxies = Math.max(FleetCase.INSTANCES, parallel * settings.size());
+    Broker broker = kind == Broker.Kind.RABBIT ? new RabbitBroker() : new PulsarBroker(proxies);
+    started.add(broker);
+    if (new Trial(FleetCases.WARM_UP, broker).run(settings).lostMessages()) {
+      throw new IllegalStateException("The warm-up has lost messages on " + kind.title);
+    }
+  }
+
+  /** Continues after a failure, so that the other results of a long run are not lost. */
+  private void runAll(Queue<Trial> trials) {
+    for (Trial trial = trials.poll(); trial != null; trial = trials.poll()) {
+      String name = trial.plan().name + " on " + trial.broker().kind().title;
+      try {
+        Row row = trial.run(settings);
+        rows.add(row);
+        System.out.println(FleetTables.details(row, settings));
+        if (row.lostMessages()) {
+          fail(name + " has lost messages");
+        }
+      } catch (Exception e) {
+        fail(name + " could not be measured");
+        e.printStackTrace(System.err);
+      }
+    }
+  }
+
+  private void fail(String reason) {
+    failed = true;
+    System.err.println("FAILED: " + reason);
+  }
+}

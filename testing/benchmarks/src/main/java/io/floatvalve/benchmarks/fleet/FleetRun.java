@@ -1,0 +1,135 @@
+package io.floatvalve.benchmarks.fleet;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a case once with one setting, on a queue of its own. */
+final class FleetRun implements Closeable {
+  private static final AtomicInteger QUEUES = new AtomicInteger();
+  private static final int CHECK_MILLIS = 50;
+  private static final int SILENCE_SECONDS = 30;
+
+  final Setting setting;
+  final String queueName = "fleet-" + QUEUES.incrementAndGet();
+
+  private final FleetCase plan;
+  private final Broker broker;
+  private final Tally tally;
+  private final RunClock clock = new RunClock();
+  private final List<Member> members = new ArrayList<>();
+  private Broker.@Nullable Queue queue;
+
+  FleetRun(FleetCase plan, Setting setting, Broker broker) {
+    this.plan = plan;
+    this.setting = setting;
+    this.broker = broker;
+    this.tally = new Tally(plan);
+  }
+
+  /**
+   * Creates the queue and the clients. Then publishes the backlog, or starts the idle consumers.
+   */
+  void prepare() throws Exception {
+    queue = broker.createQueue(queueName);
+    for (int i = 0; i < FleetCase.INSTANCES && !plan.needsProcesses(); i++) {
+      int instance = i;
+      members.add(new Member(plan, i, setting, broker, queueName, all -> handle(instance, all)));
+    }
+    if (plan.isBacklog()) {
+      publish();
+    } else {
+      Threads.forEach(members, Member::startUnlessItJoins);
+    }
+  }
+
+  /** The time of a backlog begins with the first call for a measured message. */
+  Result measure() throws Exception {
+    if (plan.isBacklog()) {
+      Threads.forEach(members, Member::startUnlessItJoins);
+      clock.awaitStart();
+    } else {
+      clock.start();
+    }
+    CompletableFuture<Void> steps =
+        Threads.start(() -> Threads.forEach(members, each -> each.play(clock)));
+    if (!plan.isBacklog()) {
+      publish();
+    }
+    while (tally.missing() > 0 && clock.now() < plan.limitSeconds) {
+      Thread.sleep(CHECK_MILLIS);
+    }
+    Result result = tally.result(clock.now());
+    clock.stop();
+    steps.join();
+    return result;
+  }
+
+  private void publish() throws Exception {
+    Broker.Queue target = Objects.requireNonNull(queue);
+    for (int message = 0; message < plan.messages; message++) {
+      clock.sleepUntil(plan.plannedSecond(message));
+      target.publish(Tally.payload(message));
+    }
+    target.awaitConfirms();
+  }
+
+  private void handle(int instance, List<byte[]> payloads) {
+    int first = Tally.messageOf(payloads.get(0));
+    if (first >= plan.unmeasured) {
+      clock.start();
+    }
+    if (plan.failsOnce && tally.attempt(first)) {
+      throw new IllegalStateException("The first attempt fails");
+    }
+    clock.sleep(plan.work.millis(first, instance, clock.now()) / 1e3);
+    payloads.forEach(each -> handled(Tally.messageOf(each)));
+  }
+
+  void handled(int message) {
+    tally.handled(message, clock.now());
+  }
+
+  /** Ends the instances, reads what they left, and returns how many messages are lost. */
+  int countMissing() throws Exception {
+    closeMembers();
+    if (tally.missing() > 0) {
+      try (Instance reader = Instance.connect(Setting.PREFETCH_1000, broker.address())) {
+        reader.start(queueName, 1, all -> handled(Tally.messageOf(all.get(0))));
+        awaitTheRest();
+      }
+    }
+    return tally.missing();
+  }
+
+  private void awaitTheRest() throws InterruptedException {
+    double lastProgress = clock.now();
+    while (tally.missing() > 0 && clock.now() - lastProgress < SILENCE_SECONDS) {
+      int before = tally.missing();
+      Thread.sleep(CHECK_MILLIS);
+      if (tally.missing() < before) {
+        lastProgress = clock.now();
+      }
+    }
+  }
+
+  private void closeMembers() {
+    List<Member> open = List.copyOf(members);
+    members.clear();
+    Threads.forEach(open, Member::close);
+  }
+
+  @Override
+  public void close() throws IOException {
+    clock.stop();
+    closeMembers();
+    if (queue != null) {
+      queue.close();
+    }
+  }
+}

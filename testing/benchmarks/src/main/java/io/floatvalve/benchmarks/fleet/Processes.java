@@ -1,0 +1,116 @@
+package io.floatvalve.benchmarks.fleet;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The instances of a case as four processes. Each process has one instance of every run, so a
+ * signal reaches all settings at the same moment.
+ */
+final class Processes implements AutoCloseable {
+  private static final String READY = "ready";
+  private static final int START_SECONDS = 180;
+
+  private final FleetCase plan;
+  private final List<FleetRun> runs;
+  private final List<Process> processes = new CopyOnWriteArrayList<>();
+
+  /** A stopped process cannot notice that its parent has ended. */
+  private final Thread killAtExit = new Thread(() -> processes.forEach(Process::destroyForcibly));
+
+  Processes(FleetCase plan, List<FleetRun> runs) {
+    this.plan = plan;
+    this.runs = runs;
+    Runtime.getRuntime().addShutdownHook(killAtExit);
+  }
+
+  /** Returns when all instances consume. */
+  void start(Address address) throws Exception {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+    command.add("-Dorg.slf4j.simpleLogger.defaultLogLevel=error");
+    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    command.addAll(List.of(Processes.class.getName(), plan.name, address.url()));
+    runs.forEach(each -> command.add(each.setting.name() + "=" + each.queueName));
+    List<CompletableFuture<?>> starts = new ArrayList<>();
+    for (int i = 0; i < FleetCase.INSTANCES; i++) {
+      Process process =
+          new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+      processes.add(process);
+      CompletableFuture<Boolean> ready = new CompletableFuture<>();
+      starts.add(CompletableFuture.anyOf(ready, Threads.start(() -> read(process, ready))));
+    }
+    for (CompletableFuture<?> each : starts) {
+      if (each.get(START_SECONDS, TimeUnit.SECONDS) == null) {
+        throw new IllegalStateException("A process has ended before it consumed");
+      }
+    }
+  }
+
+  private void read(Process process, CompletableFuture<Boolean> ready) throws IOException {
+    try (BufferedReader lines = process.inputReader(UTF_8)) {
+      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        if (line.equals(READY)) {
+          ready.complete(true);
+        } else {
+          String[] numbers = line.split(" ", 2);
+          runs.get(Integer.parseInt(numbers[0])).handled(Integer.parseInt(numbers[1]));
+        }
+      }
+    }
+  }
+
+  /** Sends the signals of the case, and returns after the last one. */
+  void play() throws IOException, InterruptedException {
+    RunClock clock = new RunClock();
+    clock.start();
+    for (FleetCase.Step step : plan.steps) {
+      clock.sleepUntil(step.second());
+      String signal = step.action().name().substring("SIG".length());
+      String kill = "kill -" + signal + " " + processes.get(step.instance()).pid();
+      if (new ProcessBuilder("sh", "-c", kill).inheritIO().start().waitFor() != 0) {
+        throw new IllegalStateException("'" + kill + "' has failed");
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    processes.forEach(each -> each.destroyForcibly().onExit().join());
+    Runtime.getRuntime().removeShutdownHook(killAtExit);
+  }
+
+  /**
+   * Consumes, and prints the run and the number of each handled message before it is acknowledged.
+   * The arguments are the case, the broker, and {@code SETTING=QUEUE} for each run.
+   */
+  public static void main(String[] args) throws IOException {
+    FleetCase plan = FleetCases.named(args[0]).orElseThrow();
+    RunClock clock = new RunClock();
+    for (int i = 2; i < args.length; i++) {
+      int run = i - 2;
+      String[] parts = args[i].split("=", 2);
+      Instance.connect(Setting.valueOf(parts[0]), new Address(args[1], null))
+          .start(
+              parts[1],
+              1,
+              payloads -> {
+                int message = Tally.messageOf(payloads.get(0));
+                clock.sleep(plan.work.millis(message, 0, 0) / 1e3);
+                System.out.println(run + " " + message);
+              });
+    }
+    System.out.println(READY);
+    System.in.readAllBytes(); // returns when the parent has ended
+    System.exit(0);
+  }
+}

@@ -1,0 +1,52 @@
+package io.floatvalve.benchmarks.fleet;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalDouble;
+import java.util.function.Predicate;
+
+/** The results of one case on one broker. */
+record Row(FleetCase plan, Broker.Kind broker, Map<Setting, Result> results) {
+  private static final double TOLERATED_FACTOR = 1.25;
+
+  /** Differences between shorter times are mostly noise, and would decide the worst cases. */
+  private static final double SHORT_SECONDS = 0.5;
+
+  Result result(Setting setting) {
+    return Objects.requireNonNull(results.get(setting));
+  }
+
+  String figureName() {
+    return plan.isBacklog() ? "done" : "p99";
+  }
+
+  /** Returns the figure that decides this case. */
+  Seconds figure(Setting setting) {
+    return plan.isBacklog() ? result(setting).done() : result(setting).p99();
+  }
+
+  /** Says whether the default takes at most 1.25 times the best fixed prefetch, plus 0.5 s. */
+  String verdict() {
+    OptionalDouble bestFixed = best(each -> each.prefetch > 0);
+    if (bestFixed.isEmpty() || !results.containsKey(Setting.DEFAULT)) {
+      return "–";
+    }
+    Seconds own = figure(Setting.DEFAULT);
+    double goal = TOLERATED_FACTOR * bestFixed.getAsDouble() + SHORT_SECONDS;
+    return !own.atLeast() && own.value() <= goal ? "yes" : "**no**";
+  }
+
+  /** Divides by the best setting, peers included. Times below 0.5 s count as 0.5 s. */
+  double ratioToBest(Setting setting) {
+    double best = best(each -> each != Setting.AGAIN || each == setting).orElseThrow();
+    return Math.max(figure(setting).value(), SHORT_SECONDS) / Math.max(best, SHORT_SECONDS);
+  }
+
+  boolean lostMessages() {
+    return results.values().stream().anyMatch(each -> each.missing() > 0);
+  }
+
+  private OptionalDouble best(Predicate<Setting> among) {
+    return results.keySet().stream().filter(among).mapToDouble(each -> figure(each).value()).min();
+  }
+}
