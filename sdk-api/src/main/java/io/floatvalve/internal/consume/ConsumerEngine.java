@@ -467,7 +467,7 @@ final class ConsumerEngine {
   List<Finding> reportedFindings(long now) {
     List<Finding> all = new ArrayList<>();
     recovery.finding().ifPresent(all::add);
-    failures.finding(now).ifPresent(all::add);
+    all.addAll(failures.findings(now));
     ConsumerChannel channel = channel();
     if (channel != null && !channel.isLost()) {
       channel

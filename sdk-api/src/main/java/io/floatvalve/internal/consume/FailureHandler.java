@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,14 +29,13 @@ import org.jspecify.annotations.Nullable;
  *   <li>For a retry, a copy of the message is published, which the broker delivers after the delay.
  *       So the failed message does not block others. The original is acknowledged when the broker
  *       has confirmed the copy.
- *   <li>If the order must be kept, or if the broker does not support delayed copies, the original
- *       waits in this process and stays unacknowledged.
+ *   <li>If the order must be kept, or if the copy cannot be stored, the original waits in this
+ *       process and stays unacknowledged.
  * </ol>
  */
 final class FailureHandler {
   private static final int LASTING_FAILURE_TRIES = 5;
   private static final long REPORT_EVERY_NANOS = 10_000_000_000L;
-  private static final long REFUSAL_NANOS = 10_000_000_000L;
   private static final long RETRY_NANOS = 1_000_000_000L;
 
   /**
@@ -54,9 +54,6 @@ final class FailureHandler {
     }
   }
 
-  /** Why the last retry was not stored, and until when that is reported. */
-  private record Refusal(String reason, long untilNanos) {}
-
   private final ConsumerEngine engine;
   private final ConsumerSettings settings;
   private final ConsumerTimer timer;
@@ -64,7 +61,8 @@ final class FailureHandler {
   private volatile long nextDueNanos; // of the first element of `waiting`
   private volatile boolean anyWaiting;
   private volatile long reportedNanos = System.nanoTime() - REPORT_EVERY_NANOS;
-  private volatile @Nullable Refusal refusal;
+  private final RecentFailure ofRetries = new RecentFailure();
+  private final RecentFailure ofDeadLetters = new RecentFailure();
 
   FailureHandler(ConsumerEngine engine, ConsumerSettings settings, ConsumerTimer timer) {
     this.engine = engine;
@@ -210,8 +208,10 @@ final class FailureHandler {
       timer.runSoon(
           () -> {
             if (failure == null) {
-              if (!copy.deadLetter() && !anyWaiting) {
-                refusal = null;
+              if (copy.deadLetter()) {
+                ofDeadLetters.clear();
+              } else if (!anyWaiting) {
+                ofRetries.clear();
               }
 
               engine
@@ -230,8 +230,7 @@ final class FailureHandler {
         done(reason);
         return;
       }
-      refusal = new Refusal(reason, System.nanoTime() + copy.delay().toNanos() + REFUSAL_NANOS);
-      timer.runSoon(() -> retryLocally(delivery, copy.delay().toNanos()));
+      timer.runSoon(() -> retryWithoutCopy(delivery, copy, reason));
     }
 
     @Override
@@ -242,17 +241,21 @@ final class FailureHandler {
 
   private void publishCopyLater(InboundDelivery d, CopyDetails copy, int tries, String failure) {
     engine.statistics().countFailedCopy();
-    if (tries >= LASTING_FAILURE_TRIES && engine.isClosing()) {
-      retryLocally(d, 0); // requeues the message, so that close() need not wait for its timeout
+    if (tries >= LASTING_FAILURE_TRIES && (!copy.deadLetter() || engine.isClosing())) {
+      // A closing consumer requeues the message, so that close() need not wait for its timeout.
+      retryWithoutCopy(d, copy, failure);
       return;
+    }
+    if (copy.deadLetter() && !d.channel.isLost()) {
+      ofDeadLetters.record(failure, Duration.ZERO);
     }
     if (tries == LASTING_FAILURE_TRIES && System.nanoTime() - reportedNanos >= REPORT_EVERY_NANOS) {
       reportedNanos = System.nanoTime();
       engine.report(
           Event.Type.STALLED,
           d.describe()
-              + (copy.deadLetter() ? " cannot be moved to the dead letters" : " cannot be retried")
-              + " and stays unacknowledged. Floatvalve keeps trying. Reason: "
+              + " cannot be moved to the dead letters and stays unacknowledged. Floatvalve keeps"
+              + " trying. Reason: "
               + failure,
           null);
     }
@@ -284,8 +287,20 @@ final class FailureHandler {
     }
   }
 
+  private void retryWithoutCopy(InboundDelivery d, CopyDetails copy, String reason) {
+    if (!copy.deadLetter() && !d.channel.isLost()) {
+      ofRetries.record(reason, copy.delay());
+    }
+    long waited = Math.max(0, Duration.between(copy.at(), Instant.now()).toNanos());
+    retryLocally(d, copy.delay().toNanos() - waited);
+  }
+
   private void retryLocally(InboundDelivery d, long delayNanos) {
-    InboundDelivery next = engine.settler().prepareRetry(d, Decision.Kind.RETRY);
+    waitLocally(d, Decision.Kind.RETRY, delayNanos);
+  }
+
+  private void waitLocally(InboundDelivery d, Decision.Kind why, long delayNanos) {
+    InboundDelivery next = engine.settler().prepareRetry(d, why);
     if (next != null) {
       addWaiting(new Waiting(System.nanoTime() + delayNanos, next, null, 1));
     }
@@ -328,6 +343,7 @@ final class FailureHandler {
     assert engine.lock.isHeldByCurrentThread();
     waiting.clear();
     anyWaiting = false;
+    List.of(ofRetries, ofDeadLetters).forEach(RecentFailure::clear);
   }
 
   /** Retries all waiting messages immediately, instead of after their delays. */
@@ -384,15 +400,27 @@ final class FailureHandler {
     }
   }
 
-  Optional<Finding> finding(long now) {
-    Refusal last = refusal;
-    return last == null || now - last.untilNanos > 0
-        ? Optional.empty()
-        : Optional.of(
-            new Finding(
-                "retries-in-process",
-                "failed messages wait in this process, because their copies cannot be stored",
-                List.of(last.reason),
-                "remove the cause. Until then nothing is lost, but a restart forgets their attempts"));
+  List<Finding> findings(long now) {
+    return Stream.of(
+            ofRetries.reason(now).map(FailureHandler::retriesInProcess),
+            ofDeadLetters.reason(now).map(FailureHandler::deadLettersStuck))
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  private static Finding retriesInProcess(String reason) {
+    return new Finding(
+        "retries-in-process",
+        "failed messages wait in this process, because their copies cannot be stored",
+        List.of(reason),
+        "remove the cause. Until then nothing is lost, but a restart forgets their attempts");
+  }
+
+  private static Finding deadLettersStuck(String reason) {
+    return new Finding(
+        "failed-messages-stuck",
+        "failed messages cannot be moved to the dead letters",
+        List.of(reason),
+        "remove the cause. Until then they stay unacknowledged, and Floatvalve keeps trying");
   }
 }

@@ -195,6 +195,10 @@ public record ConsumerSnapshot(
   }
 
   boolean isBackingOff() {
-    return reported.stream().anyMatch(each -> each.code().equals("backing-off"));
+    return isReported("backing-off");
+  }
+
+  boolean isReported(String code) {
+    return reported.stream().anyMatch(each -> each.code().equals(code));
   }
 }

@@ -87,7 +87,7 @@ final class FailureRules {
     boolean failing =
         s.recently(ConsumerStatus::copiesFailed) > 0
             || s.hasLasted(s.since().settled(), LONG_SILENCE);
-    if (!failing || s.status().copying() == 0) {
+    if (!failing || s.status().copying() == 0 || s.isReported("failed-messages-stuck")) {
       return Optional.empty();
     }
     return Optional.of(
@@ -107,6 +107,7 @@ final class FailureRules {
     ConsumerStatus status = s.status();
     if (s.status().state() != State.RUNNING
         || status.allWaitingInEngine() == 0
+        || s.isReported("replies-waiting")
         || status.inHandlers() + status.copying() > 0
         || !s.hasLasted(s.since().settled(), MIN_SILENCE)) {
       return Optional.empty();

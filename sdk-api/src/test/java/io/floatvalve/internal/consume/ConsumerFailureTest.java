@@ -96,6 +96,23 @@ final class ConsumerFailureTest extends ConsumerFixture {
   }
 
   @Test
+  void retry_waitsInTheClient_ifItsCopyKeepsFailing() {
+    broker.copyFailure = "the connection for copies is lost";
+    consumer()
+        .start(
+            delivery -> {
+              if (delivery.attempt() == 1) {
+                throw new IllegalStateException("caused by the test");
+              }
+            });
+
+    broker.publish(1);
+
+    awaitAcked(1);
+    await().atMost(LIMIT).until(() -> messages("acknowledged") == 1);
+  }
+
+  @Test
   void failedMessages_waitInTheClient_ifTheBrokerCannotStoreThem() {
     broker.storesCopies = false;
     Map<Integer, Integer> attempts = new ConcurrentHashMap<>();

@@ -161,6 +161,11 @@ public final class BrokerErrors {
             || closing.text().contains("process is stopped by supervisor"));
   }
 
+  /** The broker's error does not identify a message that is too large, but contains its size. */
+  public static boolean refusesSize(String error, int payloadBytes) {
+    return error.contains("message size " + payloadBytes + " is larger");
+  }
+
   /** Returns the flag or argument in which a declaration differs from what exists, or null. */
   public static @Nullable String inequivalentArgument(Throwable failure) {
     CloseReason closing = closeReason(failure);

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.connection;
 
+import com.rabbitmq.client.AuthenticationFailureException;
 import com.rabbitmq.client.PossibleAuthenticationFailureException;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
@@ -194,7 +195,8 @@ public final class SharedConnection {
             endpoint
                 + ": "
                 + (tls == null ? BrokerErrors.detail(e) : tls)
-                + passwordHint(e, credentials.password()));
+                + passwordHint(e, credentials.password())
+                + (factory == null ? "" : loginHint(e, factory)));
       } finally {
         setSocketOfAttempt(null);
       }
@@ -231,6 +233,13 @@ public final class SharedConnection {
     return failure instanceof PossibleAuthenticationFailureException
             && bytes > Credentials.SAFE_PASSWORD_BYTES
         ? ", or by the length of the password, " + bytes + " bytes"
+        : "";
+  }
+
+  /** The broker does not say which user it has refused. */
+  private static String loginHint(Throwable failure, ClientFactory factory) {
+    return failure instanceof AuthenticationFailureException
+        ? " (user '" + BrokerErrors.printable(String.valueOf(factory.getUsername())) + "')"
         : "";
   }
 

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,7 +40,7 @@ public final class CopySender {
    */
   private static final long MAX_NACKED_NANOS = 1_000_000_000;
 
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration BLOCKED_WRITE_TIMEOUT = Duration.ofMillis(500);
 
   /** Creates a retry queue or dead-letter queue again after somebody has deleted it. */
@@ -115,10 +116,7 @@ public final class CopySender {
       if (closing != null && closing.code() == AMQP.ACCESS_REFUSED) {
         reportRefusal(closing + ". Give the user this permission");
       } else {
-        reportFailure(
-            error instanceof BrokerException
-                ? String.valueOf(error.getMessage())
-                : BrokerErrors.detail(error));
+        reportFailure(describe(error));
       }
     }
 
@@ -163,11 +161,18 @@ public final class CopySender {
 
   private void sendQueuedCopies() {
     for (PendingCopy copy = awaitNextCopy(); copy != null; copy = awaitNextCopy()) {
+      CopyChannel channel;
+      try {
+        channel = openChannel();
+      } catch (IOException | RuntimeException e) {
+        refuseAll(copy, describe(e));
+        continue;
+      }
       try {
         if (copy.returned) {
-          queues.create(connections.get(CONNECT_TIMEOUT), copy.routingKey);
+          queues.create(channel.connection, copy.routingKey);
         }
-        openChannel().send(copy);
+        channel.send(copy);
       } catch (IOException | RuntimeException e) {
         copy.reportError(e);
         if (!copy.returned) {
@@ -175,6 +180,26 @@ public final class CopySender {
         }
       }
     }
+  }
+
+  /** Without a channel, each queued copy would wait for a failed attempt of its own. */
+  private void refuseAll(PendingCopy first, String why) {
+    first.reportRefusal(why);
+    removeQueued().forEach(copy -> copy.reportRefusal(why));
+  }
+
+  private List<PendingCopy> removeQueued() {
+    synchronized (lock) {
+      List<PendingCopy> all = List.copyOf(queue);
+      queue.clear();
+      return all;
+    }
+  }
+
+  private static String describe(Exception error) {
+    return error instanceof BrokerException
+        ? String.valueOf(error.getMessage())
+        : BrokerErrors.detail(error);
   }
 
   /** Returns null after a few seconds without a copy. */
@@ -249,14 +274,11 @@ public final class CopySender {
    * stored some of them. Does not wait.
    */
   public void close() {
-    ArrayDeque<PendingCopy> unsent;
     synchronized (lock) {
       closed = true;
-      unsent = new ArrayDeque<>(queue);
-      queue.clear();
       lock.notifyAll();
     }
-    unsent.forEach(copy -> copy.reportFailure("the consumer was closed"));
+    removeQueued().forEach(copy -> copy.reportFailure("the consumer was closed"));
     closeChannel();
   }
 
@@ -384,13 +406,10 @@ public final class CopySender {
       failUnconfirmedCopies("connection lost");
     }
 
-    /**
-     * Reports copies as too large. The broker's error does not identify the refused message, but
-     * contains its size. So all unconfirmed copies of this size are reported.
-     */
+    /** Reports all unconfirmed copies of the refused size as too large. */
     private void failTooLargeCopies(String text) {
       for (PendingCopy each : unconfirmed.values()) {
-        if (text.contains("message size " + each.body.length + " is larger")) {
+        if (BrokerErrors.refusesSize(text, each.body.length)) {
           each.reportTooLarge(text);
         }
       }

@@ -1,0 +1,27 @@
+package io.floatvalve.internal.consume;
+
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The reason of a failure that may repeat, for a finding that ends by itself. Thread-safe. */
+final class RecentFailure {
+  private static final long KEPT_NANOS = 10_000_000_000L;
+
+  private record Last(String reason, long untilNanos) {}
+
+  private volatile @Nullable Last last;
+
+  /** The reason is kept until some seconds after the next attempt. */
+  void record(String reason, Duration untilNextAttempt) {
+    last = new Last(reason, System.nanoTime() + untilNextAttempt.toNanos() + KEPT_NANOS);
+  }
+
+  void clear() {
+    last = null;
+  }
+
+  Optional<String> reason(long now) {
+    return Optional.ofNullable(last).filter(each -> now - each.untilNanos <= 0).map(Last::reason);
+  }
+}
