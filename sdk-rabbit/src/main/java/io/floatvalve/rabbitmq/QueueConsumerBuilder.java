@@ -12,6 +12,7 @@ import io.floatvalve.rabbitmq.internal.request.ReplyExchanges;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.rabbitmq.internal.subscription.StreamOffset;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.function.Function;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /** The settings of a consumer on RabbitMQ. */
 final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitConsumerBuilder<T>>
     implements RabbitConsumerBuilder<T> {
+  /** The longest that a publisher allows: a blocked connection delivers its replies later. */
+  private static final Duration REPLY_TIMEOUT = Duration.ofDays(1);
+
   private final @Nullable QueueDeclaration declared;
   private final PublisherBuilder<byte[]> replies;
   private final Function<String, Publisher<byte[]>> replyExchanges;
@@ -48,7 +52,11 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
     Objects.requireNonNull(replyCodec, "replyCodec");
     Objects.requireNonNull(handler, "handler");
     return new Replier<>(
-        this, replies.open(), new ReplyExchanges(replyExchanges), replyCodec, handler);
+        this,
+        replies.timeout(REPLY_TIMEOUT).open(),
+        new ReplyExchanges(replyExchanges),
+        replyCodec,
+        handler);
   }
 
   @Override

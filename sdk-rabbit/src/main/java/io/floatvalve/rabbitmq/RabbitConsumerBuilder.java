@@ -68,7 +68,8 @@ public interface RabbitConsumerBuilder<T> extends ConsumerBuilder<T> {
   /**
    * Like {@link #start}, and sends what the handler returns to the queue or {@code
    * exchange/routingKey} in the {@code replyTo} of the request, if it has one. The request is
-   * acknowledged afterwards, even if the reply cannot be encoded or delivered.
+   * acknowledged when the broker has confirmed or returned the reply, or if the reply can never be
+   * sent. Until then, the reply is sent again, but the handler does not run again.
    */
   default <R> MessageConsumer startReplying(Codec<R> replyCodec, ReplyHandler<T, R> handler) {
     throw new UnsupportedOperationException("startReplying");

@@ -8,9 +8,12 @@ import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.event.Printable;
+import io.floatvalve.internal.spi.ReplyingDelivery;
 import io.floatvalve.rabbitmq.internal.request.ReplyExchanges;
+import io.floatvalve.rabbitmq.internal.request.ReplyFailure;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,7 +55,7 @@ final class Replier<T, R> implements MessageConsumer {
       R reply = handler.handle(request);
       String replyTo = request.message().replyTo();
       if (reply != null && replyTo != null && !replyTo.isEmpty()) {
-        send(reply, replyTo, request.message());
+        send(reply, replyTo, request);
       }
     } finally {
       if (running.decrementAndGet() == 0 && closed) {
@@ -62,22 +65,54 @@ final class Replier<T, R> implements MessageConsumer {
   }
 
   /** Never throws, because the handler has done its work and must not run again. */
-  private void send(R reply, String replyTo, Message request) {
-    String id = request.correlationId() == null ? request.messageId() : request.correlationId();
+  private void send(R reply, String replyTo, Delivery<T> request) {
+    Message asked = request.message();
+    String id = asked.correlationId() == null ? asked.messageId() : asked.correlationId();
     try {
       Message message =
           codec.encode(reply).toBuilder().routingKey(replyTo).correlationId(id).build();
-      if (ReplyExchanges.mayNameExchange(replyTo)) {
-        exchanges.send(message, replyTo);
-      } else {
-        replies.publish(message);
+      if (!((ReplyingDelivery) request).reply(new EncodedReply(message, replyTo))) {
+        warn(replyTo, "it was not confirmed, and its request is no longer unacknowledged");
       }
     } catch (Throwable e) {
-      LOG.warn(
-          "{}: the reply to '{}' may be lost, and its request is not handled again: {}",
-          replies,
-          Printable.text(replyTo),
-          Printable.describe(e));
+      warn(replyTo, Printable.describe(e));
+    }
+  }
+
+  private void warn(String replyTo, String reason) {
+    LOG.warn("{}: the reply to '{}' is given up: {}", replies, Printable.text(replyTo), reason);
+  }
+
+  private final class EncodedReply implements ReplyingDelivery.Reply {
+    private final Message message;
+    private final String replyTo;
+
+    EncodedReply(Message message, String replyTo) {
+      this.message = message;
+      this.replyTo = replyTo;
+    }
+
+    @Override
+    public int size() {
+      return message.payload().length;
+    }
+
+    @Override
+    public @Nullable String send() {
+      ReplyFailure failure = publish();
+      if (failure != null && failure.mayPass()) {
+        return "reply to '" + replyTo + "': " + failure.reason();
+      }
+      if (failure != null) {
+        warn(replyTo, Printable.text(failure.reason()));
+      }
+      return null;
+    }
+
+    private @Nullable ReplyFailure publish() {
+      return ReplyExchanges.mayNameExchange(replyTo)
+          ? exchanges.send(message, replyTo)
+          : ReplyFailure.ofPublishing(replies, message);
     }
   }
 

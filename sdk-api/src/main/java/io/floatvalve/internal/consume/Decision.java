@@ -30,6 +30,8 @@ record Decision(Kind kind, @Nullable Duration delay, String reason, @Nullable Th
      * Let the message wait, because the handler's dependency is down. The attempt does not count.
      */
     BACK_OFF,
+    /** Let the message wait, and then send its reply again. The attempt does not count. */
+    REPLY_LATER,
     /** Dead-letter or discard the message, as after its last attempt. */
     GIVE_UP
   }
@@ -60,6 +62,10 @@ record Decision(Kind kind, @Nullable Duration delay, String reason, @Nullable Th
 
   static Decision retry(@Nullable Duration delay) {
     return new Decision(Kind.RETRY, delay, "the handler requested a retry", null);
+  }
+
+  static Decision replyLater(Duration delay, String failure) {
+    return new Decision(Kind.REPLY_LATER, delay, failure, null);
   }
 
   static Decision deadLetter(String reason) {

@@ -226,7 +226,7 @@ final class DeliverySettler implements InboundDelivery.Settler {
           engine
               .backPressure()
               .add(next, !Decision.NOT_TRIED.equals(d.decision), System.nanoTime());
-        } else if (why == Decision.Kind.RETRY) {
+        } else if (why == Decision.Kind.RETRY || why == Decision.Kind.REPLY_LATER) {
           keys.markKeyAsFailing(next, unsettled);
         } else if (keys.putBack(next) != null) {
           unsettled.addReady(next);

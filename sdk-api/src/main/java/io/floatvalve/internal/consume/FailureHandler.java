@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.stream.Stream;
@@ -63,6 +64,7 @@ final class FailureHandler {
   private volatile long reportedNanos = System.nanoTime() - REPORT_EVERY_NANOS;
   private final RecentFailure ofRetries = new RecentFailure();
   private final RecentFailure ofDeadLetters = new RecentFailure();
+  private final RecentFailure ofReplies = new RecentFailure();
 
   FailureHandler(ConsumerEngine engine, ConsumerSettings settings, ConsumerTimer timer) {
     this.engine = engine;
@@ -95,6 +97,7 @@ final class FailureHandler {
         reportFailure(d, decision, "it does not count, and the consumer backs off");
         engine.settler().prepareRetry(d, decision.kind());
       }
+      case REPLY_LATER -> replyLater(d, decision);
       case GIVE_UP -> giveUp(d, decision, "not retried: " + decision.reason());
       case DISCARD -> discard(d, decision, decision.reason());
     }
@@ -120,6 +123,12 @@ final class FailureHandler {
 
   void executeLater(InboundDelivery d, Decision decision) {
     timer.runAfter(() -> execute(d, decision), RETRY_NANOS);
+  }
+
+  private void replyLater(InboundDelivery d, Decision decision) {
+    Duration delay = Objects.requireNonNull(decision.delay());
+    ofReplies.record(decision.reason(), Duration.ZERO);
+    waitLocally(d, decision.kind(), delay.toNanos());
   }
 
   private void retryOrGiveUp(InboundDelivery d, Decision decision) {
@@ -343,7 +352,7 @@ final class FailureHandler {
     assert engine.lock.isHeldByCurrentThread();
     waiting.clear();
     anyWaiting = false;
-    List.of(ofRetries, ofDeadLetters).forEach(RecentFailure::clear);
+    List.of(ofRetries, ofDeadLetters, ofReplies).forEach(RecentFailure::clear);
   }
 
   /** Retries all waiting messages immediately, instead of after their delays. */
@@ -403,7 +412,8 @@ final class FailureHandler {
   List<Finding> findings(long now) {
     return Stream.of(
             ofRetries.reason(now).map(FailureHandler::retriesInProcess),
-            ofDeadLetters.reason(now).map(FailureHandler::deadLettersStuck))
+            ofDeadLetters.reason(now).map(FailureHandler::deadLettersStuck),
+            ofReplies.reason(now).map(FailureHandler::repliesWaiting))
         .flatMap(Optional::stream)
         .toList();
   }
@@ -422,5 +432,13 @@ final class FailureHandler {
         "failed messages cannot be moved to the dead letters",
         List.of(reason),
         "remove the cause. Until then they stay unacknowledged, and Floatvalve keeps trying");
+  }
+
+  private static Finding repliesWaiting(String reason) {
+    return new Finding(
+        "replies-waiting",
+        "requests stay unacknowledged, because the broker has not taken their replies",
+        List.of(reason),
+        "remove the cause, or delete the reply queue if nobody reads it. Floatvalve keeps trying");
   }
 }

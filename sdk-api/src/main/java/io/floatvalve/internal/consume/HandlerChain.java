@@ -57,7 +57,12 @@ final class HandlerChain<T> {
 
   private Dispatcher.Handler single(LastStep<T> last) {
     return messages -> {
-      Delivery<T> delivery = decode(messages.get(0));
+      InboundDelivery received = messages.get(0);
+      if (received.unsentReply != null) {
+        boolean unused = received.reply(received.unsentReply);
+        return Dispatcher.DONE;
+      }
+      Delivery<T> delivery = decode(received);
       return delivery == null ? Dispatcher.DONE : intercept(delivery, () -> last.handle(delivery));
     };
   }

@@ -3,7 +3,9 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.ReplyingDelivery;
 import io.floatvalve.internal.spi.TracedDelivery;
+import io.floatvalve.internal.util.Backoff;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.time.Duration;
@@ -11,11 +13,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /** One attempt to handle a received message. The next attempt is another object. */
 final class InboundDelivery extends UnsettledDeliveries.Entry
-    implements Delivery<Object>, TracedDelivery {
+    implements Delivery<Object>, TracedDelivery, ReplyingDelivery {
   /** Executes what the application decides about a delivery. */
   interface Settler {
     ConsumerSettings settings();
@@ -32,6 +35,9 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
 
   /** Limits the attempt count from a header, to prevent an integer overflow. */
   private static final int MAX_ATTEMPTS = 1_000_000_000;
+
+  private static final long FIRST_REPLY_DELAY_NANOS = 100_000_000L;
+  private static final long MAX_REPLY_DELAY_NANOS = 10_000_000_000L;
 
   private static final VarHandle STATE;
 
@@ -56,6 +62,10 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   @Nullable Object value; // the decoded message; set before the handler is called
 
   private @Nullable String traceId; // set before the handler is called
+
+  // Written by the thread of the handler.
+  @Nullable Reply unsentReply;
+  private int failedReplies;
 
   // Written by KeyOrder, under the engine's lock.
   KeyOrder.@Nullable Key key;
@@ -100,7 +110,10 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     this.settler = last.settler;
     this.channel = last.channel;
     this.received = last.received;
-    this.size = last.size;
+    this.unsentReply = last.unsentReply;
+    this.failedReplies = unsentReply == null ? 0 : last.failedReplies;
+    // From its first failure on, a reply counts against the memory limit.
+    this.size = last.size + (unsentReply != null && failedReplies == 1 ? unsentReply.size() : 0);
     this.receivedNanos = last.receivedNanos;
     this.localAttempts = last.localAttempts + (attemptCounts ? 1 : 0);
     this.wasRefused = last.wasRefused;
@@ -219,6 +232,19 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   boolean decide(Decision decision) {
     Decision ruled = settler.settings().exceptions().apply(decision);
     return tryDecide() && settler.decide(this, ruled);
+  }
+
+  @Override
+  public boolean reply(Reply reply) {
+    String failure = reply.send();
+    if (failure == null) {
+      return true;
+    }
+    double jitter = ThreadLocalRandom.current().nextDouble();
+    long nanos =
+        Backoff.nanos(FIRST_REPLY_DELAY_NANOS, MAX_REPLY_DELAY_NANOS, ++failedReplies, jitter);
+    unsentReply = isUndecided() ? reply : null;
+    return decide(Decision.replyLater(Duration.ofNanos(nanos), failure));
   }
 
   @Override

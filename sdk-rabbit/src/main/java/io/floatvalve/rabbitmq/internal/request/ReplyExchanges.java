@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import io.floatvalve.Message;
 import io.floatvalve.MessagingException;
 import io.floatvalve.Publisher;
+import io.floatvalve.internal.event.Printable;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import java.util.HashMap;
 import java.util.List;
@@ -38,23 +39,24 @@ public final class ReplyExchanges {
     return replyTo.contains("/") && !replyTo.startsWith("amq.rabbitmq.reply-to.");
   }
 
-  /** Tries the exchange, and then a queue, because its name may have a slash. */
-  public void send(Message reply, String replyTo) {
+  /**
+   * Tries the exchange, and then a queue, because its name may have a slash. Returns null if the
+   * reply is confirmed.
+   */
+  public @Nullable ReplyFailure send(Message reply, String replyTo) {
     int slash = replyTo.indexOf('/');
     SharedPublisher exchange = acquire(replyTo.substring(0, slash));
-    try {
-      exchange.publishAndRelease(reply, replyTo.substring(slash + 1));
-    } catch (MessagingException ofExchange) {
-      try {
-        acquire("").publishAndRelease(reply, replyTo);
-      } catch (MessagingException ofQueue) {
-        evict(exchange);
-        throw new MessagingException(
-            "as exchange/routingKey: %s; as a queue: %s"
-                .formatted(ofExchange.getMessage(), ofQueue.getMessage()),
-            null);
-      }
+    ReplyFailure ofExchange = exchange.publishAndRelease(reply, replyTo.substring(slash + 1));
+    ReplyFailure ofQueue =
+        ofExchange == null ? null : acquire("").publishAndRelease(reply, replyTo);
+    if (ofExchange == null || ofQueue == null) {
+      return null;
     }
+    evict(exchange); // the next publisher finds out whether the exchange exists
+    return new ReplyFailure(
+        "as exchange/routingKey: %s; as a queue: %s"
+            .formatted(ofExchange.reason(), ofQueue.reason()),
+        ofExchange.mayPass() || ofQueue.mayPass());
   }
 
   private synchronized SharedPublisher acquire(String exchange) {
@@ -110,9 +112,14 @@ public final class ReplyExchanges {
       this.exchange = exchange;
     }
 
-    void publishAndRelease(Message reply, String routingKey) {
+    @Nullable ReplyFailure publishAndRelease(Message reply, String routingKey) {
       try {
-        open().publish(reply.toBuilder().routingKey(routingKey).build());
+        return ReplyFailure.ofPublishing(open(), reply.toBuilder().routingKey(routingKey).build());
+      } catch (MessagingException e) {
+        // The default exchange always exists, so its refusal concerns the whole connection.
+        return new ReplyFailure(String.valueOf(e.getMessage()), exchange.isEmpty());
+      } catch (RuntimeException e) { // such as a name that AMQP does not allow
+        return new ReplyFailure(Printable.describe(e), false);
       } finally {
         release();
       }

@@ -1,0 +1,194 @@
+package io.floatvalve.rabbitmq;
+
+import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.floatvalve.Codec;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.Readings;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A request is acknowledged only when its reply is safe, and its handler runs once. */
+@NeedsRabbit(ownProcess = true)
+class ReplyFaultsTest extends TopologyFixture {
+  private final String replies = queue + ".out";
+  private final AtomicInteger calls = new AtomicInteger();
+
+  @BeforeEach
+  void declareQueue() {
+    messaging.declare(RabbitQueue.classic(queue));
+  }
+
+  @AfterEach
+  void endAlarm() {
+    node.setMemoryAlarm(false);
+  }
+
+  private MessageConsumer echo(RabbitConsumerBuilder<String> requests) {
+    return requests
+        .maxAttempts(1)
+        .discardFailed()
+        .startReplying(
+            Codec.text(),
+            request -> {
+              calls.incrementAndGet();
+              return request.value();
+            });
+  }
+
+  private RabbitConsumerBuilder<String> requests() {
+    return messaging.consumer(queue, Codec.text()).concurrency(4);
+  }
+
+  private List<String> ask(int count, String replyTo) {
+    List<String> values = IntStream.range(0, count).mapToObj(i -> "r" + i).toList();
+    try (var requests = messaging.publisher(queue, Codec.text()).open()) {
+      values.forEach(each -> requests.publish(each, m -> m.replyTo(replyTo)));
+    }
+    return values;
+  }
+
+  private long acknowledged() {
+    return Readings.count(messaging, "consumer.messages", "acknowledged");
+  }
+
+  /** The broker refuses a second reply until the first one is removed. */
+  private void declareSmallReplyQueue() {
+    messaging.declare(
+        RabbitQueue.classic(replies)
+            .argument("x-max-length", 1)
+            .argument("x-overflow", "reject-publish"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void fullReplyQueue_delaysOnlyItsOwnRequests(boolean throughExchange) {
+    declareSmallReplyQueue();
+    messaging.bind(replies, "amq.direct", replies);
+    List<String> asked = ask(4, throughExchange ? "amq.direct/" + replies : replies);
+    echo(requests().concurrency(1));
+
+    var other = messaging.requester(queue, Codec.text(), Codec.text()).open();
+    assertThat(other.request("other")).isEqualTo("other");
+    await().atMost(TIMEOUT).until(() -> acknowledged() >= 2);
+    assertThat(acknowledged()).isEqualTo(2);
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(messaging.health().findings())
+                    .anyMatch(
+                        each ->
+                            each.code().equals("replies-waiting")
+                                && each.problem().contains(replies)));
+
+    List<String> received = consume(replies);
+    await().atMost(TIMEOUT).until(() -> acknowledged() >= 5 + 4);
+    assertThat(received).containsExactlyInAnyOrderElementsOf(asked);
+    assertThat(calls).hasValue(5);
+    if (!throughExchange) { // once is enough, because it takes 10 seconds
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> !Readings.findings(messaging).contains("replies-waiting"));
+    }
+  }
+
+  @Test
+  void refusedReplies_keepTheOrderOfTheirRequests() {
+    declareSmallReplyQueue();
+    List<String> asked = ask(4, replies);
+    echo(requests().concurrency(1).ordered());
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> Readings.count(messaging, "publisher.messages", "nacked") > 1);
+
+    List<String> received = new CopyOnWriteArrayList<>();
+    messaging.consumer(replies, Codec.text()).ordered().start(each -> received.add(each.value()));
+
+    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(received).isEqualTo(asked));
+    assertThat(calls).hasValue(4);
+  }
+
+  @Test
+  void close_returnsRequestsWhoseRepliesWereRefused() {
+    declareSmallReplyQueue();
+    ask(4, replies);
+    MessageConsumer consumer = echo(requests());
+    await().atMost(TIMEOUT).until(() -> calls.get() == 4);
+
+    consumer.close();
+
+    await().atMost(TIMEOUT).until(() -> messaging.readyMessages(queue) == 3);
+  }
+
+  @Test
+  void replyAboveTheLimitOfTheBroker_isGivenUp() {
+    ask(1, replies);
+    try (var generous =
+        RabbitMessaging.builder().uri(node.uri()).maxMessageBytes(32 << 20).build()) {
+      generous
+          .consumer(queue)
+          .startReplying(Codec.bytes(), request -> new byte[(16 << 20) + calls.incrementAndGet()]);
+
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> Readings.count(generous, "consumer.messages", "acknowledged") == 1);
+      assertThat(calls).hasValue(1);
+    }
+  }
+
+  private List<String> startInAnAlarm() {
+    messaging.declare(RabbitQueue.classic(replies));
+    MessageConsumer consumer = echo(requests());
+    consumer.pause(TIMEOUT);
+    List<String> asked = ask(20, replies);
+    node.setMemoryAlarm(true);
+    var probe = messaging.publisher(queue + ".none", Codec.text()).open();
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () -> {
+              var unused = probe.publishAsync("probe");
+              return Readings.findings(messaging).contains("connection-blocked");
+            });
+    consumer.resume();
+    await().atMost(TIMEOUT).until(() -> calls.get() >= 4);
+    return asked;
+  }
+
+  @Test
+  void closeInAMemoryAlarm_leavesTheRequestsInTheirQueue() throws Exception {
+    List<String> asked = startInAnAlarm();
+
+    assertThat(messaging.close(Duration.ofMillis(500))).isFalse();
+
+    node.setMemoryAlarm(false);
+    await().atMost(TIMEOUT).until(() -> broker.withChannel(c -> c.messageCount(queue)) == 20);
+    assertThat(broker.stored(queue)).containsExactlyInAnyOrderElementsOf(asked);
+  }
+
+  @Test
+  @Tag("slow")
+  void memoryAlarmBeyondThePublishTimeout_losesNoReply() throws Exception {
+    List<String> asked = startInAnAlarm();
+
+    await().during(Duration.ofSeconds(32)).atMost(TIMEOUT).until(() -> acknowledged() == 0);
+    node.setMemoryAlarm(false);
+
+    await().atMost(TIMEOUT).until(() -> acknowledged() == 20);
+    assertThat(broker.stored(replies)).containsExactlyInAnyOrderElementsOf(asked);
+    assertThat(calls).hasValue(20);
+  }
+}
