@@ -167,7 +167,7 @@ public interface RabbitMessaging extends Messaging {
 
     /**
      * Sets a supplier of the password, which is called for each new connection. Use it for
-     * passwords that change.
+     * passwords that change. A connection whose OAuth 2 token has expired is replaced.
      */
     Builder credentials(String username, Supplier<String> password);
 

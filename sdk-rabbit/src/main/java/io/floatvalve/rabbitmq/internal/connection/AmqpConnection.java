@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.connection;
 
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.BlockedListener;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -47,6 +48,7 @@ public final class AmqpConnection {
   private final Connection connection;
   private final AbortableSocket socket;
   private final Endpoint endpoint;
+  private final TokenExpiry expiry;
   // Changed only while `lock` is held.
   private final List<ConnectionListener> listeners = new CopyOnWriteArrayList<>();
   private final Object lock = new Object();
@@ -54,7 +56,9 @@ public final class AmqpConnection {
   private @Nullable String blocked; // guarded by lock
   private @Nullable ConnectionTimer timer; // guarded by lock
 
-  private AmqpConnection(Connection connection, AbortableSocket socket, Endpoint endpoint) {
+  private AmqpConnection(
+      Connection connection, AbortableSocket socket, Endpoint endpoint, TokenExpiry expiry) {
+    this.expiry = expiry;
     this.connection = connection;
     this.socket = socket;
     this.endpoint = endpoint;
@@ -82,7 +86,10 @@ public final class AmqpConnection {
       ClientFactory factory, Endpoint endpoint, String name, int frameMax, AbortableSocket socket)
       throws IOException, TimeoutException {
     return new AmqpConnection(
-        factory.connect(socket, name, frameMax, new ErrorLogger(socket)), socket, endpoint);
+        factory.connect(socket, name, frameMax, new ErrorLogger(socket)),
+        socket,
+        endpoint,
+        new TokenExpiry(factory.suppliedPassword()));
   }
 
   /**
@@ -139,6 +146,7 @@ public final class AmqpConnection {
       throw new IOException(
           "all " + connection.getChannelMax() + " channels of the connection are in use");
     }
+    channel.addShutdownListener(expiry);
     return channel;
   }
 
@@ -181,6 +189,11 @@ public final class AmqpConnection {
 
   public boolean isUsable() {
     return connection.isOpen() && !socket.isClosed();
+  }
+
+  /** Running consumers still receive messages then, but nothing can be started or published. */
+  boolean hasExpiredToken() {
+    return expiry.hasPassed();
   }
 
   /** Adds a listener. If the connection is blocked, notifies the listener at once. */
@@ -237,16 +250,21 @@ public final class AmqpConnection {
 
   /** Closes the connection. If the broker does not answer within the timeout, closes the socket. */
   void close(Duration timeout) {
+    close(timeout, "OK");
+  }
+
+  void close(Duration timeout, String reason) {
     int millis = (int) Math.min(Math.max(1, timeout.toMillis()), Integer.MAX_VALUE);
-    Thread closer = Threads.start("floatvalve-rabbit-close", () -> closeIgnoringErrors(millis));
+    Thread closer =
+        Threads.start("floatvalve-rabbit-close", () -> closeIgnoringErrors(reason, millis));
     if (!Threads.join(closer, timeout)) {
       socket.abort();
     }
   }
 
-  private void closeIgnoringErrors(int timeoutMillis) {
+  private void closeIgnoringErrors(String reason, int timeoutMillis) {
     try {
-      connection.abort(timeoutMillis);
+      connection.abort(AMQP.REPLY_SUCCESS, reason, timeoutMillis);
     } catch (RuntimeException e) {
       LOG.debug("closing {} failed", this, e);
     }

@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Describes and classifies the exceptions of RabbitMQ's client. */
 public final class BrokerErrors {
+  static final String TOKEN_EXPIRED = "replaced, because its token has expired";
+
   private static final Pattern INEQUIVALENT =
       Pattern.compile("PRECONDITION_FAILED - inequivalent arg '([^']+)'");
 
@@ -74,6 +76,10 @@ public final class BrokerErrors {
     CloseReason closing = closeReason(signal);
     if (closing != null) {
       return closing.toString();
+    }
+    CloseReason own = closeReason(signal.getReason());
+    if (own != null && own.text().equals(TOKEN_EXPIRED)) {
+      return TOKEN_EXPIRED;
     }
     return signal.isInitiatedByApplication()
         ? "closed by this application"

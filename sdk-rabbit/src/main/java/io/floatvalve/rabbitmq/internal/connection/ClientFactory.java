@@ -41,10 +41,12 @@ public final class ClientFactory extends ConnectionFactory {
   private static final TokenRefresher TOKENS = new TokenRefresher();
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
+  private final Credentials supplied;
   private @Nullable SslContextFactory sslContexts; // the superclass has no getter
 
   /** Applies Floatvalve's defaults, then the settings of the application. */
   public ClientFactory(ConnectionSettings settings, Credentials credentials, Endpoint endpoint) {
+    supplied = credentials;
     setDefaults();
     setHost(endpoint.host());
     setPort(endpoint.port());
@@ -78,6 +80,11 @@ public final class ClientFactory extends ConnectionFactory {
     setRequestedHeartbeat(HEARTBEAT_SECONDS);
     setCredentialsRefreshService(TOKENS);
     setThreadFactory(Threads::daemon);
+  }
+
+  /** Returns the builder's password, and not that of a provider, which renews its tokens. */
+  String suppliedPassword() {
+    return supplied.password();
   }
 
   /** Creates the socket that the settings describe. It is not connected yet. */

@@ -7,6 +7,7 @@ import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.util.TlsProbe;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,12 +18,13 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that several channels share. It is opened for the first channel. If it is lost,
- * another one is opened for the next channel. Threads that need a connection at the same time wait
- * for the same attempt to connect.
+ * A connection that several channels share. It is opened for the first channel. If it is lost or
+ * its token has expired, another one is opened for the next channel. Threads that need a connection
+ * at the same time wait for the same attempt to connect.
  */
 public final class SharedConnection {
   private static final int MAX_LOSSES_WITH_SAME_REASON = 3;
+  private static final Duration MAX_CLOSE_TIME = Duration.ofSeconds(2);
   private static final Duration MAX_PROBE_TIME = Duration.ofSeconds(2);
 
   private final ConnectionSettings settings;
@@ -31,6 +33,8 @@ public final class SharedConnection {
   private final Object lock = new Object();
   // The running or the last attempt to connect.
   private @Nullable CompletableFuture<AmqpConnection> attempt; // guarded by lock
+  // One whose token has expired stays open for its consumers, until another one replaces it.
+  private volatile @Nullable AmqpConnection lastOpened;
   // The socket of the running attempt to connect, or null.
   private @Nullable AbortableSocket socketOfAttempt; // guarded by lock
   private boolean closed; // guarded by lock
@@ -134,17 +138,24 @@ public final class SharedConnection {
     if (!attempt.isDone()) {
       return false;
     }
-    return attempt.isCompletedExceptionally() || !attempt.join().isUsable();
+    return attempt.isCompletedExceptionally()
+        || !attempt.join().isUsable()
+        || attempt.join().hasExpiredToken();
   }
 
   private void connectAndComplete(CompletableFuture<AmqpConnection> attempt) {
     try {
       AmqpConnection connection = connectToFirstReachable();
+      AmqpConnection replaced = lastOpened;
+      if (replaced != null && replaced.isUsable()) {
+        replaced.close(MAX_CLOSE_TIME, BrokerErrors.TOKEN_EXPIRED);
+      }
       boolean alreadyClosed;
       // If `close` was called during the attempt, this thread must close the connection.
       synchronized (lock) {
         alreadyClosed = closed;
         if (!alreadyClosed) {
+          lastOpened = connection;
           attempt.complete(connection);
         }
       }
@@ -238,9 +249,14 @@ public final class SharedConnection {
 
   /** The broker does not say which user it has refused. */
   private static String loginHint(Throwable failure, ClientFactory factory) {
-    return failure instanceof AuthenticationFailureException
-        ? " (user '" + BrokerErrors.printable(String.valueOf(factory.getUsername())) + "')"
-        : "";
+    if (!(failure instanceof AuthenticationFailureException)) {
+      return "";
+    }
+    Instant end = TokenExpiry.of(factory.suppliedPassword());
+    return " (user '%s'%s)"
+        .formatted(
+            BrokerErrors.printable(String.valueOf(factory.getUsername())),
+            end.isAfter(Instant.now()) ? "" : ", whose token expired at " + end);
   }
 
   /** Sets the socket that {@link #close} must close to end the running attempt. */
@@ -289,7 +305,7 @@ public final class SharedConnection {
     if (pending != null) {
       pending.abort();
     }
-    AmqpConnection connection = current();
+    AmqpConnection connection = lastOpened;
     if (connection != null) {
       connection.close(timeout);
     }

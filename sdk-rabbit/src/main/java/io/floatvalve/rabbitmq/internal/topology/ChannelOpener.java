@@ -112,16 +112,7 @@ public abstract class ChannelOpener<L> {
   }
 
   public final Channel newChannel(AmqpConnection openConnection) throws IOException {
-    Channel channel = openConnection.clientConnection().createChannel();
-    if (channel == null) {
-      throw exception(
-          Kind.UNREACHABLE,
-          "all "
-              + openConnection.clientConnection().getChannelMax()
-              + " channels of the connection are in use",
-          null);
-    }
-    return channel;
+    return openConnection.newChannel();
   }
 
   private BrokerException exceptionFor(@Nullable Throwable cause) {
