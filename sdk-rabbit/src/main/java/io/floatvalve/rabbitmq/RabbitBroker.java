@@ -64,11 +64,13 @@ final class RabbitBroker implements Broker {
     String name = settings.connectionName();
     this.publishConnection =
         new SharedConnection(settings, name + " (publishing)", PUBLISH_FRAME_MAX);
-    this.consumeConnection = new SharedConnection(settings, name + " (consuming)", 0);
+    this.consumeConnection =
+        new SharedConnection(settings.forConsuming(), name + " (consuming)", 0);
     this.retryConnection = new SharedConnection(settings, name + " (retries)", PUBLISH_FRAME_MAX);
     this.commandConnection =
         new SharedConnection(settings, name + " (commands)", PUBLISH_FRAME_MAX);
-    this.deadLetterConnection = new SharedConnection(settings, name + " (dead letters)", 0);
+    this.deadLetterConnection =
+        new SharedConnection(settings.forConsuming(), name + " (dead letters)", 0);
     this.declarations = new Declarations(consumeConnection);
   }
 
@@ -197,7 +199,9 @@ final class RabbitBroker implements Broker {
         queue,
         name ->
             new SharedConnection(
-                settings, settings.connectionName() + " (consuming '" + name + "')", 0));
+                settings.forConsuming(),
+                settings.connectionName() + " (consuming '" + name + "')",
+                0));
   }
 
   @Override

@@ -32,6 +32,7 @@ public final class AbortableSocket extends Socket {
   private final SocketConfigurator configurator;
   private volatile Socket outermost;
   private volatile @Nullable WriteBuffer out;
+  private volatile @Nullable WatchedInput in;
 
   /**
    * Creates a socket that is not connected yet.
@@ -66,6 +67,7 @@ public final class AbortableSocket extends Socket {
       handshake(ssl, timeoutMillis == 0 ? Integer.MAX_VALUE : timeoutMillis);
       outermost = ssl;
     }
+    in = new WatchedInput(outermost.getInputStream());
     out = new WriteBuffer(outermost.getOutputStream());
   }
 
@@ -102,13 +104,25 @@ public final class AbortableSocket extends Socket {
     }
   }
 
+  /** Returns for how long the broker has sent nothing but heartbeats. */
+  public long silenceNanos() {
+    WatchedInput input = in;
+    return input == null ? Long.MAX_VALUE : input.silenceNanos();
+  }
+
   /**
    * Waits until no other thread is writing to the socket. Returns false if a write is still blocked
    * after the timeout.
    */
-  public boolean acceptsWrites(Duration timeout) {
+  boolean acceptsWrites(Duration timeout) {
     WriteBuffer output = out;
     return output == null || output.acceptsWrites(timeout.toNanos());
+  }
+
+  /** Returns for how long the running write has been blocked; 0 if there is none. */
+  long blockedWriteNanos() {
+    WriteBuffer output = out;
+    return output == null ? 0 : output.blockedNanos();
   }
 
   /**
@@ -130,7 +144,8 @@ public final class AbortableSocket extends Socket {
 
   @Override
   public InputStream getInputStream() throws IOException {
-    return outermost.getInputStream();
+    WatchedInput input = in;
+    return input == null ? outermost.getInputStream() : input;
   }
 
   @Override

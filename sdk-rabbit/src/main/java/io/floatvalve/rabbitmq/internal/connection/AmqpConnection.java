@@ -43,6 +43,8 @@ public final class AmqpConnection {
   }
 
   private static final int MAX_SERVER_TEXT = 60;
+  private static final Duration WRITE_CHECK_INTERVAL = Duration.ofMillis(500);
+  private static final long STUCK_WRITE_NANOS = 10_000_000_000L;
   private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})");
 
   private final Connection connection;
@@ -267,6 +269,18 @@ public final class AmqpConnection {
       connection.abort(AMQP.REPLY_SUCCESS, reason, timeoutMillis);
     } catch (RuntimeException e) {
       LOG.debug("closing {} failed", this, e);
+    }
+  }
+
+  /**
+   * Closes the socket if a write is stuck, because no channel can be closed until that write ends.
+   * Waits for a write that is only slow, because all channels would be lost with the socket.
+   */
+  public void abortIfWriteIsStuck() {
+    while (!socket.isClosed() && !socket.acceptsWrites(WRITE_CHECK_INTERVAL)) {
+      if (blockedReason() != null || socket.blockedWriteNanos() > STUCK_WRITE_NANOS) {
+        socket.abort();
+      }
     }
   }
 

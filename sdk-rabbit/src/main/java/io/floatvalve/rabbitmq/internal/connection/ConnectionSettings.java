@@ -19,6 +19,26 @@ public record ConnectionSettings(
     int maxInboundBytes,
     String connectionName,
     Consumer<ConnectionFactory> clientSettings) {
+  /**
+   * The broker's answers wait behind all deliveries that are on their way. On a slow link, that can
+   * take minutes. Heartbeats find a silent broker much earlier.
+   */
+  private static final int CONSUMING_RPC_TIMEOUT_MILLIS = 600_000;
+
+  /** Returns the settings for a connection that receives messages. */
+  public ConnectionSettings forConsuming() {
+    Consumer<ConnectionFactory> patient =
+        factory -> factory.setChannelRpcTimeout(CONSUMING_RPC_TIMEOUT_MILLIS);
+    return new ConnectionSettings(
+        endpoints,
+        virtualHost,
+        user,
+        sslContext,
+        maxInboundBytes,
+        connectionName,
+        patient.andThen(clientSettings));
+  }
+
   public String hosts() {
     return endpoints.stream().map(Endpoint::toString).collect(Collectors.joining(", "));
   }

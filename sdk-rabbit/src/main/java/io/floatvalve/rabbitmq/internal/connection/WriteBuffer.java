@@ -33,6 +33,7 @@ public final class WriteBuffer extends OutputStream {
   private final byte[] buffer = new byte[CAPACITY]; // guarded by lock
   private int count; // guarded by lock
   private volatile @Nullable Thread ignoredThread;
+  private volatile long writeStartNanos; // 0 while no thread writes to the socket
 
   WriteBuffer(OutputStream out) {
     this.out = out;
@@ -64,7 +65,7 @@ public final class WriteBuffer extends OutputStream {
         writeBufferedBytes();
       }
       if (length >= CAPACITY) {
-        out.write(bytes, offset, length);
+        writeToSocket(bytes, offset, length);
       } else {
         System.arraycopy(bytes, offset, buffer, count, length);
         count += length;
@@ -98,8 +99,23 @@ public final class WriteBuffer extends OutputStream {
     // twice.
     count = 0;
     if (length > 0) {
-      out.write(buffer, 0, length);
+      writeToSocket(buffer, 0, length);
     }
+  }
+
+  private void writeToSocket(byte[] bytes, int offset, int length) throws IOException {
+    writeStartNanos = System.nanoTime() | 1;
+    try {
+      out.write(bytes, offset, length);
+    } finally {
+      writeStartNanos = 0;
+    }
+  }
+
+  /** Returns for how long the running write has been blocked; 0 if there is none. */
+  long blockedNanos() {
+    long start = writeStartNanos;
+    return start == 0 ? 0 : System.nanoTime() - start;
   }
 
   /**

@@ -41,7 +41,6 @@ public final class CopySender {
   private static final long MAX_NACKED_NANOS = 1_000_000_000;
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration BLOCKED_WRITE_TIMEOUT = Duration.ofMillis(500);
 
   /** Creates a retry queue or dead-letter queue again after somebody has deleted it. */
   public interface QueueCreator {
@@ -431,10 +430,7 @@ public final class CopySender {
       Threads.start(
           "floatvalve-rabbit-close",
           () -> {
-            // A blocked write would also block the closing of the channel.
-            if (!connection.socket().acceptsWrites(BLOCKED_WRITE_TIMEOUT)) {
-              connection.socket().abort();
-            }
+            connection.abortIfWriteIsStuck();
             AmqpConnection.abort(channel);
           });
       failUnconfirmedCopies("closed");

@@ -44,9 +44,6 @@ public final class PublishChannel implements PublishLink {
   private static final VarHandle BIG_ENDIAN_LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-  /** How long `startClosing` waits for a blocked write before it closes the connection. */
-  private static final Duration BLOCKED_WRITE_TIMEOUT = Duration.ofMillis(500);
-
   private final AmqpConnection connection;
   private final Channel channel;
   private final ConfirmHandler confirms;
@@ -158,8 +155,8 @@ public final class PublishChannel implements PublishLink {
 
   /**
    * Closes the channel on a new thread, which waits for the broker. Returns that thread, or null if
-   * the channel was already closed. If a write is blocked, closes the connection, because closing
-   * the channel would block too.
+   * the channel was already closed. If a write is stuck, closes the connection, because closing the
+   * channel would block too.
    */
   private @Nullable Thread startClosing() {
     confirms.stop();
@@ -167,13 +164,7 @@ public final class PublishChannel implements PublishLink {
     if (!channel.isOpen()) {
       return null;
     }
-    Threads.start(
-        "floatvalve-rabbit-guard",
-        () -> {
-          if (!connection.socket().acceptsWrites(BLOCKED_WRITE_TIMEOUT)) {
-            connection.socket().abort();
-          }
-        });
+    Threads.start("floatvalve-rabbit-guard", connection::abortIfWriteIsStuck);
     return Threads.start("floatvalve-rabbit-close", () -> AmqpConnection.abort(channel));
   }
 

@@ -44,7 +44,6 @@ public final class QueueSubscription
   private static final long MAX_PREFETCH_FACTOR = 4;
   private static final long MAX_PREFETCH_EXCESS = 1_000;
 
-  private static final Duration BLOCKED_WRITE_TIMEOUT = Duration.ofMillis(500);
   private static final long IDLE_NANOS = 200_000_000L;
 
   /** The broker accepts any consumer timeout, but one below this is of no use. */
@@ -499,13 +498,7 @@ public final class QueueSubscription
     if (!markClosed(ChannelEnd.CLOSED_BY_CLIENT)) {
       return;
     }
-    Threads.start(
-        "floatvalve-rabbit-guard",
-        () -> {
-          if (!connection.socket().acceptsWrites(BLOCKED_WRITE_TIMEOUT)) {
-            connection.socket().abort();
-          }
-        });
+    Threads.start("floatvalve-rabbit-guard", connection::abortIfWriteIsStuck);
     Thread closer =
         Threads.start(
             "floatvalve-rabbit-close",

@@ -60,12 +60,12 @@ public abstract class ChannelOpener<L> {
   /** Closes a channel that was opened after the timeout. */
   public abstract void closeAfterTimeout(L channel);
 
-  /** Opens the channel and returns it. Waits for at most the timeout. */
+  /** Opens the channel and returns it. Fails when the broker has been silent for the timeout. */
   public final L await() {
     Threads.start("floatvalve-rabbit-open", this::openOnSharedConnection);
     BrokerException failure;
     try {
-      return result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return awaitUntilSilence();
     } catch (ExecutionException e) {
       failure = exceptionFor(e.getCause());
     } catch (TimeoutException e) {
@@ -87,6 +87,22 @@ public abstract class ChannelOpener<L> {
       }
     }
     throw failure;
+  }
+
+  /** The steps of a start can be many, and each answer can wait behind deliveries. */
+  private L awaitUntilSilence() throws ExecutionException, InterruptedException, TimeoutException {
+    long nanos = timeout.toNanos();
+    while (true) {
+      try {
+        return result.get(nanos, TimeUnit.NANOSECONDS);
+      } catch (TimeoutException e) {
+        AmqpConnection open = connection;
+        nanos = open == null ? 0 : timeout.toNanos() - open.socket().silenceNanos();
+        if (nanos <= 0) {
+          throw e;
+        }
+      }
+    }
   }
 
   private void openOnSharedConnection() {
