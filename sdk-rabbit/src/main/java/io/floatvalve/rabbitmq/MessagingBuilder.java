@@ -14,6 +14,8 @@ import io.floatvalve.rabbitmq.internal.connection.Credentials;
 import io.floatvalve.rabbitmq.internal.connection.Endpoint;
 import io.floatvalve.rabbitmq.internal.connection.UriParameter;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +35,7 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
   private static final int MIN_INBOUND_BYTES = 128 << 20;
 
   private String[] uris = {"amqp://localhost"};
+  private boolean shuffleAddresses;
   private @Nullable String username;
   private @Nullable Supplier<String> password;
   private @Nullable String virtualHost;
@@ -49,6 +52,12 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
       throw new IllegalArgumentException("uri needs at least one address");
     }
     this.uris = uris.clone();
+    return this;
+  }
+
+  @Override
+  public MessagingBuilder shuffleAddresses(boolean shuffle) {
+    this.shuffleAddresses = shuffle;
     return this;
   }
 
@@ -140,7 +149,7 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
     String virtualHost = Objects.requireNonNullElse(commonVirtualHost(addresses), "/");
     Credentials user = Objects.requireNonNullElse(commonUser(addresses), Credentials.GUEST);
     return new ConnectionSettings(
-        endpoints,
+        shuffleAddresses ? shuffled(endpoints) : endpoints,
         AmqpLimits.requireShortString(
             "virtualHost", Objects.requireNonNullElse(this.virtualHost, virtualHost)),
         credentialsOr(user),
@@ -148,6 +157,15 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
         Math.max(MIN_INBOUND_BYTES, maxMessageBytes),
         AmqpLimits.requireShortString("connectionName", name),
         commonParameters(addresses).andThen(clientSettings));
+  }
+
+  /**
+   * One order serves all connections of an instance, so that a failed node affects few instances.
+   */
+  private static List<Endpoint> shuffled(List<Endpoint> endpoints) {
+    List<Endpoint> order = new ArrayList<>(endpoints);
+    Collections.shuffle(order);
+    return List.copyOf(order);
   }
 
   private Supplier<Credentials> credentialsOr(Credentials ofUri) {

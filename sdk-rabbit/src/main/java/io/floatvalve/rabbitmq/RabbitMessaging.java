@@ -162,6 +162,14 @@ public interface RabbitMessaging extends Messaging {
      */
     Builder uri(String... uris);
 
+    /**
+     * Sets whether {@link #build} puts the addresses into a random order, so that the instances of
+     * a service spread over the nodes. Default: false, so all use the first node that they reach.
+     */
+    default Builder shuffleAddresses(boolean shuffle) {
+      throw new UnsupportedOperationException("shuffleAddresses");
+    }
+
     /** Sets the user and password. They replace those of the URI. */
     Builder credentials(String username, String password);
 

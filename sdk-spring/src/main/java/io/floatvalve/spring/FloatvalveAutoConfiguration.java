@@ -22,6 +22,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.ApplicationContext;
@@ -153,6 +154,9 @@ final class FloatvalveAutoConfiguration {
       } else {
         builder.uri(connection.uri().split("\\s*,\\s*(?=amqps?://)"));
       }
+      Binder.get(context.getEnvironment())
+          .bind("floatvalve.shuffle-addresses", Boolean.class)
+          .ifBound(builder::shuffleAddresses);
       settings.interceptors().forEach(builder::interceptor);
       String username = connection.username();
       if (username != null) {
@@ -190,6 +194,10 @@ final class FloatvalveAutoConfiguration {
       FloatvalveConnectionDetails connection = settings.connection();
       requireUnset("username", connection.username(), "Use floatvalve.token.");
       requireUnset("virtual-host", connection.virtualHost(), "Name the namespace in the topics.");
+      requireUnset(
+          "shuffle-addresses",
+          context.getEnvironment().getProperty("floatvalve.shuffle-addresses"),
+          "On Pulsar, the topic determines the broker.");
       PulsarMessaging.Builder builder =
           PulsarMessaging.builder()
               .closeTimeout(settings.closeTimeout())

@@ -58,6 +58,8 @@ final class SpringRabbitConnection {
   void applyTo(RabbitMessaging.Builder builder) {
     details(beans)
         .ifPresentOrElse(each -> applyDetails(each, builder), () -> applyProperties(builder));
+    text("address-shuffle-mode")
+        .ifPresent(mode -> builder.shuffleAddresses(mode.equalsIgnoreCase("random")));
     text("requested-heartbeat")
         .map(each -> DurationStyle.detectAndParse(each, ChronoUnit.SECONDS))
         .ifPresent(
