@@ -128,6 +128,11 @@ public abstract class BrokerMessaging implements Messaging {
     return consumers.pause(Bounds.waitOf(timeout));
   }
 
+  /** Like {@link #pause}, but the consumers also unsubscribe and return all their messages. */
+  public final void suspend(Duration timeout) {
+    consumers.suspend(Bounds.waitOf(timeout));
+  }
+
   @Override
   public final void resume() {
     consumers.resume();

@@ -3,6 +3,7 @@ package io.floatvalve.spring;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
+import io.floatvalve.internal.BrokerMessaging;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,9 +20,11 @@ import org.springframework.context.SmartLifecycle;
  * Starts consumers after all other beans and stops them before all others, so that handlers can use
  * the whole application.
  *
- * <p>At shutdown, consumers are paused, and running handlers finish. Then the web server finishes
- * its requests, which can still publish messages. {@link Messaging} is closed last, after all beans
- * that use it.
+ * <p>When the context stops, consumers unsubscribe, and running handlers finish. So a stopped
+ * context keeps no message from other processes or test contexts.
+ *
+ * <p>At shutdown, the context stops first. Then the web server finishes its requests, which can
+ * still publish messages. {@link Messaging} is closed last, after all beans that use it.
  */
 final class MessagingLifecycle
     implements SmartLifecycle,
@@ -83,12 +86,20 @@ final class MessagingLifecycle
   @Override
   public void stop() {
     long start = System.nanoTime();
-    all.forEach(each -> each.pause(Duration.ZERO));
+    all.forEach(each -> stopConsumers(each, Duration.ZERO));
     for (Messaging each : all) {
-      each.pause(remaining);
+      stopConsumers(each, remaining);
       remaining = atLeastZero(closeTimeout.minusNanos(System.nanoTime() - start));
     }
     running = false;
+  }
+
+  private static void stopConsumers(Messaging messaging, Duration timeout) {
+    long start = System.nanoTime();
+    if (messaging instanceof BrokerMessaging own) {
+      own.suspend(timeout);
+    }
+    messaging.pause(atLeastZero(timeout.minusNanos(System.nanoTime() - start)));
   }
 
   /**

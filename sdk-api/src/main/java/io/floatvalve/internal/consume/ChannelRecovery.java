@@ -9,6 +9,7 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveSession;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.util.Backoff;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -122,7 +123,7 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
   }
 
   private void tryToOpen(int attempt) {
-    if (engine.isClosing()) {
+    if (engine.isClosing() || engine.suspension().defers(() -> reopenChannel(1))) {
       return;
     }
     try {
@@ -186,6 +187,7 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
     if (next.isLost()) { // lost() was called before `current` was set, so it had no effect
       timer.runSoon(() -> replaceLostChannel(next));
     } else {
+      engine.suspension().closeChannelIfWanted();
       engine.prefetch().updateChannel();
       engine.wake();
     }
@@ -262,6 +264,15 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
     if (current == lost && stopUsing(lost)) {
       pauseBeforeDeliveryLimit(lost.link());
       reopenAfter(lost);
+    }
+  }
+
+  /** Closes a channel that works. Waits for the broker. */
+  void closeAndReopen(ConsumerChannel channel, Duration timeout) {
+    if (!channel.isLost() && stopUsing(channel)) {
+      channel.markLost();
+      channel.link().close(timeout);
+      reopenChannel(1);
     }
   }
 

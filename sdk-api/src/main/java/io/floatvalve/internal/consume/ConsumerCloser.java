@@ -7,6 +7,7 @@ import io.floatvalve.internal.spi.ReceiveLink.Received;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Closes a consumer: requeues messages that no handler has started, and waits for running handlers.
@@ -33,15 +34,19 @@ final class ConsumerCloser {
   private long drain(Duration timeout, boolean awaitHandlers) {
     long deadline = System.nanoTime() + timeout.toNanos();
     engine.stopReceiving();
-    ConsumerChannel channel = engine.channel();
-    if (channel != null && !channel.isLost()) {
-      channel.link().stop(timeLeft(deadline));
-    }
-    requeueWaiting();
+    stopDeliveries(engine.channel(), timeLeft(deadline));
     if (awaitHandlers) {
       boolean unused = engine.handlers().await(deadline, true);
     }
     return unacknowledged() + flushAcks(deadline);
+  }
+
+  /** Cancels the consumer, and requeues the messages that no handler has started. */
+  void stopDeliveries(@Nullable ConsumerChannel channel, Duration timeout) {
+    if (channel != null && !channel.isLost()) {
+      channel.link().stop(timeout);
+    }
+    requeueWaiting();
   }
 
   private int unacknowledged() {

@@ -95,6 +95,7 @@ final class ConsumerEngine {
   private final SlowHandlers slowHandlers;
   private final ChannelRecovery recovery;
   private final ConsumerCloser closer;
+  private final Suspension suspension;
   private volatile @Nullable Receiver receiver;
   private volatile boolean active; // whether a message has arrived since the last timer task
   private int idleTicks; // used by the timer only
@@ -115,6 +116,7 @@ final class ConsumerEngine {
     this.maxInHandlers = settings.maxInHandlers();
     this.pulls = pulls;
     this.timer = timer;
+    this.suspension = new Suspension(this, recoveryThreads);
     this.rateLimits = new RateLimits(settings.rateLimits());
     this.backPressure = new BackPressure(settings, now);
     this.prefetch = new PrefetchController(this, settings, unsettled);
@@ -182,6 +184,10 @@ final class ConsumerEngine {
     return recovery;
   }
 
+  Suspension suspension() {
+    return suspension;
+  }
+
   ConsumerCloser closer() {
     return closer;
   }
@@ -236,6 +242,7 @@ final class ConsumerEngine {
     } finally {
       lock.unlock();
     }
+    suspension.end();
     prefetch.updateChannel();
     wake();
   }
@@ -322,13 +329,14 @@ final class ConsumerEngine {
 
   boolean isStopped() {
     assert lock.isHeldByCurrentThread();
-    return paused || draining || closed;
+    return paused || draining || closed || suspension.isActive();
   }
 
   /** Returns the open channel if messages may be received from it; otherwise null. */
   @Nullable ConsumerChannel receivingChannel() {
     assert lock.isHeldByCurrentThread();
-    return started && !draining && !closed && !recovery.staysUnsubscribed() ? channel() : null;
+    boolean unsubscribed = recovery.staysUnsubscribed() || suspension.isActive();
+    return started && !draining && !closed && !unsubscribed ? channel() : null;
   }
 
   /** Returns whether waiting messages may be requeued, so that other consumers can receive them. */
@@ -374,6 +382,9 @@ final class ConsumerEngine {
     }
     if (draining) {
       return ConsumerStatus.State.DRAINING;
+    }
+    if (suspension.isActive()) {
+      return ConsumerStatus.State.IDLE;
     }
     if (channel == null || !channel.isConnected() || recovery.isLostRepeatedly(channel)) {
       return ConsumerStatus.State.RECOVERING;

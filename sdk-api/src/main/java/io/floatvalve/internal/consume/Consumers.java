@@ -37,6 +37,7 @@ public final class Consumers {
   private volatile boolean closed;
   private volatile BiConsumer<String, ConsumerBuilder<?>> overrides = (name, builder) -> {};
   private volatile boolean paused;
+  private volatile boolean suspended;
 
   /**
    * Starts no threads until a consumer is opened.
@@ -110,6 +111,9 @@ public final class Consumers {
     if (paused) {
       engine.pause();
     }
+    if (suspended) {
+      engine.suspension().begin();
+    }
     return engine;
   }
 
@@ -152,6 +156,18 @@ public final class Consumers {
   }
 
   /**
+   * Pauses all consumers, and closes their channels until {@link #resume}. After the timeout, that
+   * continues in the background.
+   */
+  public void suspend(Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    boolean unused = pause(Duration.ZERO);
+    suspended = true;
+    consumers.forEach(each -> each.suspension().begin());
+    consumers.forEach(each -> each.suspension().await(deadline));
+  }
+
+  /**
    * Returns true if no handler is running and no message is waiting. Ignores pull consumers. For
    * tests without a broker.
    */
@@ -170,6 +186,7 @@ public final class Consumers {
   /** Continues to handle messages after {@link #pause}. */
   public void resume() {
     paused = false;
+    suspended = false;
     consumers.forEach(ConsumerEngine::resume);
   }
 

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
+import java.util.function.BooleanSupplier;
 
 /**
  * Lets threads wait until handlers have finished. A handler may call {@link #await}, for example by
@@ -77,6 +78,20 @@ final class HandlerWaits {
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
+    }
+  }
+
+  /** Waits while a condition holds. It is checked under the engine's lock, at least every 50 ms. */
+  void awaitWhile(BooleanSupplier condition) {
+    engine.lock.lock();
+    try {
+      while (condition.getAsBoolean()) {
+        long unused = changed.awaitNanos(TimeUnit.MILLISECONDS.toNanos(50));
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      engine.lock.unlock();
     }
   }
 

@@ -20,8 +20,9 @@ public interface ReceiveSession {
       throws BrokerException;
 
   /**
-   * Closes what was kept for the next channel. Called when the consumer ends, after its last
-   * channel was closed or lost. Blocks for at most {@code timeout}.
+   * Closes what was kept for the next channel. Called when the consumer ends or is suspended, after
+   * its last channel was closed or lost. After a suspension, {@link #open} is called again. Blocks
+   * for at most {@code timeout}.
    */
   default void close(Duration timeout) {}
 }

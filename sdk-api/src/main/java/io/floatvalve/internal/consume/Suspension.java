@@ -1,0 +1,149 @@
+package io.floatvalve.internal.consume;
+
+import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a consumer without a channel until it resumes. Unlike in a pause, the broker then has all
+ * its messages, and does not count it as an exclusive or active consumer.
+ */
+final class Suspension {
+  private final ConsumerEngine engine;
+  private final Executor threads;
+
+  // Guarded by the engine's lock.
+  private boolean wanted;
+  private @Nullable ConsumerChannel closing;
+  private @Nullable Runnable deferredOpen;
+
+  private volatile CountDownLatch closed = new CountDownLatch(0);
+
+  Suspension(ConsumerEngine engine, Executor threads) {
+    this.engine = engine;
+    this.threads = threads;
+  }
+
+  /** Returns whether the consumer must neither receive nor start messages. */
+  boolean isActive() {
+    assert engine.lock.isHeldByCurrentThread();
+    return wanted || (closing != null && closing == engine.channel());
+  }
+
+  /** Closes the channel in the background, as soon as the application has finished its messages. */
+  void begin() {
+    engine.lock.lock();
+    try {
+      wanted = true;
+    } finally {
+      engine.lock.unlock();
+    }
+    closeChannelIfWanted();
+  }
+
+  /** Waits for {@link #begin} until a {@link System#nanoTime}, but not for pulled messages. */
+  void await(long deadline) {
+    try {
+      boolean unused = closed.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  void end() {
+    Runnable open;
+    engine.lock.lock();
+    try {
+      wanted = false;
+      open = deferredOpen;
+      deferredOpen = null;
+    } finally {
+      engine.lock.unlock();
+    }
+    if (open != null) {
+      open.run();
+    }
+  }
+
+  /** Returns true if no channel may be opened now. {@link #end} then runs {@code open}. */
+  boolean defers(Runnable open) {
+    if (!isWanted()) {
+      return false;
+    }
+    engine.recovery().session().close(timeout()); // it may keep the retries of a lost channel
+    engine.lock.lock();
+    try {
+      deferredOpen = wanted ? open : null;
+      return wanted;
+    } finally {
+      engine.lock.unlock();
+    }
+  }
+
+  /** Must also be called when a channel was opened. */
+  void closeChannelIfWanted() {
+    ConsumerChannel channel;
+    CountDownLatch done = new CountDownLatch(1);
+    engine.lock.lock();
+    try {
+      channel = engine.channel();
+      if (!wanted || channel == null || channel == closing || engine.isClosing()) {
+        return;
+      }
+      closing = channel;
+      closed = done;
+    } finally {
+      engine.lock.unlock();
+    }
+    threads.execute(() -> close(channel, done));
+  }
+
+  private void close(ConsumerChannel channel, CountDownLatch done) {
+    try {
+      engine.closer().stopDeliveries(channel, timeout());
+      if (engine.isPullConsumer() && awaits(channel, Stage.HANDLING)) {
+        done.countDown();
+      }
+      engine.handlers().awaitWhile(() -> awaits(channel, Stage.HANDLING));
+      long deadline = System.nanoTime() + timeout().toNanos();
+      engine
+          .handlers()
+          .awaitWhile(() -> awaits(channel, Stage.FAILED) && System.nanoTime() - deadline < 0);
+      int unused = channel.link().flush(channel.isLost() ? Duration.ZERO : timeout());
+    } finally {
+      if (!engine.isClosing()) {
+        engine.recovery().closeAndReopen(channel, timeout());
+      }
+      done.countDown();
+    }
+  }
+
+  /** Returns whether the channel must stay open for messages in this stage. */
+  private boolean awaits(ConsumerChannel channel, Stage stage) {
+    engine.lock.lock();
+    try {
+      return wanted
+          && !channel.isLost()
+          && !engine.isClosing()
+          && engine.unsettled().count(stage) > 0;
+    } finally {
+      engine.lock.unlock();
+    }
+  }
+
+  private boolean isWanted() {
+    engine.lock.lock();
+    try {
+      return wanted;
+    } finally {
+      engine.lock.unlock();
+    }
+  }
+
+  private Duration timeout() {
+    return engine.settings().timeouts().consumerClose();
+  }
+}
