@@ -135,6 +135,7 @@ final class EngineMetrics {
     list.gauge("floatvalve.consumer.prefetch", s.prefetch(), tags);
     list.gauge("floatvalve.consumer.waiting", s.waiting(), tags);
     list.gauge("floatvalve.consumer.waiting.bytes", s.bufferedBytes(), tags);
+    list.gauge("floatvalve.consumer.retries.waiting", s.waitingRetries(), tags);
     list.gauge("floatvalve.consumer.handlers.busy", s.inHandlers(), tags);
     list.gauge("floatvalve.consumer.handlers.limit", s.handlerLimit(), tags);
     list.gauge(

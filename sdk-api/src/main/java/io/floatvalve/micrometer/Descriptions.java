@@ -27,6 +27,7 @@ final class Descriptions {
       case "prefetch" -> "Messages that may wait in this process for a handler";
       case "waiting" -> "Messages that wait in this process for a handler";
       case "waiting.bytes" -> "Size of the messages that wait in the client library";
+      case "retries.waiting" -> "Failed messages that wait in this process for their next attempt";
       case "handlers.busy" -> "Messages that are in handlers";
       case "handlers.limit" -> "Handlers that may run at once";
       case "unacknowledged" -> "Received messages that are not acknowledged yet";

@@ -25,6 +25,7 @@ final class MemoryConsumer implements ReceiveLink {
   private int maxWaiting; // how many messages `waiting` may contain
   private int maxUnacknowledged = Integer.MAX_VALUE;
   private boolean notifyNext = true; // whether the engine must be notified of the next message
+  private boolean paused;
   private boolean stopped;
   private long received;
 
@@ -39,7 +40,14 @@ final class MemoryConsumer implements ReceiveLink {
   // `MemoryQueue` calls the following methods, while it holds the monitor of the broker.
 
   boolean canReceive() {
-    return !stopped && waiting.size() < maxWaiting && unacknowledged.size() < maxUnacknowledged;
+    return !stopped
+        && !leavesAllToOthers()
+        && waiting.size() < maxWaiting
+        && unacknowledged.size() < maxUnacknowledged;
+  }
+
+  private boolean leavesAllToOthers() {
+    return paused && queue.hasSeveralConsumers();
   }
 
   void receive(StoredMessage message) {
@@ -127,11 +135,29 @@ final class MemoryConsumer implements ReceiveLink {
   public int requeueWaiting(int keep) {
     synchronized (broker) {
       List<ReceivedMessage> requeued = new ArrayList<>();
-      while (waiting.size() > keep) {
+      while (waiting.size() > keep && (stopped || queue.hasSeveralConsumers())) {
         requeued.add(waiting.removeLast());
       }
       requeued.forEach(this::requeue);
       return requeued.size();
+    }
+  }
+
+  @Override
+  public void setPaused(boolean paused) {
+    synchronized (broker) {
+      this.paused = paused;
+      queue.deliver();
+    }
+  }
+
+  @Override
+  public boolean takeBackInPause(Received message) {
+    synchronized (broker) {
+      if (leavesAllToOthers()) {
+        requeue((ReceivedMessage) message);
+      }
+      return leavesAllToOthers();
     }
   }
 

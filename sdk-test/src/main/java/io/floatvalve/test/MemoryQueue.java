@@ -80,6 +80,10 @@ final class MemoryQueue {
     consumers.remove(consumer);
   }
 
+  boolean hasSeveralConsumers() {
+    return consumers.size() > 1;
+  }
+
   /** Delivers messages up to the prefetch of each consumer. */
   void deliver() {
     while (!ready.isEmpty()) {

@@ -46,6 +46,7 @@ final class ReleasedMetricsTest {
       GAUGE consumer.prefetch
       GAUGE consumer.waiting
       GAUGE consumer.waiting.bytes
+      GAUGE consumer.retries.waiting
       GAUGE consumer.handlers.busy
       GAUGE consumer.handlers.limit
       GAUGE consumer.unacknowledged

@@ -97,7 +97,7 @@ final class ConsumerEngine {
   private final ConsumerCloser closer;
   private final Suspension suspension;
   private volatile @Nullable Receiver receiver;
-  private volatile boolean active; // whether a message has arrived since the last timer task
+  private volatile boolean active; // whether the next timer task has something to measure
   private int idleTicks; // used by the timer only
 
   ConsumerEngine(
@@ -229,6 +229,7 @@ final class ConsumerEngine {
     lock.lock();
     try {
       paused = true;
+      active = true;
     } finally {
       lock.unlock();
     }
@@ -342,10 +343,7 @@ final class ConsumerEngine {
   /** Returns whether waiting messages may be requeued, so that other consumers can receive them. */
   boolean mayRequeue() {
     assert lock.isHeldByCurrentThread();
-    return settings.ordering() == Ordering.NONE
-        && !paused
-        && !draining
-        && !backPressure.isReduced();
+    return settings.ordering() == Ordering.NONE && receivingChannel() != null;
   }
 
   /** Returns how many polled messages wait for a handler. */
@@ -435,7 +433,9 @@ final class ConsumerEngine {
     sampleIdleHandlers(now, current, observation);
     report.detectStall(now, channel, observation);
     if (channel != null && observation != null && current != null) {
-      prefetch.adapt(now, channel, observation, current);
+      if (prefetch.adapt(now, channel, observation, current)) {
+        active = true;
+      }
       if (observation.waiting() > 0) {
         wake();
       }

@@ -142,6 +142,7 @@ final class ConsumerStatistics {
   }
 
   ConsumerStatus status(@Nullable ConsumerChannel channel, @Nullable Observation observation) {
+    int heldRetries = channel == null || observation == null ? 0 : channel.link().heldRetries();
     engine.lock.lock();
     try {
       if (channel != null && observation != null) {
@@ -191,6 +192,7 @@ final class ConsumerStatistics {
           lastLoss,
           refusal,
           unsettled.count(Stage.DELAYED),
+          heldRetries,
           settled,
           Math.max(0, repeated - requeuedHere),
           receiver == null ? 0 : receiver.busyNanos(now),

@@ -98,6 +98,30 @@ final class MessageSelector {
     clear();
   }
 
+  /** Leaves the polled messages that wait for their first call to other consumers, in a pause. */
+  void giveBackUnstarted() {
+    InboundDelivery large = waitingMessage;
+    if (large != null && large.channel.link().takeBackInPause(large.received)) {
+      waitingMessage = null;
+      engine.statistics().countRequeued(1);
+    }
+    batch.removeAll().stream().filter(each -> !giveBack(each)).forEach(batch::add);
+    for (int i = unsettled.ready(); i > 0; i--) {
+      InboundDelivery next = unsettled.pollReady();
+      if (next != null && !giveBack(next)) {
+        unsettled.addReady(next);
+      }
+    }
+  }
+
+  private boolean giveBack(InboundDelivery d) {
+    boolean taken = d.localAttempts == 0 && d.channel.link().takeBackInPause(d.received);
+    if (taken) {
+      engine.settler().remove(d, Outcome.REQUEUED);
+    }
+    return taken;
+  }
+
   /**
    * Returns the messages for the next call of the handler, or null. The lock is released while the
    * key function of the application runs.
@@ -145,12 +169,14 @@ final class MessageSelector {
     return messages.isEmpty() ? nextBatch(now) : messages;
   }
 
+  /** Another consumer may have this message, and later ones of its key. */
   private boolean dropIfRevoked(InboundDelivery d) {
-    if (!d.received.isRevoked()) {
+    boolean overtaken = settings.ordering() != Ordering.NONE && d.channel.isLost();
+    if (!overtaken && !d.received.isRevoked()) {
       return false;
     }
     d.channel.link().forget(d.received);
-    engine.settler().remove(d, Outcome.REQUEUED);
+    engine.settler().remove(d, overtaken ? Outcome.LOST : Outcome.REQUEUED);
     return true;
   }
 

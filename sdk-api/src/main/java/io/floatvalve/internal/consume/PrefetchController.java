@@ -4,6 +4,7 @@ import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.flow.CarefulStart;
 import io.floatvalve.internal.flow.PrefetchRule;
+import io.floatvalve.internal.flow.Progress;
 import io.floatvalve.internal.flow.RedeliveryLimit;
 import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.spi.Ordering;
@@ -22,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class PrefetchController {
   private static final int MIN_FIXED_BLOCKED = 16;
   private static final int MAX_FIXED_FAILED = 10_000;
-  private static final long STUCK_NANOS = 1_000_000_000L;
   private static final long REQUEUE_EVERY_NANOS = 100_000_000L;
 
   private final ConsumerEngine engine;
@@ -38,7 +38,7 @@ final class PrefetchController {
   private volatile double handlerNanos;
   private int lastWanted;
   private boolean foundNoMessage;
-  private long progressNanos = System.nanoTime(); // when a handler last started or finished
+  private final Progress progress = new Progress(System.nanoTime());
   private long requeuedNanos = System.nanoTime() - REQUEUE_EVERY_NANOS; // used by the timer only
 
   PrefetchController(
@@ -124,7 +124,8 @@ final class PrefetchController {
       int polled = engine.waiting() + unsettled.failed() - engine.selector().inOpenBatch();
       return channel == null
           ? null
-          : new PrefetchUpdater.Wanted(channel, lastWanted, polled, unacknowledgedLimit());
+          : new PrefetchUpdater.Wanted(
+              channel, lastWanted, polled, unacknowledgedLimit(), engine.isPaused());
     } finally {
       engine.lock.unlock();
     }
@@ -166,7 +167,7 @@ final class PrefetchController {
 
   void received(Received message, int size, int buffered, long now) {
     assert engine.lock.isHeldByCurrentThread();
-    progressNanos = now;
+    progress.made(now);
     rule.received(now, size, buffered);
     if (carefulStart.isActive() && message.attempts() == 0) {
       carefulStart.received(message.deliveryCount());
@@ -218,7 +219,7 @@ final class PrefetchController {
   /** Records how long the application took for a message that still counts as in its handler. */
   void recordHandlerTime(long nanos, long now) {
     assert engine.lock.isHeldByCurrentThread();
-    progressNanos = now;
+    progress.made(now);
     rule.handled(
         now,
         nanos,
@@ -245,54 +246,62 @@ final class PrefetchController {
   }
 
   /**
-   * Adapts the prefetch. If the handlers are slow, requeues waiting messages, so that other
-   * consumers can receive them. Called by the timer.
+   * Adapts the prefetch, and gives the surplus back for other consumers. Called by the timer.
+   *
+   * @return whether that must be repeated soon, even if no message arrives
    */
-  void adapt(
+  boolean adapt(
       long now,
       ConsumerChannel channel,
       Observation observation,
       ConsumerEngine.Receiver receiver) {
     int keep;
-    boolean requeue;
+    boolean hasSurplus;
+    boolean handling;
     engine.lock.lock();
     try {
-      long unchanged = now - progressNanos;
-      boolean stuck =
-          (unchanged > STUCK_NANOS && receiver.runningHandlers() >= engine.backPressure().limit())
-              || engine.backPressure().isOutage();
-      rule.tick(
-          now,
-          new PrefetchRule.Sample(
-              engine.selector().blocked(),
-              unsettled.waitingBytes(),
-              observation.waitingBytes(),
-              stuck,
-              isOverdue(channel, now)));
-      boolean hangs =
-          receiver.runningHandlers() > 0
-              && unchanged > settings.timeouts().handlerWarning().toNanos();
-      if (hangs || unsettled.failed() > 0) {
-        carefulStart.setActive(false);
+      measure(now, channel, observation, receiver.runningHandlers());
+      handling = receiver.runningHandlers() > 0;
+      keep = engine.isPaused() ? 0 : rule.ahead();
+      hasSurplus =
+          engine.mayRequeue()
+              && channel.link().traits().requeues()
+              && (engine.isPaused()
+                  || (!isFixed()
+                      && !engine.isPullConsumer()
+                      && rule.isTooMany(observation.waiting())));
+      if (hasSurplus && keep == 0) {
+        engine.selector().giveBackUnstarted();
       }
-      keep = rule.ahead();
-      requeue =
-          !isFixed()
-              && !engine.isPullConsumer()
-              && engine.mayRequeue()
-              && rule.isTooMany(observation.waiting());
     } finally {
       engine.lock.unlock();
     }
     updateChannel();
-    if (requeue
-        && channel.link().traits().requeues()
-        && now - requeuedNanos >= REQUEUE_EVERY_NANOS) {
+    if (hasSurplus && now - requeuedNanos >= REQUEUE_EVERY_NANOS) {
       int requeued = channel.link().requeueWaiting(keep);
       if (requeued > 0) { // if 0, the next call tries again
         requeuedNanos = now;
         engine.statistics().countRequeued(requeued);
       }
+    }
+    return hasSurplus || handling;
+  }
+
+  private void measure(long now, ConsumerChannel channel, Observation observation, int running) {
+    BackPressure backPressure = engine.backPressure();
+    boolean stuck = progress.isStuck(now, running >= backPressure.limit(), rule.handlerNanos());
+    rule.tick(
+        now,
+        new PrefetchRule.Sample(
+            engine.selector().blocked(),
+            unsettled.waitingBytes(),
+            observation.waitingBytes(),
+            stuck || backPressure.isOutage(),
+            isOverdue(channel, now)));
+    boolean hangs =
+        running > 0 && progress.nanosWithout(now) > settings.timeouts().handlerWarning().toNanos();
+    if (hangs || unsettled.failed() > 0) {
+      carefulStart.setActive(false);
     }
   }
 

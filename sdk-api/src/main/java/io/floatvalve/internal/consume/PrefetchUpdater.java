@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class PrefetchUpdater {
   /**
-   * The arguments of {@link ReceiveLink#setPrefetch} and {@link ReceiveLink#limitUnacknowledged}.
+   * The arguments of {@link ReceiveLink#setPrefetch}, {@link ReceiveLink#limitUnacknowledged} and
+   * {@link ReceiveLink#setPaused}.
    */
-  record Wanted(ConsumerChannel channel, int prefetch, int polled, int limit) {}
+  record Wanted(ConsumerChannel channel, int prefetch, int polled, int limit, boolean paused) {}
 
   private final Supplier<@Nullable Wanted> source;
   private final Consumer<Throwable> onFailure;
@@ -52,6 +53,9 @@ final class PrefetchUpdater {
     if (wanted.limit != (before == null ? Integer.MAX_VALUE : before.limit)) {
       link.limitUnacknowledged(wanted.limit);
     }
+    if (before == null || wanted.paused != before.paused) {
+      link.setPaused(wanted.paused);
+    }
     long now = System.nanoTime();
     int prefetch = before == null ? 0 : before.prefetch;
     boolean changes = isWorthAChange(link.traits(), prefetch, wanted.prefetch, now);
@@ -62,7 +66,7 @@ final class PrefetchUpdater {
     if (changes || before == null || wanted.polled != before.polled) {
       link.setPrefetch(prefetch, wanted.polled);
     }
-    applied = new Wanted(wanted.channel, prefetch, wanted.polled, wanted.limit);
+    applied = new Wanted(wanted.channel, prefetch, wanted.polled, wanted.limit, wanted.paused);
   }
 
   /** Handlers wait for a higher prefetch, so only a lower or slightly higher one is delayed. */

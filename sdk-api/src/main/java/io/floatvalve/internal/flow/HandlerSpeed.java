@@ -30,10 +30,15 @@ final class HandlerSpeed {
       handlerNanos = totalNanos / count;
       perNano = mostAtOnce / handlerNanos;
       startNanos = now;
-      count = 0;
-      totalNanos = 0;
-      mostAtOnce = 0;
+      forgetPeriod();
     }
+  }
+
+  /** Lets the next call decide alone, because the earlier ones say nothing about it. */
+  void forgetPeriod() {
+    count = 0;
+    totalNanos = 0;
+    mostAtOnce = 0;
   }
 
   boolean isKnown() {

@@ -7,8 +7,8 @@ package io.floatvalve.internal.flow;
  *
  * <ol>
  *   <li><b>Ahead</b>: messages that could start, so that a handler need not wait for the network.
- *       They are at most the work of half a second, because other consumers can handle the rest
- *       sooner.
+ *       They are at most what the handlers finish in half a second, or start in a quarter, because
+ *       other consumers can handle the rest sooner.
  *   <li><b>Reserve</b>: room for blocked messages, which wait for their key or their retry. They
  *       cannot feed a free handler, and the broker sends what is behind them only if they have
  *       room.
@@ -54,6 +54,7 @@ public final class PrefetchRule {
   private final MessageSize size = new MessageSize();
   private final HandlerSpeed speed = new HandlerSpeed();
 
+  private final Trickle trickle;
   private int ahead;
   private int firstAhead;
   private int reserve;
@@ -83,7 +84,7 @@ public final class PrefetchRule {
    * @param blocked how many received messages may not start
    * @param polledBytes the payload bytes of the polled messages that are not in handlers
    * @param bufferedBytes the payload bytes of the messages that are not polled yet
-   * @param stuck whether all handlers have been busy with the same messages for a second
+   * @param stuck whether all handlers have been busy with the same messages for long
    * @param overdue whether a message has waited for half of the broker's consumer timeout
    */
   public record Sample(
@@ -93,6 +94,7 @@ public final class PrefetchRule {
   public PrefetchRule(int inHandlers, int maxAhead, long maxBytes, long now) {
     this.maxAhead = maxAhead;
     this.maxBytes = maxBytes;
+    trickle = new Trickle(inHandlers);
     usualAhead = Math.min(maxAhead, Math.max(maxAhead / MAX_PER_USUAL_AHEAD, 2 * inHandlers));
     maxReserve =
         (int) Math.max(LOWEST_RESERVE_LIMIT, Math.min(MAX_RESERVE, maxBytes / BYTES_PER_MESSAGE));
@@ -106,8 +108,10 @@ public final class PrefetchRule {
   /** Returns how many messages that could start are wanted. */
   public int ahead() {
     double limit = handled < ENOUGH_HANDLED ? Math.min(ahead, firstAhead) : ahead;
+    limit = Math.min(limit, trickle.limit());
     if (speed.isKnown()) {
-      limit = Math.min(limit, Math.ceil(speed.messagesIn(MAX_AHEAD_NANOS)));
+      double nanos = Math.max(MAX_AHEAD_NANOS / 2, MAX_AHEAD_NANOS - speed.handlerNanos());
+      limit = Math.min(limit, Math.ceil(speed.messagesIn(nanos)));
     }
     return last.stuck ? MIN_AHEAD : (int) Math.max(MIN_AHEAD, limit);
   }
@@ -145,6 +149,7 @@ public final class PrefetchRule {
   public void received(long now, int bytes, int startable) {
     received++;
     size.record(bytes);
+    trickle.received(startable);
     fewestStartable = Math.min(fewestStartable, startable);
     setIdle(now, 0);
   }
@@ -181,6 +186,9 @@ public final class PrefetchRule {
   public void tick(long now, Sample sample) {
     limitReserve(now, sample);
     last = sample;
+    if (sample.stuck) {
+      speed.forgetPeriod();
+    }
     mostBlocked = Math.max(mostBlocked, sample.blocked);
     if (now - growNanos >= GROW_EVERY_NANOS) {
       grow(now);
@@ -221,6 +229,7 @@ public final class PrefetchRule {
       ahead = Math.max(usualAhead, ahead - fewestStartable / 2);
     }
     reserve = Math.min(reserve, RESERVE_PER_BLOCKED * mostBlocked);
+    trickle.measure(now - shrinkNanos);
     shrinkNanos = now;
     fewestStartable = Integer.MAX_VALUE;
     mostBlocked = 0;

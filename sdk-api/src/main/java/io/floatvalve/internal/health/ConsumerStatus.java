@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastLoss why the last channel was lost; empty if none was lost
  * @param refusal the kind of error at the last attempt to open a channel, or null
  * @param delayed how many of the messages in failure handling wait here for their next attempt
+ * @param heldRetries how many retries the adapter holds, which the engine has not polled yet
  * @param settled how many of the polled messages have an outcome
  * @param repeated how many messages were redelivered, except those that this consumer has requeued
  * @param busyNanos the total running time of all handlers
@@ -78,6 +79,7 @@ public record ConsumerStatus(
     String lastLoss,
     BrokerException.@Nullable Kind refusal,
     int delayed,
+    int heldRetries,
     long settled,
     long repeated,
     long busyNanos,
@@ -86,6 +88,11 @@ public record ConsumerStatus(
   /** Returns how often another attempt was scheduled for a failed message. */
   public long allRetries() {
     return retried + retriedLocally;
+  }
+
+  /** Returns how many messages wait in this process for their next attempt, or behind one. */
+  public int waitingRetries() {
+    return delayed + heldRetries;
   }
 
   /** Returns how many messages wait for a handler or for their next attempt. */

@@ -46,6 +46,9 @@ final class Facts {
                 + (status.partlyAcked() > 0
                     ? ", partly acknowledged batches: " + status.partlyAcked()
                     : "")));
+    if (status.waitingRetries() > 0) {
+      facts.add(new Fact("retries", status.waitingRetries() + " in this process"));
+    }
     if (s.recently(ConsumerStatus::allRetries) + s.recently(ConsumerStatus::rejected) > 0) {
       facts.add(
           new Fact(

@@ -142,6 +142,26 @@ public interface ReceiveLink {
   int requeueWaiting(int keep);
 
   /**
+   * Says that the consumer wants no message at all, or wants messages again. Meanwhile, {@link
+   * #requeueWaiting} also makes the broker stop sending, where other consumers can take over.
+   * Called like {@link #setPrefetch}.
+   */
+  default void setPaused(boolean paused) {}
+
+  /**
+   * Takes back a polled message that no handler has started, if the pause leaves it to other
+   * consumers. Otherwise returns false. The caller holds a lock.
+   */
+  default boolean takeBackInPause(Received message) {
+    return false;
+  }
+
+  /** Returns how many retries are in this process and were not polled, due or not. */
+  default int heldRetries() {
+    return 0;
+  }
+
+  /**
    * Publishes a copy of a message to the retry queue, or to the destination of dead letters. The
    * engine acknowledges the original when the broker has confirmed the copy.
    *

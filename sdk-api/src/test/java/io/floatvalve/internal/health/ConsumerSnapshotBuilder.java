@@ -155,6 +155,7 @@ final class ConsumerSnapshotBuilder {
         lastLoss,
         refusal,
         /* delayed= */ 0,
+        /* heldRetries= */ 0,
         periods * messages,
         periods * redelivered,
         Math.round(busyShare * nanos * maxHandlers),

@@ -1,0 +1,39 @@
+package io.floatvalve.internal.flow;
+
+/** Notices that all handlers stay busy for much longer than before. Not thread-safe. */
+public final class Progress {
+  private static final long ALWAYS_STUCK_NANOS = 1_000_000_000L;
+  private static final int USUAL_CALLS = 4;
+
+  /** Checks are counted instead of time, because a pause of the whole process also stops them. */
+  private static final int MIN_CHECKS = 5;
+
+  private long madeNanos;
+  private int checks;
+
+  public Progress(long now) {
+    madeNanos = now;
+  }
+
+  /** Records that a handler has started or ended. */
+  public void made(long now) {
+    madeNanos = now;
+    checks = 0;
+  }
+
+  public long nanosWithout(long now) {
+    return now - madeNanos;
+  }
+
+  /**
+   * Must be called about every 50 ms while handlers run.
+   *
+   * @param handlerNanos the usual time of a call; 0 if unknown
+   */
+  public boolean isStuck(long now, boolean allBusy, double handlerNanos) {
+    checks = allBusy ? Math.min(MIN_CHECKS, checks + 1) : 0;
+    long nanos = nanosWithout(now);
+    boolean unusual = handlerNanos > 0 && nanos > USUAL_CALLS * handlerNanos;
+    return checks == MIN_CHECKS && (unusual || nanos > ALWAYS_STUCK_NANOS);
+  }
+}
