@@ -48,6 +48,7 @@ public final class ReceiveChannel implements ReceiveLink {
   private final @Nullable HarmfulPolicies policies;
   private final WritePermissions permissions;
   private final ReturnedRetries returned;
+  private final int handlers;
   private final Traits traits;
   private final Duration consumerTimeout;
   private volatile boolean ended;
@@ -89,6 +90,10 @@ public final class ReceiveChannel implements ReceiveLink {
             source.canRequeue(),
             retries != null,
             "");
+    this.handlers = request.handlers();
+    if (retries != null) {
+      retries.keepAllWhile(() -> !policyFindings(retries.queue()).isEmpty());
+    }
     source.onClosed(this::handleSourceClosed);
   }
 
@@ -181,6 +186,9 @@ public final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public void setPrefetch(int messages, int polled) {
+    if (retries != null) {
+      retries.want(messages + handlers);
+    }
     if (retries != null && !retriesStarted) {
       retriesStarted = true;
       retries.start();
@@ -221,7 +229,30 @@ public final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public int requeueWaiting(int keep) {
+    if (retries != null) {
+      retries.giveBack(keep);
+    }
     return source.requeueWaiting(keep, limits.mayDropRequeued(), consumerTimeout);
+  }
+
+  @Override
+  public void setPaused(boolean paused) {
+    source.setPaused(paused);
+    if (retries != null) {
+      retries.setPaused(paused && source.canRequeue());
+    }
+  }
+
+  @Override
+  public boolean takeBackInPause(Received message) {
+    return message instanceof RetryMessage retry
+        ? Objects.requireNonNull(retries).takeBackInPause(retry)
+        : source.takeBackInPause((ReceivedMessage) message);
+  }
+
+  @Override
+  public int heldRetries() {
+    return retries == null ? 0 : retries.held();
   }
 
   @Override

@@ -15,13 +15,16 @@ import org.jspecify.annotations.Nullable;
  * engine, or being moved. Callers hold the lock of this object, except for {@link #readyCount}.
  */
 final class RetryBuffer {
+  private static final Comparator<RetryMessage> DUE_FIRST =
+      Comparator.comparingLong((RetryMessage m) -> m.retryNanos)
+          .thenComparingLong(m -> m.receivedNanos)
+          .thenComparingLong(RetryMessage::tag);
+
   private final Set<RetryMessage> all = new LinkedHashSet<>();
-  private final NavigableSet<RetryMessage> waiting =
+  private final NavigableSet<RetryMessage> waiting = new TreeSet<>(DUE_FIRST);
+  private final Set<RetryMessage> ready =
       new TreeSet<>(
-          Comparator.comparingLong((RetryMessage m) -> m.retryNanos)
-              .thenComparingLong(m -> m.receivedNanos)
-              .thenComparingLong(RetryMessage::tag));
-  private final Set<RetryMessage> ready = new LinkedHashSet<>();
+          Comparator.comparingInt(RetryMessage::priority).reversed().thenComparing(DUE_FIRST));
   private final Set<RetryMessage> polled = new LinkedHashSet<>();
   private volatile int readyCount;
   private long bytes;
@@ -107,6 +110,16 @@ final class RetryBuffer {
         .limit(limit)
         .filter(each -> each.retryNanos > afterNanos)
         .toList();
+  }
+
+  /** Returns whether at least this many messages are due, including the polled ones. */
+  boolean hasDue(int messages, long now) {
+    int missing = Math.max(0, messages - ready.size() - polled.size());
+    return waiting.stream().limit(missing).takeWhile(m -> m.retryNanos <= now).count() == missing;
+  }
+
+  int unpolled() {
+    return all.size() - polled.size();
   }
 
   int readyCount() {

@@ -59,6 +59,7 @@ final class RetryChannel implements ConnectionTimer.Task {
   private NavigableSet<Long> acked = new TreeSet<>();
   private long lastTag;
   private long lastTagOfCancelled;
+  private long drainedNanos = System.nanoTime() - MAX_QUIET_WAIT_NANOS;
   private int usedPrefetch;
   private boolean acksSuspended;
   private boolean writing;
@@ -121,8 +122,18 @@ final class RetryChannel implements ConnectionTimer.Task {
     }
   }
 
-  QueueType queueType() {
-    return type;
+  /**
+   * A quorum queue counts a cancelled consumer until it has learned that its messages are settled.
+   */
+  synchronized boolean mayCountCancelledConsumer() {
+    return type != QueueType.CLASSIC
+        && (unsettled.floor(lastTagOfCancelled) != null
+            || System.nanoTime() - drainedNanos < MAX_QUIET_WAIT_NANOS);
+  }
+
+  /** Returns the time by which the messages of this channel are due. */
+  long now() {
+    return timer.now();
   }
 
   synchronized int usedPrefetch() {
@@ -138,6 +149,9 @@ final class RetryChannel implements ConnectionTimer.Task {
   synchronized void ack(RetryMessage message) {
     if (!closed && unsettled.remove(message.tag())) {
       acked.add(message.tag());
+      if (message.tag() <= lastTagOfCancelled) {
+        drainedNanos = System.nanoTime();
+      }
       writeAt(timer.now() + ACK_DELAY_NANOS);
     }
   }

@@ -5,6 +5,7 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.subscription.OtherConsumers;
 import io.floatvalve.rabbitmq.internal.topology.Declarations;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.io.IOException;
@@ -40,6 +41,8 @@ final class RetryConsumer implements RetryChannel.Listener {
   private final FailureQueues queues;
   private final RetryBuffer buffer;
   private final RetryPrefetch prefetches;
+  private final RetryShare share;
+  private final RetrySearch search;
   private final Runnable onChange;
   private final Consumer<String> onConnectionLost;
   private final TimedOutRetries timedOut;
@@ -67,6 +70,8 @@ final class RetryConsumer implements RetryChannel.Listener {
       FailureQueues queues,
       RetryBuffer buffer,
       RetryPrefetch prefetches,
+      RetryShare share,
+      RetrySearch search,
       Runnable onChange,
       Consumer<String> onConnectionLost) {
     this.connection = connection;
@@ -75,6 +80,8 @@ final class RetryConsumer implements RetryChannel.Listener {
     this.buffer = buffer;
     this.timedOut = new TimedOutRetries(buffer);
     this.prefetches = prefetches;
+    this.share = share;
+    this.search = search;
     this.onChange = onChange;
     this.onConnectionLost = onConnectionLost;
   }
@@ -120,9 +127,15 @@ final class RetryConsumer implements RetryChannel.Listener {
       return;
     }
     int from = prefetch;
-    int to = stopped ? 0 : prefetches.next(from, buffer.size(), buffer.bytes());
-    if (to != from && (from == 0 || current.suspendAcksIfUsed(to == 0 ? 0 : from))) {
-      boolean awaitQuiet = stopped && current.usedPrefetch() < from;
+    boolean full = from > 0 && current.usedPrefetch() >= from;
+    int alone = prefetches.next(from, buffer.size(), buffer.bytes());
+    boolean fullOfDue = full && alone > from && buffer.hasDue(from / 2, current.now());
+    int to = stopped ? 0 : share.prefetch(alone, from, fullOfDue);
+    if (to > from && from > 0 && !full) {
+      return; // the raise waits until the prefetch is used up
+    }
+    if (to != from && (from == 0 || current.suspendAcksIfUsed(to < from ? 0 : from))) {
+      boolean awaitQuiet = (stopped || to < alone) && from > 0 && !full;
       prefetch = to;
       change(() -> resubscribe(current, awaitQuiet, from, to));
     }
@@ -210,6 +223,7 @@ final class RetryConsumer implements RetryChannel.Listener {
         leaveToOthers("it contains messages that Floatvalve did not put there");
       } else {
         timedOut.received(message);
+        search.received(message);
         buffer.add(message);
         receivedCount++;
         prefetches.received(message.bytes, buffer.bytes());
@@ -318,7 +332,7 @@ final class RetryConsumer implements RetryChannel.Listener {
    * Returns how many more messages can arrive at once. It is unlimited if waiting would not help.
    */
   int unusedPrefetch() {
-    if (stopped || channel == null) {
+    if (stopped || channel == null || share.isShared()) {
       return RetryWindow.UNLIMITED;
     }
     if (changing) {
@@ -329,17 +343,11 @@ final class RetryConsumer implements RetryChannel.Listener {
         : RetryWindow.UNLIMITED;
   }
 
-  /**
-   * Returns how many consumers the broker can count for this object at most. A quorum queue counts
-   * a cancelled consumer until its messages are settled.
-   */
+  /** Returns how many consumers the broker counts for this object. */
   int consumersAtBroker() {
-    RetryChannel current = channel;
-    boolean draining =
-        current != null
-            && current.queueType() != QueueType.CLASSIC
-            && !buffer.select(each -> !current.hasConsumerOf(each)).isEmpty();
-    return changing || draining ? Integer.MAX_VALUE : Math.min(1, prefetch);
+    return changing || (channel != null && channel.mayCountCancelledConsumer())
+        ? OtherConsumers.UNSURE
+        : Math.min(1, prefetch);
   }
 
   long receivedCount() {

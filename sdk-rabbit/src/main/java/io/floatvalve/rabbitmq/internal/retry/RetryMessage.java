@@ -61,6 +61,11 @@ public final class RetryMessage extends ReceivedMessage {
     return mode != null && mode == 2;
   }
 
+  int priority() {
+    Integer priority = properties().getPriority();
+    return priority == null ? 0 : priority;
+  }
+
   @Override
   public boolean isRetry() {
     return true;

@@ -8,11 +8,13 @@ import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.connection.WriteBuffer;
 import io.floatvalve.rabbitmq.internal.publish.CopySender;
+import io.floatvalve.rabbitmq.internal.subscription.OtherConsumers;
 import io.floatvalve.rabbitmq.internal.subscription.ReceiveNotifier;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,7 +31,6 @@ public final class RetrySubscription implements ConnectionTimer.Task {
   private static final long CLOSE_NANOS = 30 * SECOND;
   private static final long FINDING_NANOS = 10 * SECOND;
   private static final long WINDOW_CHECK_NANOS = SECOND / 100;
-  private static final int MAX_PASSED_PER_SECOND = 250;
 
   private final AmqpConnection connection;
   private final RetryQueue queue;
@@ -38,12 +39,15 @@ public final class RetrySubscription implements ConnectionTimer.Task {
   private final ConnectionTimer timer;
   private volatile ReceiveNotifier notifier;
   private volatile Consumer<String> onConnectionLost;
+  private volatile BooleanSupplier mayDropWaiting = () -> false;
   private volatile long nextRunNanos = ConnectionTimer.NEVER;
   private volatile long lateUntilNanos;
 
   // The lock of the buffer guards all of the following.
   private final RetryBuffer buffer = new RetryBuffer();
   private final RetryPrefetch prefetches;
+  private final RetryShare share;
+  private final RetrySearch search = new RetrySearch();
   private final RetryConsumer consumer;
   private final RetryMover mover;
   private long nextCheckNanos;
@@ -74,6 +78,9 @@ public final class RetrySubscription implements ConnectionTimer.Task {
     this.timer = connection.timer();
     this.prefetches = new RetryPrefetch(maxBytes);
 
+    OtherConsumers others =
+        new OtherConsumers(connection, queue.name(), this::consumersAtBroker, this::start);
+    this.share = new RetryShare(others::exist, () -> mayDropWaiting.getAsBoolean());
     this.mover = new RetryMover(queue.name(), buffer, this::sendCopy, this::runSoon);
     this.consumer =
         new RetryConsumer(
@@ -82,6 +89,8 @@ public final class RetrySubscription implements ConnectionTimer.Task {
             queues,
             buffer,
             prefetches,
+            share,
+            search,
             this::runSoon,
             detail -> this.onConnectionLost.accept(detail));
     if (queue.owner() == RetryQueue.Owner.OTHERS) {
@@ -100,6 +109,57 @@ public final class RetrySubscription implements ConnectionTimer.Task {
   public void start() {
     synchronized (buffer) {
       runSoon();
+    }
+  }
+
+  /** Sets the test for a known policy that can delete what waits in the retry queue. */
+  public void keepAllWhile(BooleanSupplier mayDropWaiting) {
+    this.mayDropWaiting = mayDropWaiting;
+  }
+
+  /** Sets how many due retries are wanted, including those in handlers. */
+  public void want(int messages) {
+    synchronized (buffer) {
+      share.want(messages);
+    }
+  }
+
+  public void setPaused(boolean paused) {
+    synchronized (buffer) {
+      share.setPaused(paused);
+    }
+  }
+
+  /** Leaves the due retries to other consumers, if they are more than {@code keep}. */
+  public void giveBack(int keep) {
+    synchronized (buffer) {
+      if (keep == 0 || buffer.readyCount() > keep) {
+        share.reportSurplus();
+        runSoon();
+      }
+    }
+  }
+
+  /** Accepts a polled message if the retries are left to other consumers, and returns true. */
+  public boolean takeBackInPause(RetryMessage message) {
+    synchronized (buffer) {
+      if (share.isShared()) {
+        release(message);
+      }
+      return share.isShared();
+    }
+  }
+
+  /** Returns how many retries are in this process and were not polled. */
+  public int held() {
+    synchronized (buffer) {
+      return buffer.unpolled();
+    }
+  }
+
+  private int consumersAtBroker() {
+    synchronized (buffer) {
+      return consumer.consumersAtBroker();
     }
   }
 
@@ -160,10 +220,7 @@ public final class RetrySubscription implements ConnectionTimer.Task {
   /** Returns whether the retry queue has another consumer. Waits for the broker. */
   public boolean hasOtherConsumers() {
     try {
-      long all = connection.onNewChannel(c -> c.consumerCount(queue.name()));
-      synchronized (buffer) {
-        return all > consumer.consumersAtBroker();
-      }
+      return connection.onNewChannel(c -> c.consumerCount(queue.name())) > consumersAtBroker();
     } catch (IOException | RuntimeException e) {
       return false; // without an answer, the retries are safer here
     }
@@ -174,6 +231,7 @@ public final class RetrySubscription implements ConnectionTimer.Task {
     String refusal;
     synchronized (buffer) {
       refusal = consumer.lastingProblem();
+      search.stored();
     }
     if (refusal != null) {
       done.refused(refusal);
@@ -277,9 +335,13 @@ public final class RetrySubscription implements ConnectionTimer.Task {
 
   private void planMoves(long now) {
     List<RetryMessage> moves = new ArrayList<>(buffer.select(m -> consumer.isTooOld(m, now)));
-    // At the limit, the longest delays make room for the messages behind them.
-    if (consumer.isAtLimit() && moves.addAll(buffer.dueLast(MAX_PASSED_PER_SECOND, now + SECOND))) {
-      lateUntilNanos = now + FINDING_NANOS;
+    if (consumer.isAtLimit()) {
+      List<RetryMessage> dueLast =
+          buffer.dueLast(RetrySearch.movesPerSecond(buffer.size()), now + SECOND);
+      moves.addAll(search.moves(dueLast, now));
+      if (!dueLast.isEmpty()) {
+        lateUntilNanos = now + FINDING_NANOS;
+      }
     }
     mover.plan(moves);
   }

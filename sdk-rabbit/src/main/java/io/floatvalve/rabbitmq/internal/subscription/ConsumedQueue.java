@@ -45,6 +45,11 @@ public record ConsumedQueue(
     return (classic() && isShared()) || stream();
   }
 
+  /** Returns whether the queue is known to stay when its last consumer leaves. */
+  boolean outlivesItsConsumers() {
+    return properties.autoDelete() == Answer.NO || properties.type() == QueueType.QUORUM;
+  }
+
   /** If the broker did not say whether the queue has a single active consumer, assumes not. */
   Replacement replacement() {
     if (properties.type() == QueueType.UNKNOWN) {

@@ -2,55 +2,75 @@ package io.floatvalve.rabbitmq.internal.subscription;
 
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
 import java.io.IOException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Finds out whether a queue has consumers beside those of one channel. Thread-safe. */
-final class OtherConsumers {
+public final class OtherConsumers {
   private static final Logger LOG = LoggerFactory.getLogger(OtherConsumers.class);
-  private static final long INTERVAL_NANOS = 1_000_000_000L;
+
+  /** The number of the own consumers while it is in doubt. */
+  public static final int UNSURE = Integer.MAX_VALUE;
+
+  private static final long INTERVAL_NANOS = 500_000_000L;
+  private static final long VALID_NANOS = 3_000_000_000L;
 
   private final AmqpConnection connection;
   private final String queue;
   private final IntSupplier own;
+  private final Runnable onAnswer;
 
   // The lock of this object guards the following fields.
   private boolean asking;
-  private boolean found;
-  private long answeredNanos = System.nanoTime() - INTERVAL_NANOS;
+  private Answer answer = Answer.UNKNOWN;
+  private long answeredNanos = System.nanoTime() - VALID_NANOS;
+  private long nextQuestionNanos = System.nanoTime();
 
-  OtherConsumers(AmqpConnection connection, String queue, IntSupplier own) {
+  /** {@code own} and {@code onAnswer} are called on another thread, which holds no lock. */
+  public OtherConsumers(
+      AmqpConnection connection, String queue, IntSupplier own, Runnable onAnswer) {
     this.connection = connection;
     this.queue = queue;
     this.own = own;
+    this.onAnswer = onAnswer;
   }
 
-  /** Returns false without a recent answer. Asks the broker in the background. */
-  synchronized boolean exist() {
-    long age = System.nanoTime() - answeredNanos;
-    if (!asking && age >= INTERVAL_NANOS) {
+  /** Returns null without a recent answer. Asks the broker in the background. */
+  public synchronized @Nullable Answer exist() {
+    long now = System.nanoTime();
+    if (!asking && now - nextQuestionNanos >= 0) {
       Threads.start("floatvalve-rabbit-consumers", () -> answered(ask()));
       asking = true;
     }
-    return found && age < 3 * INTERVAL_NANOS;
+    return now - answeredNanos < VALID_NANOS ? answer : null;
   }
 
-  private boolean ask() {
+  private Answer ask() {
     try {
       int ownBefore = own.getAsInt();
       long all = connection.onNewChannel(c -> c.consumerCount(queue));
-      return all > Math.max(ownBefore, own.getAsInt());
+      int ours = Math.max(ownBefore, own.getAsInt());
+      return ours == UNSURE ? Answer.UNKNOWN : all > ours ? Answer.YES : Answer.NO;
     } catch (IOException | RuntimeException e) {
       LOG.debug("counting the consumers of {} failed", queue, e);
-      return false;
+      return Answer.UNKNOWN;
     }
   }
 
-  private synchronized void answered(boolean others) {
-    asking = false;
-    found = others;
-    answeredNanos = System.nanoTime();
+  /** Two paused consumers ask at different times, or each would keep leaving for the other. */
+  private void answered(Answer others) {
+    synchronized (this) {
+      asking = false;
+      answer = others;
+      answeredNanos = System.nanoTime();
+      nextQuestionNanos =
+          answeredNanos + INTERVAL_NANOS + ThreadLocalRandom.current().nextLong(INTERVAL_NANOS);
+    }
+    onAnswer.run();
   }
 }

@@ -113,13 +113,14 @@ public final class PrefetchDemand {
    *
    * @param current the prefetch of the current consumer
    * @param draining how many messages of replaced consumers are unacknowledged
+   * @param unused how many more messages the current consumer may receive
    */
-  int next(int current, int draining) {
+  int next(int current, int draining, int unused) {
     int wanted = wanted(waiting);
     int total = Math.min(wanted, fitting());
     int next =
         total < current
-            ? lowered(total, current, draining, wanted < current)
+            ? lowered(total, current, unused > total ? 0 : draining, wanted < current)
             : raised(total, current, draining, wanted > lastWanted);
     if (next > 0) {
       lastWanted = wanted;
@@ -127,7 +128,10 @@ public final class PrefetchDemand {
     return next;
   }
 
-  /** The new consumer receives further messages at once, so those of earlier ones must be few. */
+  /**
+   * The new consumer receives further messages at once, so those of earlier ones must be few,
+   * unless the current one could receive even more.
+   */
   private int lowered(int total, int current, int draining, boolean asked) {
     boolean worthIt = asked || total < (1 - RESIZE_BY) * current;
     return worthIt && draining - blocked <= Math.max(handlers, current - total)
@@ -159,6 +163,11 @@ public final class PrefetchDemand {
     int next = Math.min(generous, fitting() - current) - draining;
     boolean tooSmall = Math.min(maxUnacknowledged, waiting + handlers) > current + draining;
     return tooSmall && next > (1 + RESIZE_BY) * current ? next : 0;
+  }
+
+  /** Returns whether this much unused prefetch is far more than {@code startable} messages need. */
+  boolean isExcessive(int unused, int startable) {
+    return unused > 2 * wanted(blocked > 0 ? waiting : startable);
   }
 
   /** Returns whether a lower prefetch would do, although this one fits into the memory. */

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  *       channel is closed.
  *   <li>A change cancels a consumer of a quorum queue only when its prefetch is used up, unless
  *       {@code cancelEarly} is set or it has only waited in line.
+ *   <li>While {@code withdrawn} is set, the only step is to cancel all consumers.
  *   <li>A cancelled consumer stays in {@code draining} until its messages are settled.
  * </ol>
  */
@@ -107,6 +108,7 @@ final class PrefetchSwitcher {
   private boolean waitingForBroker; // whether a thread is waiting for the broker
   private boolean receivedSinceAttempt;
   private boolean cancelEarly; // whether to cancel `old` even if messages are on their way to it
+  private boolean withdrawn; // whether the queue is left to other consumers
   private boolean stopped;
   private long nextAttemptNanos; // the earliest time of the next attempt
   private long pauseNanos = MIN_PAUSE_NANOS;
@@ -160,16 +162,29 @@ final class PrefetchSwitcher {
 
   /** Returns how many more messages the broker can send without receiving an acknowledgement. */
   int unusedPrefetch() {
-    int unused = 0;
-    ChannelConsumer now = current;
-    if (now != null && (old == null || isSideBySide())) {
-      unused += Math.max(0, now.prefetch() - now.deliveries().outstanding());
+    return unused(old) + (old == null || isSideBySide() ? unusedByNewest() : 0);
+  }
+
+  int unusedByNewest() {
+    return unused(current);
+  }
+
+  private static int unused(@Nullable ChannelConsumer consumer) {
+    return consumer == null
+        ? 0
+        : Math.max(0, consumer.prefetch() - consumer.deliveries().outstanding());
+  }
+
+  /** Cancels all consumers, or starts one again. */
+  void setWithdrawn(boolean withdrawn) {
+    if (this.withdrawn != withdrawn) {
+      this.withdrawn = withdrawn;
+      continuePrefetchChange(subscription.now());
     }
-    ChannelConsumer oldConsumer = old;
-    if (oldConsumer != null) {
-      unused += Math.max(0, oldConsumer.prefetch() - oldConsumer.deliveries().outstanding());
-    }
-    return unused;
+  }
+
+  boolean hasWithdrawn() {
+    return withdrawn && current == null;
   }
 
   /** A quorum queue counts a cancelled consumer until its messages are settled. */
@@ -296,8 +311,17 @@ final class PrefetchSwitcher {
       return;
     }
     ChannelConsumer newest = current;
+    if (withdrawn) {
+      if (newest != null) {
+        List<ChannelConsumer> all = subscribed();
+        startThread("floatvalve-rabbit-cancel", () -> cancelAll(all));
+      }
+      return;
+    }
     if (newest == null) {
-      int prefetch = demand.first(queue.needsGenerousStart());
+      int prefetch =
+          demand.first(queue.needsGenerousStart())
+              - (demand.isLimited() ? deliveries.outstanding() : 0);
       if (prefetch > 0) {
         ChannelConsumer first = newConsumer(Math.max(prefetch, missingForOrder()));
         current = first;
@@ -364,7 +388,7 @@ final class PrefetchSwitcher {
             && deliveries.oldestUnsettled() instanceof ReceivedMessage oldest
             && oldest.redelivered());
     return mayLower || !demand.isBelow(consumer.prefetch())
-        ? demand.next(consumer.prefetch(), others)
+        ? demand.next(consumer.prefetch(), others, unused(consumer))
         : 0;
   }
 
@@ -503,11 +527,21 @@ final class PrefetchSwitcher {
   }
 
   /** Called without the lock. */
-  private void cancel(ChannelConsumer cancelled, ChannelConsumer remaining) throws IOException {
+  private void cancelAll(List<ChannelConsumer> consumers) throws IOException {
+    for (int i = consumers.size() - 1; i >= 0; i--) {
+      cancel(consumers.get(i), i == 0 ? null : consumers.get(0));
+    }
+  }
+
+  /** Called without the lock. */
+  private void cancel(ChannelConsumer cancelled, @Nullable ChannelConsumer remaining)
+      throws IOException {
     channel.basicCancel(cancelled.tag());
     synchronized (lock) {
       deliveries.resume(cancelled.deliveries());
-      deliveries.resume(remaining.deliveries());
+      if (remaining != null) {
+        deliveries.resume(remaining.deliveries());
+      }
       draining.add(cancelled);
       current = remaining;
       old = null;

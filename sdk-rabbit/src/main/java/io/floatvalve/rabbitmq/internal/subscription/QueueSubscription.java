@@ -14,6 +14,7 @@ import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -80,6 +81,7 @@ public final class QueueSubscription
   /** Whether to notify the engine when the next message arrives. */
   private boolean notifyNext;
 
+  private boolean paused;
   private boolean stopped;
   private boolean closed;
   private ChannelEnd end = ChannelEnd.CLOSED_BY_CLIENT;
@@ -128,7 +130,7 @@ public final class QueueSubscription
         new PrefetchSwitcher(
             this, channel, subscriber, consumed, name, demand, lock, deliveries, requeued);
     this.canceller = new ConsumerCanceller(channel, consumed, switcher, deliveries, lock);
-    this.others = new OtherConsumers(connection, queue, switcher::consumersAtBroker);
+    this.others = new OtherConsumers(connection, queue, switcher::consumersAtBroker, () -> {});
     this.canRequeue = request.ordering() == Ordering.NONE && !consumed.stream();
     this.acks =
         new AckSender(this, channel, timer, settings.acknowledgementDelay(), lock, deliveries);
@@ -407,8 +409,11 @@ public final class QueueSubscription
    */
   public int requeueWaiting(int keep, boolean mayBeDropped, Duration consumerTimeout) {
     synchronized (lock) {
+      if (paused && !isRequeuedByClosing()) {
+        followOthersInPause(mayBeDropped);
+      }
       if (isRequeuedByClosing()
-          || (!stopped && (mayBeDropped || !isRequeueUseful(consumerTimeout)))) {
+          || (!stopped && (mayBeDropped || !isRequeueUseful(keep, consumerTimeout)))) {
         return 0;
       }
       List<ReceivedMessage> surplus =
@@ -416,6 +421,38 @@ public final class QueueSubscription
       surplus.forEach(deliveries::requeue);
       acks.runAt(0);
       return surplus.size();
+    }
+  }
+
+  public void setPaused(boolean paused) {
+    synchronized (lock) {
+      this.paused = paused;
+      if (!paused) {
+        switcher.setWithdrawn(false);
+      }
+    }
+  }
+
+  /** The last consumer subscribes again, because a queue without one can expire. */
+  private void followOthersInPause(boolean mayBeDropped) {
+    if (mayBeDropped || !switcher.isSideBySide() || !consumed.outlivesItsConsumers()) {
+      switcher.setWithdrawn(false);
+      return;
+    }
+    Answer exist = others.exist();
+    if (exist == Answer.YES || exist == Answer.NO) {
+      switcher.setWithdrawn(exist == Answer.YES);
+    }
+  }
+
+  /** Requeues a polled message if the consumer has left the queue to others, and returns true. */
+  public boolean takeBackInPause(ReceivedMessage message) {
+    synchronized (lock) {
+      boolean leaves = switcher.hasWithdrawn() && !closed && mayLeaveForOthers().test(message);
+      if (leaves) {
+        requeue(List.of(message));
+      }
+      return leaves;
     }
   }
 
@@ -434,13 +471,19 @@ public final class QueueSubscription
   }
 
   /** An unknown policy can drop requeued messages, so a requeue needs a reason. */
-  private boolean isRequeueUseful(Duration consumerTimeout) {
+  private boolean isRequeueUseful(int keep, Duration consumerTimeout) {
     ReceivedMessage oldest = waiting.peek();
     if (oldest == null || !switcher.isSideBySide()) {
       return false;
     }
     Duration waited = Duration.ofNanos(System.nanoTime() - oldest.arrivedNanos());
-    return waited.compareTo(consumerTimeout.dividedBy(2)) > 0 || others.exist();
+    if (waited.compareTo(consumerTimeout.dividedBy(2)) > 0 && !paused) {
+      return true;
+    }
+    // What is requeued before the prefetch has fallen comes back, and would then have to stay.
+    boolean comesBack =
+        paused ? !switcher.hasWithdrawn() : demand.isExcessive(switcher.unusedByNewest(), keep);
+    return others.exist() == Answer.YES && !comesBack;
   }
 
   /** Returns whether messages are requeued only when the channel is closed. */

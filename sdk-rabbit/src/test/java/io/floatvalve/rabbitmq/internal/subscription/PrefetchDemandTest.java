@@ -19,7 +19,7 @@ class PrefetchDemandTest {
     demand.setWaiting(1_000, 0, 0);
     demand.updateMessageSize(100 << 20);
 
-    assertThat(demand.next(64, 0)).isEqualTo(1);
+    assertThat(demand.next(64, 0, 0)).isEqualTo(1);
     assertThat(demand.nextGenerous(64, 0)).isEqualTo(1);
   }
 
@@ -28,10 +28,10 @@ class PrefetchDemandTest {
     demand.updateMessageSize(100);
     demand.setWaiting(920, 300, 30_000); // 1,000 with handlers and acknowledgements
 
-    assertThat(demand.next(200, 100)).isEqualTo(700);
-    assertThat(demand.next(700, 250)).isZero();
-    assertThat(demand.next(700, 0)).isEqualTo(1_000);
-    assertThat(demand.next(1_000, 0)).isZero();
+    assertThat(demand.next(200, 100, 0)).isEqualTo(700);
+    assertThat(demand.next(700, 250, 0)).isZero();
+    assertThat(demand.next(700, 0, 0)).isEqualTo(1_000);
+    assertThat(demand.next(1_000, 0, 0)).isZero();
   }
 
   @Test
@@ -39,7 +39,7 @@ class PrefetchDemandTest {
     demand.updateMessageSize(1 << 20);
     demand.setWaiting(3_000, 1_000, 1 << 20);
 
-    assertThat(demand.next(600, 400)).isEqualTo(63);
+    assertThat(demand.next(600, 400, 0)).isEqualTo(63);
   }
 
   @Test
@@ -47,7 +47,7 @@ class PrefetchDemandTest {
     demand.updateMessageSize(100);
     demand.setWaiting(920, 0, 0);
 
-    assertThat(demand.next(1_500, 501)).isZero();
-    assertThat(demand.next(1_500, 500)).isEqualTo(1_000);
+    assertThat(demand.next(1_500, 501, 0)).isZero();
+    assertThat(demand.next(1_500, 500, 0)).isEqualTo(1_000);
   }
 }

@@ -1,0 +1,75 @@
+package io.floatvalve.rabbitmq.internal.retry;
+
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits the prefetch of a retry queue that has other consumers, so that due retries go where a
+ * handler is free. A lower prefetch also gives the surplus back, because the messages of a replaced
+ * consumer move to the end of the queue. The lock of the buffer guards this object.
+ */
+final class RetryShare {
+  private final Supplier<@Nullable Answer> others;
+  private final BooleanSupplier mayDropWaiting;
+
+  private int wanted = RetryPrefetch.MAX;
+  private boolean paused;
+  private boolean hasSurplus;
+  private boolean shared; // by the last clear answer
+
+  /**
+   * @param others whether the queue has other consumers; null until the broker has answered
+   * @param mayDropWaiting whether a known policy can delete what waits in the queue
+   */
+  RetryShare(Supplier<@Nullable Answer> others, BooleanSupplier mayDropWaiting) {
+    this.others = others;
+    this.mayDropWaiting = mayDropWaiting;
+  }
+
+  /** Sets how many due retries are wanted, including those in handlers. */
+  void want(int messages) {
+    wanted = Math.min(RetryPrefetch.MAX, messages);
+  }
+
+  void setPaused(boolean paused) {
+    this.paused = paused;
+  }
+
+  /** Says, for the next call of {@link #prefetch}, that due retries find no handler. */
+  void reportSurplus() {
+    hasSurplus = true;
+  }
+
+  boolean isShared() {
+    return shared;
+  }
+
+  /**
+   * Returns the prefetch to use; 0 for no consumer.
+   *
+   * @param alone the prefetch without other consumers
+   * @param current the present prefetch
+   * @param fullOfDue whether that is used up, and mostly by due retries. More would not help then
+   */
+  int prefetch(int alone, int current, boolean fullOfDue) {
+    boolean tooHigh = hasSurplus && current > 2 * wanted;
+    boolean needlessRaise = alone > current && fullOfDue;
+    hasSurplus = false;
+    if (!paused && !tooHigh && !needlessRaise) {
+      return alone;
+    }
+    Answer answer = mayDropWaiting.getAsBoolean() ? Answer.NO : others.get();
+    if (answer == Answer.YES || answer == Answer.NO) {
+      shared = answer == Answer.YES;
+    }
+    if (answer == null && (shared || needlessRaise)) {
+      return Math.min(alone, current);
+    }
+    if (!shared) {
+      return alone;
+    }
+    return paused ? 0 : Math.min(alone, tooHigh || wanted >= 2 * current ? wanted : current);
+  }
+}
