@@ -17,6 +17,7 @@ import io.floatvalve.pulsar.internal.retry.FailureTopics;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -75,7 +76,10 @@ public final class SubscriptionConsumer implements ReceiveLink {
 
   private final Object polling = new Object();
   private final Deque<ReceivedMessage> buffer = new ArrayDeque<>(); // guarded by polling
+  private final ConsumerRenewal renewal = new ConsumerRenewal(); // guarded by polling
   private int nextPartition; // guarded by polling
+  private boolean paused; // guarded by polling
+  private long pausedNanos; // guarded by polling
   // After `requeueWaiting`, no messages are requested until a poll leaves at most this many in the
   // buffer. Otherwise -1. Guarded by polling.
   private int requestAgainAt = -1;
@@ -157,7 +161,10 @@ public final class SubscriptionConsumer implements ReceiveLink {
       if (closed) {
         return null;
       }
-      ReceivedMessage first = buffer.poll();
+      renewal.handlerIsFree();
+      ReceivedMessage head = buffer.peek();
+      ReceivedMessage first =
+          head == null || renewal.holdsBack(head.partition()) ? null : buffer.poll();
       requestAgainIfNeeded();
       if (first != null) {
         bufferedCount = buffer.size();
@@ -175,7 +182,9 @@ public final class SubscriptionConsumer implements ReceiveLink {
         return message;
       }
       for (PartitionConsumer each : partitions.all()) {
-        each.runWhenMessagesAreQueued(this::notifyEngine);
+        if (!renewal.holdsBack(each)) {
+          each.runWhenMessagesAreQueued(this::notifyEngine);
+        }
       }
       return null;
     }
@@ -194,7 +203,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
     PartitionConsumer[] all = partitions.all();
     for (int i = 0; i < all.length; i++) {
       int at = (nextPartition + i) % all.length;
-      if (all[at].depth() > 0) {
+      if (all[at].depth() > 0 && !renewal.holdsBack(all[at])) {
         partitions.pauseIfLimitReached(1);
         ReceivedMessage message = all[at].receiveAndTrack();
         partitions.pauseIfLimitReached(0);
@@ -274,6 +283,10 @@ public final class SubscriptionConsumer implements ReceiveLink {
     ReceivedMessage received = (ReceivedMessage) revoked;
     if (received.markSettled()) {
       received.partition().countRequeued(1);
+      BatchTracker.Batch batch = received.batch();
+      if (batch != null) {
+        batch.markRequeued(1);
+      }
     }
   }
 
@@ -318,6 +331,30 @@ public final class SubscriptionConsumer implements ReceiveLink {
   }
 
   @Override
+  public void setPaused(boolean pause) {
+    synchronized (polling) {
+      paused = pause;
+      pausedNanos = System.nanoTime();
+    }
+  }
+
+  @Override
+  public boolean takeBackInPause(Received message) {
+    synchronized (polling) {
+      boolean taken = mayRenew() && !policies.deletesReturned();
+      if (taken) {
+        buffer.add((ReceivedMessage) message);
+        bufferedCount = buffer.size();
+      }
+      return taken;
+    }
+  }
+
+  private boolean mayRenew() {
+    return !stopped && subscription.isShared() && subscription.keepsUnacknowledged();
+  }
+
+  @Override
   public int requeueWaiting(int keep) {
     if (!subscription.isSharedOrKeyShared() || closed || (!stopped && policies.deletesReturned())) {
       return 0;
@@ -325,42 +362,91 @@ public final class SubscriptionConsumer implements ReceiveLink {
     synchronized (polling) {
       requestAgainAt = keep;
       partitions.setHandlersBusy(true);
-      if (keep > buffer.size()) {
-        bufferedCount = keep;
-        // The following loop moves up to `keep` messages to `buffer`. They still count as
-        // prefetched.
-        partitions.redistributePrefetch(keep);
-      }
-      int requeued = 0;
-      PartitionConsumer[] all = partitions.all();
-      for (int i = 0; i < all.length; i++) {
-        PartitionConsumer partition = all[(nextPartition + i) % all.length];
-        List<Message<byte[]>> redelivery = new ArrayList<>();
-        for (int remaining = partition.depth(); remaining > 0; remaining--) {
-          Message<byte[]> message = partition.receive();
-          if (message == null) {
-            break;
-          }
-          if (buffer.size() < keep
-              || wasReturnedBefore(message)
-              || partition.isOfPartlyReceivedBatch(message)) {
-            addToBuffer(partition, message);
-          } else {
-            redelivery.add(message);
-          }
-        }
-        List<Message<byte[]>> arriving = incompleteBatch(redelivery);
-        arriving.forEach(message -> addToBuffer(partition, message));
-        arriving.clear();
-        requeued += redelivery.size();
-        partition.redeliver(redelivery);
-      }
+      int requeued = !mayRenew() ? redeliver(keep) : paused ? giveBackAll() : giveBack(keep);
       bufferedCount = buffer.size();
-      if (notification.get() != NOT_NEEDED) {
+      if (notification.get() != NOT_NEEDED && !paused) {
         requestAgainIfNeeded(); // a handler waits already, and polls only after a notification
       }
       return requeued;
     }
+  }
+
+  private int giveBack(int keep) {
+    int waiting = waiting();
+    if (!renewal.takesOver(
+        partitions.all(), waiting - keep, observe().unusedPrefetch(), System.nanoTime())) {
+      int redelivered = redeliver(keep);
+      if (redelivered > 0) {
+        return redelivered;
+      }
+    }
+    renewal.renewDrained(this::renewIfUnused);
+    return Math.max(0, waiting - buffer.size() - partitions.depth());
+  }
+
+  private int giveBackAll() {
+    int waiting = waiting();
+    for (PartitionConsumer each : partitions.all()) {
+      if (each.unacknowledged() + each.depth() + each.unusedPermits() > 0) {
+        boolean unused = renewIfUnused(each);
+      }
+    }
+    int renewed = Math.max(0, waiting - buffer.size() - partitions.depth());
+    return renewed + (System.nanoTime() - pausedNanos < REQUEUE_AFTER_NANOS ? 0 : redeliver(0));
+  }
+
+  /** Gives back all messages and permits of a partition, unless the engine has one of them. */
+  private boolean renewIfUnused(PartitionConsumer partition) {
+    List<ReceivedMessage> buffered =
+        buffer.stream().filter(message -> message.partition() == partition).toList();
+    boolean renewed = partition.unacknowledged() == buffered.size() && partition.renew();
+    if (renewed) {
+      buffer.removeIf(message -> message.partition() == partition);
+      buffered.forEach(this::forget);
+    }
+    return renewed;
+  }
+
+  private int redeliver(int keep) {
+    if (keep > buffer.size()) {
+      bufferedCount = keep;
+      // The following loop moves up to `keep` messages to `buffer`. They still count as
+      // prefetched.
+      partitions.redistributePrefetch(keep);
+    }
+    int requeued = 0;
+    PartitionConsumer[] all = partitions.all();
+    for (int i = 0; i < all.length; i++) {
+      PartitionConsumer partition = all[(nextPartition + i) % all.length];
+      List<Message<byte[]>> redelivery = new ArrayList<>();
+      for (int remaining = partition.depth(); remaining > 0; remaining--) {
+        Message<byte[]> message = partition.receive();
+        if (message == null) {
+          break;
+        }
+        if (buffer.size() < keep
+            || wasReturnedBefore(message)
+            || partition.isOfPartlyReceivedBatch(message)) {
+          addToBuffer(partition, message);
+        } else {
+          redelivery.add(message);
+        }
+      }
+      List<Message<byte[]>> arriving = incompleteBatch(redelivery);
+      arriving.forEach(message -> addToBuffer(partition, message));
+      arriving.clear();
+      requeued += redelivery.size();
+      partition.redeliver(redelivery);
+    }
+    return requeued;
+  }
+
+  @Override
+  public int heldRetries() {
+    return Arrays.stream(partitions.all())
+        .filter(PartitionConsumer::isRetryTopic)
+        .mapToInt(PartitionConsumer::depth)
+        .sum();
   }
 
   /**

@@ -37,12 +37,14 @@ public final class PartitionConsumer {
   private static final long NO_ARRIVAL_WHILE_HANDLING_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final long RECENT_ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int CHECKS_BEFORE_REPAIR = 4;
+  static final long NO_CONNECTION = -1;
 
   private final String topic;
   private final boolean existedAtStart;
   private final Subscription subscription;
   private final java.util.function.Consumer<ReceiveQueue> onArrival;
   private final boolean isRetryTopic;
+  private final boolean canBeOvertaken;
   private final int addressIndex;
   private final AtomicLong received = new AtomicLong();
   private final AtomicLong tracked = new AtomicLong(); // written by one thread at a time
@@ -61,6 +63,7 @@ public final class PartitionConsumer {
   private volatile long lastArrivalNanos;
   private volatile @Nullable String closeReason;
 
+  private boolean withinBatch; // used by the thread that receives messages
   private boolean delayLogged; // used by the thread that receives messages
 
   // The lock of this object guards the following fields.
@@ -92,6 +95,7 @@ public final class PartitionConsumer {
     this.subscription = subscription;
     this.onArrival = onArrival;
     this.isRetryTopic = subscription.isRetryTopic(topic);
+    this.canBeOvertaken = !subscription.isShared() && subscription.keepsUnacknowledged();
     this.addressIndex = subscription.addressIndex(topic);
     this.acks = new AckSender(topic, subscription.ackReceiptsEnabled());
     this.order = new OrderWatch(topic, subscription.orderAtRisk());
@@ -267,9 +271,23 @@ public final class PartitionConsumer {
 
   /** Returns whether another consumer may be handling the messages of the receive queue. */
   private boolean mayHaveBeenReplaced() {
+    return role.hasEnded(role.queueGeneration()) || orderedConnection() == NO_CONNECTION;
+  }
+
+  /**
+   * Identifies the connection, if the subscription keeps an order. When it is lost, another
+   * consumer can get ahead of its messages. Otherwise 0.
+   */
+  long orderedConnection() {
+    if (!canBeOvertaken) {
+      return 0;
+    }
     Consumer<byte[]> c = consumer;
-    return subscription.isFailover()
-        && (role.hasEnded(role.queueGeneration()) || c == null || !c.isConnected());
+    if (c == null) {
+      return NO_CONNECTION;
+    }
+    long previousLost = c.getLastDisconnectedTimestamp();
+    return c.isConnected() ? previousLost : NO_CONNECTION;
   }
 
   OrderWatch order() {
@@ -325,6 +343,11 @@ public final class PartitionConsumer {
     boolean interrupted = Thread.interrupted();
     try {
       Message<byte[]> message = c.receive(0, TimeUnit.MILLISECONDS);
+      withinBatch =
+          message != null
+              && message.getMessageId() instanceof MessageIdAdv id
+              && id.getBatchIndex() < id.getBatchSize() - 1
+              && id.getBatchSize() > 0;
       if (message != null && q.resizable() && q.size() > prefetch()) {
         resizeReceiveQueue();
       }
@@ -339,6 +362,11 @@ public final class PartitionConsumer {
         Thread.currentThread().interrupt();
       }
     }
+  }
+
+  /** Returns whether the last received message was not the last one of its batch. */
+  public boolean isWithinBatch() {
+    return withinBatch;
   }
 
   @SuppressWarnings("GuardedBy") // if the value is outdated, the next call resizes the queue
@@ -422,7 +450,6 @@ public final class PartitionConsumer {
   public void ack(ReceivedMessage message) {
     BatchTracker.Batch batch = message.batch();
     boolean complete = batch != null && batch.markAcked(message.batchIndex());
-    settled.incrementAndGet();
     MessageId id = message.id();
     if (batch != null && !batches.contains(batch, consumer)) {
       // The batch arrived on an earlier connection, and may be redelivered. So only this message is
@@ -432,10 +459,11 @@ public final class PartitionConsumer {
       id = EntryId.ofBatch(id);
     }
     acks.send(id);
+    settled.incrementAndGet(); // from now on, `renew` may close the consumer
   }
 
   /** Returns how many received messages were neither acknowledged nor returned to the broker. */
-  long unacknowledged() {
+  public long unacknowledged() {
     return tracked.get() - settled.get();
   }
 
@@ -545,7 +573,6 @@ public final class PartitionConsumer {
    * Pulsar's client does not return the permits of unreadable messages to the broker, so the broker
    * may have stopped sending. A new Pulsar consumer starts with all permits.
    */
-  @SuppressWarnings("FutureReturnValueIgnored") // a failure is stored in `closeReason`
   private boolean resubscribeAfterReadFailures(ReceiveQueue q, Consumer<byte[]> c, long nowNanos) {
     if (!resumed || !unreadable.hasLostPermits(c) || q.depth() > 0) {
       return false;
@@ -558,11 +585,34 @@ public final class PartitionConsumer {
       return false;
     }
     LOG.warn("{}: {} entries could not be read; subscribing again", topic, unreadable.count(c));
+    connection.handleClosed();
+    connection.handleNewConsumer();
+    replace(c);
+    return true;
+  }
+
+  /**
+   * Replaces the Pulsar consumer. That ends its permits, and the broker takes back its messages
+   * without counting a redelivery. Returns false if that is not possible now.
+   */
+  public synchronized boolean renew() {
+    Consumer<byte[]> c = consumer;
+    if (c == null || !resumed || resubscribing || stopped || !c.isConnected()) {
+      return false;
+    }
+    if (partlyAcked() > 0) {
+      connection.handleNewConsumer();
+    }
+    replace(c);
+    return true;
+  }
+
+  /** Closing sends the acknowledgements that Pulsar's client has collected. */
+  @SuppressWarnings("FutureReturnValueIgnored") // a failure is stored in `closeReason`
+  private void replace(Consumer<byte[]> c) {
     unreadable.handleReplaced(c);
     resubscribing = true;
     acks.pause();
-    connection.handleClosed();
-    connection.handleNewConsumer();
     c.closeAsync()
         .handle((nothing, failure) -> failure)
         .thenCompose(failure -> open())
@@ -572,7 +622,6 @@ public final class PartitionConsumer {
                 closeReason = Failures.describe(Failures.cause(failure));
               }
             });
-    return true;
   }
 
   /**
@@ -596,13 +645,18 @@ public final class PartitionConsumer {
         : CompletableFuture.failedFuture(new IllegalStateException("the position is unknown"));
   }
 
-  int partlyAcked() {
+  public int partlyAcked() {
     return batches.countPartlyAckedBatches();
   }
 
   int size() {
     ReceiveQueue q = queue;
     return q == null ? 0 : q.size();
+  }
+
+  /** Returns how many more messages the broker may send. */
+  public int unusedPermits() {
+    return resubscribing ? 0 : Math.max(0, size() - unsentPermits() - depth());
   }
 
   int unsentPermits() {

@@ -31,6 +31,7 @@ public final class ReceivedMessage implements ReceiveLink.Received {
   private final long arrivedNanos;
   private final boolean redelivered;
   private final int generation;
+  private final long connection;
 
   @SuppressWarnings("UnusedVariable") // SETTLED reads and writes it
   private volatile boolean settled;
@@ -52,6 +53,7 @@ public final class ReceivedMessage implements ReceiveLink.Received {
     this.arrivedNanos = arrivedNanos;
     this.redelivered = redelivered;
     this.generation = partition.role().queueGeneration();
+    this.connection = partition.orderedConnection();
   }
 
   public PartitionConsumer partition() {
@@ -159,7 +161,9 @@ public final class ReceivedMessage implements ReceiveLink.Received {
 
   @Override
   public boolean isRevoked() {
-    return partition.role().hasEnded(generation);
+    return partition.role().hasEnded(generation)
+        || connection == PartitionConsumer.NO_CONNECTION
+        || connection != partition.orderedConnection();
   }
 
   @Override

@@ -28,6 +28,7 @@ import org.apache.pulsar.client.api.ConsumerInterceptor;
 import org.apache.pulsar.client.api.CryptoKeyReader;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.SubscriptionInitialPosition;
+import org.apache.pulsar.client.api.SubscriptionMode;
 import org.apache.pulsar.client.api.SubscriptionType;
 import org.jspecify.annotations.Nullable;
 
@@ -167,6 +168,12 @@ public final class Subscription {
     return request.ordering() == Ordering.BY_KEY && type != SubscriptionType.Key_Shared
         ? Ordering.NONE
         : request.ordering();
+  }
+
+  /** Returns whether the broker sends unacknowledged messages again after a consumer has ended. */
+  public boolean keepsUnacknowledged() {
+    return values.find("subscriptionMode") != SubscriptionMode.NonDurable
+        && topics.stream().allMatch(each -> each.startsWith("persistent://"));
   }
 
   public boolean isFailover() {
