@@ -12,6 +12,7 @@ public abstract class ConsumerContract extends Contract
         BackOffContract,
         NamedExceptionContract,
         PauseContract,
+        FleetContract,
         PullContract,
         BatchContract,
         RelayContract,

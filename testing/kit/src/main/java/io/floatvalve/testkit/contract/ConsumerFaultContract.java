@@ -4,7 +4,10 @@ package io.floatvalve.testkit.contract;
  * Tests of consumers while the broker or the network fails. They need a broker that they can kill.
  */
 public abstract class ConsumerFaultContract extends Contract
-    implements ConsumerRecoveryContract, LostAcknowledgementContract, ConsumerCloseFaultContract {
+    implements ConsumerRecoveryContract,
+        LostAcknowledgementContract,
+        ConsumerCloseFaultContract,
+        FleetFaultContract {
   /** Creates the tests. */
   protected ConsumerFaultContract() {}
 }

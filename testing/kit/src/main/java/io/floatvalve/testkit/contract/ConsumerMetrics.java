@@ -80,6 +80,10 @@ final class ConsumerMetrics {
     return (int) value("waiting");
   }
 
+  int waitingRetries() {
+    return (int) value("retries.waiting");
+  }
+
   long unacknowledged() {
     return (long) value("unacknowledged");
   }

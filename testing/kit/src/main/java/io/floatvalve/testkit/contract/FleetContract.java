@@ -1,0 +1,133 @@
+package io.floatvalve.testkit.contract;
+
+import static io.floatvalve.testkit.contract.Waits.LIMIT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.Delivery;
+import io.floatvalve.MessageConsumer;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Of two consumers, each takes only what it can start soon. */
+interface FleetContract {
+  Duration SLOW_CALL = Duration.ofMillis(500);
+
+  private static ConsumerBuilder<String> consumer(Fixture fixture, String name) throws Exception {
+    return fixture.consumer().name(name).concurrency(2).retryDelays(Duration.ofMillis(100));
+  }
+
+  private static void failFirstAttempt(Delivery<String> delivery) {
+    if (delivery.attempt() == 1) {
+      delivery.retry();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  default void pausedConsumer_leavesMessagesAndRetriesToAnother_untilItResumes(
+      boolean fixedPrefetch, Fixture fixture) throws Exception {
+    HandlerRecorder ofPaused = new HandlerRecorder();
+    ConsumerBuilder<String> builder = consumer(fixture, "paused");
+    MessageConsumer paused =
+        (fixedPrefetch ? builder.prefetch(50) : builder).start(ofPaused.record(delivery -> {}));
+    assertThat(paused.pause(LIMIT)).isTrue();
+    HandlerRecorder ofOther = new HandlerRecorder();
+    MessageConsumer other =
+        consumer(fixture, "other").start(ofOther.record(FleetContract::failFirstAttempt));
+
+    fixture.publish("m", 200);
+
+    fixture.awaitAcknowledged(200);
+    assertThat(ofOther.started()).isEqualTo(400);
+    assertThat(ofPaused.started()).isZero();
+    other.close();
+    paused.resume();
+    fixture.publish("later", 20);
+    fixture.waitUntil(() -> ofPaused.returned() == 20);
+    ofPaused.assertHandledOnce(TestMessages.messages("later", 20));
+    fixture.closeAndAssertAllAcknowledged(paused);
+  }
+
+  @Test
+  default void pausedConsumer_leavesItsOpenBatch_toOneThatJoinsLater(Fixture fixture)
+      throws Exception {
+    MessageConsumer paused =
+        consumer(fixture, "paused").startBatch(100, Duration.ofMinutes(10), batch -> {});
+    fixture.publish("m", 30);
+    fixture.waitUntil(() -> fixture.consumerMetrics().received() == 30);
+    assertThat(paused.pause(LIMIT)).isTrue();
+
+    HandlerRecorder handlers = new HandlerRecorder();
+    MessageConsumer other = consumer(fixture, "other").start(handlers.record(delivery -> {}));
+
+    fixture.awaitAcknowledged(30);
+    handlers.assertHandledOnce(TestMessages.messages("m", 30));
+    fixture.closeAndAssertAllAcknowledged(paused, other);
+  }
+
+  @Test
+  default void workThatTurnsSlow_goesToAConsumerThatJoinsLater(Fixture fixture) throws Exception {
+    fixture.publish("quick", 6_000);
+    AtomicInteger slowCalls = new AtomicInteger();
+    MessageConsumer first =
+        consumer(fixture, "first")
+            .start(
+                delivery -> {
+                  if (delivery.value().startsWith("slow")) {
+                    slowCalls.incrementAndGet();
+                    Thread.sleep(SLOW_CALL.toMillis());
+                  }
+                });
+    fixture.awaitAcknowledged(6_000);
+    fixture.publish("slow", 200);
+    fixture.waitUntil(() -> slowCalls.get() > 4);
+
+    HandlerRecorder handlers = new HandlerRecorder();
+    MessageConsumer other = consumer(fixture, "other").start(handlers.record(delivery -> {}));
+
+    fixture.awaitAcknowledged(6_200);
+    assertThat(slowCalls).hasValueLessThan(60);
+    assertThat(handlers.started() + slowCalls.get()).isEqualTo(200);
+    fixture.closeAndAssertAllAcknowledged(first, other);
+  }
+
+  @Test
+  default void dueRetriesOfABusyConsumer_goToOneThatJoinsLater(Fixture fixture) throws Exception {
+    fixture.publish("m", 300);
+    AtomicInteger slowCalls = new AtomicInteger();
+    MessageConsumer busy =
+        consumer(fixture, "busy")
+            .retryDelays(Duration.ofSeconds(2))
+            .start(
+                delivery -> {
+                  failFirstAttempt(delivery);
+                  if (delivery.attempt() > 1) {
+                    slowCalls.incrementAndGet();
+                    Thread.sleep(SLOW_CALL.toMillis());
+                  }
+                });
+    fixture.waitUntil(() -> slowCalls.get() > 2);
+
+    HandlerRecorder handlers = new HandlerRecorder();
+    MessageConsumer other = consumer(fixture, "other").start(handlers.record(delivery -> {}));
+
+    fixture.awaitAcknowledged(300);
+    assertThat(slowCalls).hasValueLessThan(80);
+    assertThat(handlers.started() + slowCalls.get()).isEqualTo(300);
+    fixture.closeAndAssertAllAcknowledged(busy, other);
+  }
+
+  @Test
+  default void retriesInTheProcess_areCountedAndExplained(Fixture fixture) throws Exception {
+    fixture.publish(TestMessages.alternatingKeys(3, 1));
+
+    fixture.consumer(Ordering.BY_KEY).retryDelays(Duration.ofMinutes(10)).start(Delivery::retry);
+
+    fixture.waitUntil(() -> fixture.consumerMetrics().waitingRetries() == 3);
+    assertThat(fixture.messaging().explain()).containsPattern("retries +3 in this process");
+  }
+}
