@@ -86,8 +86,10 @@ final class ManagementViews implements BrokerStatisticsReader {
     OptionalLong unknown = OptionalLong.empty();
     OptionalLong backlog = queue == null ? unknown : queue.at("messages").number();
     OptionalLong unacked = queue == null ? unknown : queue.at("messages_unacknowledged").number();
-    // The broker reports these numbers only after it has collected statistics.
-    boolean collected = backlog.isPresent() && unacked.isPresent();
+    // The broker reports these numbers only after it has collected statistics. Those of a
+    // stream include the messages that were consumed, so they are no backlog.
+    boolean collected =
+        queue != null && !isStream(queue) && backlog.isPresent() && unacked.isPresent();
     return new BrokerStatistics(
         "RabbitMQ management at " + http,
         age,
@@ -105,8 +107,12 @@ final class ManagementViews implements BrokerStatisticsReader {
         answer.alarm());
   }
 
+  private static boolean isStream(Json queue) {
+    return queue.at("type").text().equals("stream");
+  }
+
   private static Spread spread(Json queue) {
-    if (queue.at("type").text().equals("stream")) {
+    if (isStream(queue)) {
       return Spread.UNKNOWN;
     }
     boolean single = queue.at("arguments").at("x-single-active-consumer").isTrue();

@@ -11,6 +11,7 @@ import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.rabbitmq.internal.connection.Credentials;
+import io.floatvalve.testkit.AdminServer;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
@@ -84,6 +85,25 @@ class ManagementViewsTest {
                   return none.source().contains("status 401");
                 });
       }
+    }
+  }
+
+  @Test
+  void storedMessagesOfAStream_areNoBacklog() throws Exception {
+    try (AdminServer admin = AdminServer.start()) {
+      admin.answer(
+          200,
+          """
+          {"type": "stream", "messages": 5, "messages_unacknowledged": 0,
+           "consumer_details": [{"consumer_tag": "mine-1"}]}""");
+      BrokerStatisticsReader reader = Management.at(admin.url()).statisticsReader();
+      BrokerStatistics view =
+          await()
+              .atMost(TIMEOUT)
+              .until(
+                  () -> reader.of(List.of(Address.queue("log")), null, "mine-").orElseThrow(),
+                  each -> !each.consumers().isEmpty());
+      assertThat(view.undelivered()).isEmpty();
     }
   }
 
