@@ -6,8 +6,6 @@ import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarRest;
 import io.floatvalve.testkit.PulsarTap;
-import io.floatvalve.testkit.PulsarTokens;
-import io.floatvalve.testkit.PulsarWithProxies;
 import io.floatvalve.testkit.Readings;
 import java.io.IOException;
 import java.time.Duration;
@@ -114,11 +112,7 @@ final class PulsarEpisode {
   }
 
   private PulsarMessaging connect(String role, String adminUrl) {
-    PulsarMessaging.Builder builder =
-        PulsarMessaging.builder()
-            .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
-            .client(client -> client.listenerName(PulsarWithProxies.listenerName(proxy.port())))
-            .token(() -> PulsarTokens.issue(role, Duration.ofDays(1)));
+    PulsarMessaging.Builder builder = PulsarSetupBroker.through(proxy, role);
     return (setup.adminUrl ? builder.adminUrl(adminUrl) : builder).build();
   }
 

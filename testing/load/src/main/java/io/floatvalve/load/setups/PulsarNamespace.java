@@ -216,6 +216,10 @@ final class PulsarNamespace {
   }
 
   private void createTopic(String topic, int partitions) {
+    createTopic(rest, topic, partitions);
+  }
+
+  static void createTopic(PulsarRest rest, String topic, int partitions) {
     if (partitions > 0) {
       rest.createPartitionedTopic(topic, partitions);
     } else {

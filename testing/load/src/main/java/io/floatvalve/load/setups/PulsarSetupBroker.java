@@ -1,9 +1,12 @@
 package io.floatvalve.load.setups;
 
+import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.PulsarRest;
 import io.floatvalve.testkit.PulsarTokens;
 import io.floatvalve.testkit.PulsarWithProxies;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -14,12 +17,14 @@ import org.apache.pulsar.client.api.PulsarClient;
 final class PulsarSetupBroker implements SetupBroker {
   private final PulsarWithProxies broker;
   private final PulsarClient plain;
+  private final boolean partial;
 
   /** Reads what is left. The broker can close a connection that the plain clients share. */
   private final PulsarClient inspector;
 
   /** The two lowest bits of the seed switch off features that a namespace cannot change. */
-  PulsarSetupBroker(long seed, int parallel) throws IOException {
+  PulsarSetupBroker(long seed, int parallel, boolean partial) throws IOException {
+    this.partial = partial;
     List<String> settings = new ArrayList<>();
     settings.add("subscriptionRedeliveryTrackerEnabled=" + ((seed & 1) == 0));
     settings.add("acknowledgmentAtBatchIndexLevelEnabled=" + ((seed & 2) == 0));
@@ -37,11 +42,25 @@ final class PulsarSetupBroker implements SetupBroker {
   public void runEpisode(String name, Draw draw, Ledger ledger) throws Exception {
     FaultProxy proxy = broker.borrowProxy();
     try {
-      new PulsarEpisode(name, draw, ledger, broker.node().rest(), plain, inspector, proxy)
-          .run(broker.node().adminUrl());
+      PulsarRest rest = broker.node().rest();
+      if (partial) {
+        try (var setup = new PulsarPartialSetup(name, rest, plain, proxy, draw, ledger)) {
+          new PartialEpisode<>(setup, draw, ledger).run();
+        }
+      } else {
+        new PulsarEpisode(name, draw, ledger, rest, plain, inspector, proxy)
+            .run(broker.node().adminUrl());
+      }
     } finally {
       broker.returnProxy(proxy);
     }
+  }
+
+  static PulsarMessaging.Builder through(FaultProxy proxy, String role) {
+    return PulsarMessaging.builder()
+        .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
+        .client(client -> client.listenerName(PulsarWithProxies.listenerName(proxy.port())))
+        .token(() -> PulsarTokens.issue(role, Duration.ofDays(1)));
   }
 
   @Override

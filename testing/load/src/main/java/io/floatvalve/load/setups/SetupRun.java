@@ -28,8 +28,11 @@ final class SetupRun {
   boolean run(List<Integer> episodes, int parallel) throws InterruptedException {
     ExecutorService threads = Executors.newFixedThreadPool(parallel);
     try {
-      threads.invokeAll(
-          episodes.stream().map(number -> Executors.callable(() -> runEpisode(number))).toList());
+      for (List<Integer> round : broker.rounds(episodes, parallel)) {
+        broker.beginRound(round);
+        threads.invokeAll(
+            round.stream().map(number -> Executors.callable(() -> runEpisode(number))).toList());
+      }
     } finally {
       threads.shutdownNow();
     }

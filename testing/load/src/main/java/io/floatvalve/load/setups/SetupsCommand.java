@@ -3,8 +3,10 @@ package io.floatvalve.load.setups;
 import io.floatvalve.load.BrokerType;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -29,13 +31,22 @@ public final class SetupsCommand implements Callable<Integer> {
   @Option(names = "--only", split = ",", description = "Runs only the episodes with these numbers.")
   private List<Integer> only = new ArrayList<>();
 
-  @Option(names = "--parallel", description = "The number of episodes that run at once.")
-  private int parallel = 16;
+  @Option(
+      names = "--parallel",
+      description = "The number of episodes that run at once. Default: 16, or 30 with --partial.")
+  private @Nullable Integer chosenParallel;
+
+  @Option(
+      names = "--partial",
+      description =
+          "Lets a node or a topic fail instead, and checks that the other parts make progress.")
+  private boolean partial;
 
   SetupsCommand() {}
 
   @Override
   public Integer call() throws Exception {
+    int parallel = Objects.requireNonNullElse(chosenParallel, partial ? 30 : 16);
     if (episodes < 1 || parallel < 1) {
       System.err.println("--episodes and --parallel must be at least 1");
       return 2;
@@ -44,15 +55,15 @@ public final class SetupsCommand implements Callable<Integer> {
         only.isEmpty()
             ? IntStream.rangeClosed(1, episodes).boxed().toList()
             : only.stream().distinct().toList();
-    try (SetupBroker started = startBroker()) {
+    try (SetupBroker started = startBroker(parallel)) {
       return new SetupRun(started, seed, System.out).run(numbers, parallel) ? 0 : 1;
     }
   }
 
-  private SetupBroker startBroker() throws Exception {
+  private SetupBroker startBroker(int parallel) throws Exception {
     return switch (broker) {
-      case RABBIT -> new RabbitSetupBroker();
-      case PULSAR -> new PulsarSetupBroker(seed, parallel);
+      case RABBIT -> partial ? new RabbitClusterBroker(seed) : new RabbitSetupBroker();
+      case PULSAR -> new PulsarSetupBroker(seed, parallel, partial);
     };
   }
 }

@@ -21,7 +21,7 @@ final class PulsarSetupRunTest {
   @NeedsPulsar(ownProcess = true)
   void nothingIsLostOrChanged_onDrawnPulsarSetups() throws Exception {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    try (SetupBroker broker = new PulsarSetupBroker(SEED, EPISODES.size())) {
+    try (SetupBroker broker = new PulsarSetupBroker(SEED, EPISODES.size(), false)) {
       SetupRun run = new SetupRun(broker, SEED, new PrintStream(out, true, UTF_8));
       assertThat(run.run(EPISODES, EPISODES.size())).as(() -> out.toString(UTF_8)).isTrue();
     }
