@@ -1,5 +1,6 @@
 package io.floatvalve.load;
 
+import io.floatvalve.load.setups.IdleCommand;
 import io.floatvalve.load.setups.SetupsCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -9,7 +10,12 @@ import picocli.CommandLine.Command;
     name = "testing/load/run",
     description = "Starts a broker and tests Floatvalve with it under load.",
     mixinStandardHelpOptions = true,
-    subcommands = {FaultsCommand.class, SetupsCommand.class, LatencyCommand.class})
+    subcommands = {
+      FaultsCommand.class,
+      SetupsCommand.class,
+      IdleCommand.class,
+      LatencyCommand.class
+    })
 final class Main {
   private Main() {}
 
