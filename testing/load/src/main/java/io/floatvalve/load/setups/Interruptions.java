@@ -21,6 +21,13 @@ final class Interruptions {
     spans.add(new Span(kind, fromNanos, toNanos));
   }
 
+  /** Returns the interruptions of several instances together. */
+  static Interruptions ofAll(List<Interruptions> instances) {
+    Interruptions all = new Interruptions();
+    instances.forEach(each -> all.spans.addAll(each.spans));
+    return all;
+  }
+
   /** Counts the interruptions of the given kinds that overlap a time. */
   long count(long fromNanos, long toNanos, Kind... kinds) {
     return spans.stream()

@@ -94,7 +94,13 @@ final class Ledger {
 
   /** Counts something that has happened, for the report. */
   synchronized void count(String what) {
-    counts.merge(what, 1, Integer::sum);
+    count(what, 1);
+  }
+
+  synchronized void count(String what, int times) {
+    if (times > 0) {
+      counts.merge(what, times, Integer::sum);
+    }
   }
 
   synchronized void violation(String text) {

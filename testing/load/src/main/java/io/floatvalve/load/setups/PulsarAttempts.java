@@ -78,6 +78,11 @@ final class PulsarAttempts {
     return failedFinally.contains(number);
   }
 
+  /** Starts {@link #sinceLastAttempt} again, because messages have become available. */
+  void expectMore() {
+    lastAttemptNanos = System.nanoTime();
+  }
+
   Duration sinceLastAttempt() {
     return Duration.ofNanos(System.nanoTime() - lastAttemptNanos);
   }

@@ -1,12 +1,17 @@
 package io.floatvalve.load.setups;
 
+import static java.util.Objects.requireNonNull;
+
 import io.floatvalve.Delivery;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.pulsar.PulsarConsumerBuilder;
 import io.floatvalve.pulsar.PulsarMessaging;
+import io.floatvalve.testkit.PulsarFrame;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -19,7 +24,7 @@ import org.apache.pulsar.client.api.SubscriptionType;
 import org.jspecify.annotations.Nullable;
 
 /** A consumer of Floatvalve, and possibly a plain consumer of the same subscription. */
-final class PulsarConsumers implements AutoCloseable {
+final class PulsarConsumers implements Fleet.Instance, AutoCloseable {
   private static final int WORK_MILLIS = 15;
   private static final int POLL_MILLIS = 200;
   static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(4);
@@ -27,12 +32,13 @@ final class PulsarConsumers implements AutoCloseable {
   /** With an order, the delays of all failed messages add up. */
   static final Duration ORDERED_DELAY = Duration.ofMillis(50);
 
-  private final PulsarMessaging messaging;
+  final PulsarMessaging messaging;
   private final PulsarNamespace namespace;
   private final PulsarSetup setup;
   private final PulsarAttempts attempts;
   private final Ledger ledger;
   private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final Set<PulsarFrame.Entry> failed = ConcurrentHashMap.newKeySet();
   private volatile long busyUntilNanos = System.nanoTime();
   private volatile @Nullable MessageConsumer ours;
   private volatile @Nullable Consumer<Object> plain;
@@ -50,9 +56,28 @@ final class PulsarConsumers implements AutoCloseable {
     this.ledger = ledger;
   }
 
+  @Override
+  public void start() {
+    restart(setup.type);
+  }
+
+  @Override
+  public void pause() {
+    requireNonNull(ours).pause(Duration.ofMillis(1));
+  }
+
+  boolean isRunning() {
+    return ours != null;
+  }
+
+  /** Returns whether a message of this entry has failed here, and so may wait in the process. */
+  boolean hasFailed(PulsarFrame.Entry entry) {
+    return failed.contains(entry);
+  }
+
   /** Starts Floatvalve's consumer, after closing the previous one. */
   void restart(SubscriptionType type) {
-    closeOurs();
+    stop();
     PulsarConsumerBuilder<Object> builder = builder(type);
     ours =
         switch (setup.api) {
@@ -109,6 +134,7 @@ final class PulsarConsumers implements AutoCloseable {
     if (attempts.succeeds(delivery)) {
       delivery.ack();
     } else {
+      failed.add(PulsarStored.of("", delivery.unwrap(Message.class)).entry());
       delivery.retry();
     }
   }
@@ -182,7 +208,8 @@ final class PulsarConsumers implements AutoCloseable {
         });
   }
 
-  private void closeOurs() {
+  @Override
+  public void stop() {
     MessageConsumer consumer = ours;
     ours = null;
     if (consumer != null) {
@@ -192,7 +219,7 @@ final class PulsarConsumers implements AutoCloseable {
 
   @Override
   public void close() throws PulsarClientException {
-    closeOurs();
+    stop();
     Consumer<Object> consumer = plain;
     plain = null;
     threads.shutdown();

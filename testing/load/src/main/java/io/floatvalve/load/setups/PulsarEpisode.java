@@ -9,6 +9,7 @@ import io.floatvalve.testkit.PulsarTap;
 import io.floatvalve.testkit.Readings;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -36,7 +37,10 @@ final class PulsarEpisode {
   private final PulsarNamespace controlNamespace;
   private final PulsarClient plain;
   private final PulsarClient inspector;
-  private final FaultProxy proxy;
+  private final List<FaultProxy> proxies;
+  private final Fleet fleet;
+  private final List<PulsarConsumers> instances = new ArrayList<>();
+  private final PulsarTap tap = new PulsarTap();
   private final Ledger ledger;
   private final List<PulsarOrder> orders;
   private final PulsarAttempts attempts;
@@ -50,11 +54,11 @@ final class PulsarEpisode {
       PulsarRest rest,
       PulsarClient plain,
       PulsarClient inspector,
-      FaultProxy proxy) {
+      List<FaultProxy> proxies) {
     this.ledger = ledger;
     this.plain = plain;
     this.inspector = inspector;
-    this.proxy = proxy;
+    this.proxies = proxies;
     setup = new PulsarSetup(draw);
     namespace = new PulsarNamespace(name, rest, setup);
     controlNamespace = new PulsarNamespace(name + "-control", rest, setup);
@@ -63,33 +67,27 @@ final class PulsarEpisode {
             .mapToObj(number -> PulsarOrder.draw(number, setup, draw.random()))
             .toList();
     attempts = new PulsarAttempts(orders, setup.maxAttempts, ledger);
+    fleet = new Fleet(draw, setup.allowsSeveralInstances(), setup.allowsReturns());
   }
 
   void run(String adminUrl) throws IOException, InterruptedException {
-    PulsarTap tap = new PulsarTap();
-    if (setup.deletesMessages()) {
-      proxy.tap(tap);
-    }
     namespace.create();
     List<PulsarFrame> frames;
-    try (PulsarMessaging messaging = connect(namespace.role, adminUrl);
-        var producers = new PulsarProducers(plain, messaging, namespace.source, setup, ledger);
-        var consumers = new PulsarConsumers(messaging, namespace, setup, attempts, ledger)) {
-      if (setup.neighbour != null) {
-        consumers.startPlain(plain);
+    try {
+      for (int i = 0; i < fleet.instances(); i++) {
+        FaultProxy proxy = proxies.get(i).tap(Fleet.tapOf(i, tap));
+        PulsarMessaging messaging = connect(proxy, namespace.role, adminUrl);
+        instances.add(new PulsarConsumers(messaging, namespace, setup, attempts, ledger));
       }
-      if (setup.schemasFrozen) {
-        namespace.allowSchemaUpdates(false);
+      frames = play(instances.get(0));
+    } finally {
+      for (PulsarConsumers instance : instances) {
+        try (instance.messaging) {
+          instance.close();
+        }
       }
-      consumers.restart(setup.type);
-      for (int wave = 0; wave < WAVES; wave++) {
-        runWave(wave, producers, consumers);
-        operateForASecond(messaging);
-      }
-      namespace.removeQuota();
-      awaitEnd(messaging, producers);
-      frames = tap.frames(); // closing returns the messages that the consumer still holds
     }
+    judgeReturns(new PulsarReturns(frames));
     for (String topic : namespace.topics(true)) {
       read(topic, attempts::recordDeadLetter);
     }
@@ -111,7 +109,72 @@ final class PulsarEpisode {
     }
   }
 
-  private PulsarMessaging connect(String role, String adminUrl) {
+  /** Returns the frames before the close, which returns the messages that are still held. */
+  private List<PulsarFrame> play(PulsarConsumers first) throws IOException, InterruptedException {
+    try (var producers =
+        new PulsarProducers(plain, first.messaging, namespace.source, setup, ledger)) {
+      if (setup.neighbour != null) {
+        first.startPlain(plain);
+      }
+      if (setup.schemasFrozen) {
+        namespace.allowSchemaUpdates(false);
+      }
+      first.start();
+      fleet.reach(0, instances);
+      for (int wave = 0; wave < WAVES; wave++) {
+        runWave(wave, producers, first);
+        operateForASecond();
+      }
+      namespace.removeQuota();
+      stopPausedInstances(producers);
+      if (!awaitEnd(producers, STRANDED_AFTER)) {
+        ledger.violation(
+            "no end, with a backlog in %s: %s"
+                .formatted(
+                    namespace.topicsWithBacklog(),
+                    instances.stream().map(each -> each.messaging.health()).toList()));
+      }
+      return tap.frames();
+    }
+  }
+
+  /** If it may return messages, the others must not have to wait for a paused instance. */
+  private void stopPausedInstances(PulsarProducers producers) throws InterruptedException {
+    int[] paused = IntStream.range(0, fleet.instances()).filter(fleet::isPaused).toArray();
+    if (paused.length > 0 && setup.allowsReturns()) {
+      ledger.count("paused instances that must keep nothing", paused.length);
+      if (!awaitEnd(producers, setup.retryDelay.plusSeconds(20))) {
+        ledger.count("ends only after closing a paused instance");
+        IntStream.of(paused).forEach(this::judgePaused);
+      }
+    }
+    for (int instance : paused) {
+      instances.get(instance).stop();
+      attempts.expectMore();
+    }
+  }
+
+  private void judgePaused(int instance) {
+    List<PulsarFrame.Entry> kept =
+        new PulsarReturns(tap.frames())
+            .keptBy(instance).stream()
+                .filter(entry -> !instances.get(instance).hasFailed(entry))
+                .toList();
+    if (!kept.isEmpty()) {
+      ledger.violation(kept.size() + " entries wait in a paused instance, first " + kept.get(0));
+    }
+  }
+
+  /** After a reset of the cursor, the broker delivers each entry as a new one. */
+  private void judgeReturns(PulsarReturns returns) {
+    ledger.count("entries returned by a running instance", returns.returned());
+    List<PulsarFrame.Entry> twice = returns.returnedTwice();
+    if (!twice.isEmpty() && !setup.faults.contains(PulsarSetup.Fault.CURSOR_RESET)) {
+      ledger.violation(twice.size() + " returned twice by one instance, first " + twice.get(0));
+    }
+  }
+
+  private PulsarMessaging connect(FaultProxy proxy, String role, String adminUrl) {
     PulsarMessaging.Builder builder = PulsarSetupBroker.through(proxy, role);
     return (setup.adminUrl ? builder.adminUrl(adminUrl) : builder).build();
   }
@@ -122,12 +185,13 @@ final class PulsarEpisode {
       consumers.slowDown();
     }
     publishWave(wave, orders, producers);
+    fleet.reach(wave + 1, instances);
     if (wave < setup.faults.size()) {
       switch (setup.faults.get(wave)) {
         case RESTART ->
             consumers.restart(setup.restartAddsOrder ? SubscriptionType.Key_Shared : setup.type);
         case UNLOAD -> namespace.unload();
-        case CUT -> proxy.cut(FaultProxy.Cut.RESET);
+        case CUT -> proxies.get(0).cut(FaultProxy.Cut.RESET);
         case CURSOR_RESET -> namespace.resetCursor();
       }
     }
@@ -143,8 +207,12 @@ final class PulsarEpisode {
   }
 
   /** The operator repairs only the dead-letter topic, and only if a finding asks for it. */
-  private void operateForASecond(PulsarMessaging messaging) throws InterruptedException {
+  private void operateForASecond() throws InterruptedException {
     namespace.waitASecond();
+    instances.forEach(instance -> readFindings(instance.messaging));
+  }
+
+  private void readFindings(PulsarMessaging messaging) {
     for (Health.Finding finding : messaging.health().findings()) {
       String code = finding.code();
       deletedRetriesReported |=
@@ -158,24 +226,21 @@ final class PulsarEpisode {
     }
   }
 
-  private void awaitEnd(PulsarMessaging messaging, PulsarProducers producers)
+  /** Returns false if messages are left, and no attempt was made for so long. */
+  private boolean awaitEnd(PulsarProducers producers, Duration strandedAfter)
       throws InterruptedException {
     long deadline = System.nanoTime() + LIMIT.toNanos();
     while (!producers.haveAllOutcomes()
         || expectsAttempts()
-        || holdsMessages(messaging)
+        || instances.stream().anyMatch(each -> each.isRunning() && holdsMessages(each.messaging))
         || !namespace.topicsWithBacklog().isEmpty()) {
-      if (attempts.sinceLastAttempt().compareTo(STRANDED_AFTER) > 0
+      if (attempts.sinceLastAttempt().compareTo(strandedAfter) > 0
           || System.nanoTime() - deadline > 0) {
-        ledger.violation(
-            "no end, with a backlog in "
-                + namespace.topicsWithBacklog()
-                + ": "
-                + messaging.health());
-        return;
+        return false;
       }
-      operateForASecond(messaging);
+      operateForASecond();
     }
+    return true;
   }
 
   /** A TTL can empty the backlog while the consumer still works on what it has received. */
@@ -213,7 +278,7 @@ final class PulsarEpisode {
 
   private void runControl(String adminUrl) throws PulsarClientException, InterruptedException {
     controlNamespace.create();
-    try (PulsarMessaging messaging = connect(controlNamespace.role, adminUrl)) {
+    try (PulsarMessaging messaging = connect(proxies.get(0), controlNamespace.role, adminUrl)) {
       new PulsarControl(plain, controlNamespace, setup, orders).run(messaging, ledger);
     }
   }

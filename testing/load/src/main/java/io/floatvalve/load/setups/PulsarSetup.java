@@ -142,6 +142,16 @@ final class PulsarSetup {
         typeMayChange && faults.contains(Fault.RESTART) && draw.chance("restart adds order", 0.4);
   }
 
+  /** Returns whether the order and the known policies let an instance return its surplus. */
+  boolean allowsReturns() {
+    return type == SubscriptionType.Shared && !(adminUrl && (ttlSeconds > 0 || evicts()));
+  }
+
+  /** A subscription has one type, and an exclusive one has one consumer. */
+  boolean allowsSeveralInstances() {
+    return type != SubscriptionType.Exclusive && !restartAddsOrder;
+  }
+
   boolean expires() {
     return ttlSeconds == SHORT_TTL_SECONDS;
   }

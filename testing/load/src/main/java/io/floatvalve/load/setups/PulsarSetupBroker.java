@@ -11,9 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.pulsar.client.api.PulsarClient;
 
-/** A Pulsar broker on which each episode has its own namespace, role and proxy. */
+/** A Pulsar broker on which each episode has its own namespace, role and proxies. */
 final class PulsarSetupBroker implements SetupBroker {
   private final PulsarWithProxies broker;
   private final PulsarClient plain;
@@ -33,26 +34,27 @@ final class PulsarSetupBroker implements SetupBroker {
     settings.add("anonymousUserRole=" + PulsarTokens.ROOT); // the operator and the plain clients
     settings.add("backlogQuotaCheckIntervalInSeconds=1");
     settings.add("numHttpServerThreads=" + (8 + 2 * parallel)); // the broker also calls itself
-    broker = PulsarWithProxies.start(parallel, settings, List.of("-Xmx1g"));
+    broker = PulsarWithProxies.start(parallel * Fleet.MAX_INSTANCES, settings, List.of("-Xmx1g"));
     plain = PulsarClient.builder().serviceUrl(broker.node().serviceUrl()).build();
     inspector = PulsarClient.builder().serviceUrl(broker.node().serviceUrl()).build();
   }
 
   @Override
   public void runEpisode(String name, Draw draw, Ledger ledger) throws Exception {
-    FaultProxy proxy = broker.borrowProxy();
+    List<FaultProxy> proxies =
+        Stream.generate(broker::borrowProxy).limit(Fleet.MAX_INSTANCES).toList();
     try {
       PulsarRest rest = broker.node().rest();
       if (partial) {
-        try (var setup = new PulsarPartialSetup(name, rest, plain, proxy, draw, ledger)) {
+        try (var setup = new PulsarPartialSetup(name, rest, plain, proxies.get(0), draw, ledger)) {
           new PartialEpisode<>(setup, draw, ledger).run();
         }
       } else {
-        new PulsarEpisode(name, draw, ledger, rest, plain, inspector, proxy)
+        new PulsarEpisode(name, draw, ledger, rest, plain, inspector, proxies)
             .run(broker.node().adminUrl());
       }
     } finally {
-      broker.returnProxy(proxy);
+      proxies.forEach(broker::returnProxy);
     }
   }
 

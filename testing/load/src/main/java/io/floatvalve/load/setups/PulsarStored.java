@@ -43,15 +43,19 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
   Fate fateIn(List<PulsarFrame> frames) {
     Fate fate = Fate.NOT_DELIVERED;
     long consumer = -1;
+    int holder = -1;
     for (PulsarFrame frame : frames) {
+      int instance = Fleet.instanceOf(frame.seen().connection());
+      boolean fromHolder = fate == Fate.HELD && instance == holder;
       if (frame instanceof PulsarFrame.Ack ack && ack.includes(entry, index)) {
         return Fate.ACKNOWLEDGED;
       } else if (frame instanceof PulsarFrame.Message sent && sent.entry().equals(entry)) {
         fate = Fate.HELD;
         consumer = sent.consumer();
-      } else if (fate == Fate.HELD && isReturnedBy(frame, consumer)) {
+        holder = instance;
+      } else if (fromHolder && isReturnedBy(frame, consumer)) {
         fate = Fate.RETURNED;
-      } else if (fate == Fate.HELD
+      } else if (fromHolder
           && frame instanceof PulsarFrame.Subscribe again
           && again.topic().equals(topic)) {
         fate = Fate.INTERRUPTED;

@@ -4,13 +4,15 @@ import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 
-/** Reads from the frames of an application how each delivery to it has ended. */
+/** Reads from the frames of all instances how each delivery has ended. */
 final class RabbitDeliveries {
   enum End {
     ACKNOWLEDGED,
@@ -21,37 +23,71 @@ final class RabbitDeliveries {
     CONNECTION_CUT
   }
 
-  private record Stored(String queue, String messageId) {}
+  record Stored(String queue, String messageId) {}
 
   private record ChannelId(int connection, int channel) {}
 
   private static final class Sent {
-    final long nanos;
+    final Stored message;
+    final AmqpTap.Event deliver;
     End end;
 
-    Sent(long nanos, End end) {
-      this.nanos = nanos;
+    Sent(Stored message, AmqpTap.Event deliver, End end) {
+      this.message = message;
+      this.deliver = deliver;
       this.end = end;
     }
   }
 
-  private final Interruptions interruptions;
+  /** A restart makes a new process, which cannot know what the previous one has requeued. */
+  private record Requeue(int instance, long restarts, Stored message) {}
+
+  private final List<Interruptions> instances;
+  private final List<Requeue> requeues = new ArrayList<>();
+  private final Set<ChannelId> cancelledByBroker = new HashSet<>();
   private final Map<Stored, List<Sent>> byMessage = new HashMap<>();
   private final Map<ChannelId, AmqpTap.Event> awaitingHeader = new HashMap<>();
   private final Map<ChannelId, NavigableMap<Long, Sent>> unacknowledged = new HashMap<>();
   private final Map<ChannelId, End> closed = new HashMap<>();
 
-  RabbitDeliveries(List<AmqpTap.Event> frames, Interruptions interruptions) {
-    this.interruptions = interruptions;
+  RabbitDeliveries(List<AmqpTap.Event> frames, List<Interruptions> instances) {
+    this.instances = instances;
     frames.forEach(this::read);
   }
 
   /** Returns the ends of the deliveries of a message from a queue in a time, oldest first. */
   List<End> ends(String queue, int number, long afterNanos, long beforeNanos) {
     return byMessage.getOrDefault(new Stored(queue, Integer.toString(number)), List.of()).stream()
-        .filter(sent -> sent.nanos > afterNanos && sent.nanos < beforeNanos)
+        .filter(
+            sent -> sent.deliver.nanoTime() > afterNanos && sent.deliver.nanoTime() < beforeNanos)
         .map(sent -> sent.end)
         .toList();
+  }
+
+  /**
+   * Returns what an instance has not settled. A redelivered message of the source is left out,
+   * because it may have been requeued already.
+   */
+  List<Stored> keptBy(int instance) {
+    return unacknowledged.values().stream()
+        .flatMap(channel -> channel.values().stream())
+        .filter(sent -> Fleet.instanceOf(sent.deliver.connection()) == instance)
+        .filter(
+            sent ->
+                !sent.message.queue().equals(RabbitSetup.SOURCE)
+                    || !"true".equals(sent.deliver.arguments().get("redelivered")))
+        .map(sent -> sent.message)
+        .toList();
+  }
+
+  int requeued() {
+    return requeues.size();
+  }
+
+  /** Returns the messages that one running instance has requeued more than once. */
+  List<Stored> requeuedTwice() {
+    Set<Requeue> seen = new HashSet<>();
+    return requeues.stream().filter(each -> !seen.add(each)).map(Requeue::message).toList();
   }
 
   static boolean isConsumerTimeout(AmqpTap.Event frame) {
@@ -69,10 +105,14 @@ final class RabbitDeliveries {
       long tag = frame.deliveryTag().orElseThrow();
       end(
           open(channel).subMap(frame.multiple() ? 0 : tag, true, tag, true),
-          frame.is("basic.ack") ? End.ACKNOWLEDGED : requeue(frame));
+          frame.is("basic.ack") ? End.ACKNOWLEDGED : requeue(frame),
+          frame);
+    } else if (frame.is("basic.cancel") && !fromClient) {
+      cancelledByBroker.add(channel);
     } else if (frame.is("channel.open")) {
       open(channel).clear();
       closed.remove(channel);
+      cancelledByBroker.remove(channel);
     } else if (frame.is("channel.close")) {
       close(channel, frame);
     } else if (frame.is("connection.close")) {
@@ -93,9 +133,9 @@ final class RabbitDeliveries {
             Objects.requireNonNull(deliver.arguments().get("routing-key")),
             header.properties().orElseThrow().getMessageId());
     long now = header.nanoTime();
-    boolean cutFollows = interruptions.count(now, Long.MAX_VALUE, Interruptions.Kind.CUT) > 0;
+    boolean cutFollows = of(header).count(now, Long.MAX_VALUE, Interruptions.Kind.CUT) > 0;
     End withoutFrame = cutFollows ? End.CONNECTION_CUT : End.APPLICATION_CLOSED;
-    Sent sent = new Sent(now, closed.getOrDefault(channel, withoutFrame));
+    Sent sent = new Sent(message, deliver, closed.getOrDefault(channel, withoutFrame));
     byMessage.computeIfAbsent(message, key -> new ArrayList<>()).add(sent);
     if (!closed.containsKey(channel)) {
       open(channel).put(deliver.deliveryTag().orElseThrow(), sent);
@@ -105,11 +145,11 @@ final class RabbitDeliveries {
   private void close(ChannelId channel, AmqpTap.Event frame) {
     End end = isConsumerTimeout(frame) ? End.CONSUMER_TIMEOUT : requeue(frame);
     closed.putIfAbsent(channel, end);
-    end(open(channel), end);
+    end(open(channel), end, frame);
   }
 
   private End requeue(AmqpTap.Event frame) {
-    return interruptions.count(frame.nanoTime(), frame.nanoTime(), Interruptions.Kind.RESTART) > 0
+    return of(frame).count(frame.nanoTime(), frame.nanoTime(), Interruptions.Kind.RESTART) > 0
         ? End.APPLICATION_CLOSED
         : End.REQUEUED;
   }
@@ -118,7 +158,21 @@ final class RabbitDeliveries {
     return unacknowledged.computeIfAbsent(channel, key -> new TreeMap<>());
   }
 
-  private static void end(Map<Long, Sent> deliveries, End end) {
+  private Interruptions of(AmqpTap.Event frame) {
+    return instances.get(Fleet.instanceOf(frame.connection()));
+  }
+
+  private void end(Map<Long, Sent> deliveries, End end, AmqpTap.Event frame) {
+    // From 4.3 on, a cancel is the broker's way to say that it has requeued at a consumer timeout.
+    if (end == End.REQUEUED
+        && frame.direction() == FaultProxy.Direction.TO_BROKER
+        && !cancelledByBroker.contains(new ChannelId(frame.connection(), frame.channel()))) {
+      int instance = Fleet.instanceOf(frame.connection());
+      long restarts = of(frame).count(Long.MIN_VALUE, frame.nanoTime(), Interruptions.Kind.RESTART);
+      deliveries
+          .values()
+          .forEach(sent -> requeues.add(new Requeue(instance, restarts, sent.message)));
+    }
     deliveries.values().forEach(sent -> sent.end = end);
     deliveries.clear();
   }

@@ -8,12 +8,10 @@ import static io.floatvalve.load.setups.RabbitSetup.RETRY;
 import static io.floatvalve.load.setups.RabbitSetup.SOURCE;
 
 import io.floatvalve.Message;
-import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
 import io.floatvalve.rabbitmq.RabbitMessaging;
-import io.floatvalve.rabbitmq.RabbitQueue;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
@@ -27,14 +25,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Runs an application in one virtual host, with restarts, pauses and cut connections. */
+/**
+ * Runs the instances of an application in one virtual host, with restarts, pauses and cut
+ * connections.
+ */
 final class RabbitEpisode {
   private static final int RUN_MILLIS = 10_000;
   private static final Duration WAIT_LIMIT = Duration.ofSeconds(20);
@@ -43,27 +42,26 @@ final class RabbitEpisode {
 
   private final RabbitNode node;
   private final String name;
-  private final FaultProxy proxy;
-  private final AmqpTap tap;
   private final RabbitSetup setup;
   private final Ledger ledger;
   private final RabbitWorkload workload;
   private final boolean plainConsumer;
   private final List<Step> steps = new ArrayList<>();
-  private final Interruptions interruptions = new Interruptions();
+  private final Fleet fleet;
+  private final boolean requeuesAllowed;
+  private final List<FaultProxy> proxies = new ArrayList<>();
+  private final List<RabbitInstance> instances = new ArrayList<>();
+  private final List<Interruptions> interruptions = new ArrayList<>();
+  private final AmqpTap tap;
 
   private @Nullable RabbitControl control;
-  private @Nullable Messaging application;
-  private ExecutorService poller = Executors.newSingleThreadExecutor();
 
-  RabbitEpisode(
-      RabbitNode node, String name, FaultProxy proxy, RabbitSetup setup, Draw draw, Ledger ledger) {
+  RabbitEpisode(RabbitNode node, String name, RabbitSetup setup, Draw draw, Ledger ledger)
+      throws IOException {
     this.node = node;
     this.name = name;
-    this.proxy = proxy;
     this.setup = setup;
     this.ledger = ledger;
-    tap = AmqpTap.on(proxy, Integer.MAX_VALUE);
     workload = new RabbitWorkload(draw, ledger);
     plainConsumer = draw.chance("plain consumer", 0.25);
     addSteps(draw.maybe("restarts", 0.45, List.of(1, 2, 4)), new Step(RESTART, 0));
@@ -73,6 +71,29 @@ final class RabbitEpisode {
       steps.add(new Step(PAUSE, pause));
     }
     Collections.shuffle(steps, draw.random());
+    requeuesAllowed = setup.allowsRequeues() && workload.allowsRequeues();
+    fleet = new Fleet(draw, true, requeuesAllowed);
+    tap = AmqpTap.on(addInstance(), Integer.MAX_VALUE);
+    for (int i = 1; i < fleet.instances(); i++) {
+      addInstance().tap(Fleet.tapOf(i, tap));
+    }
+  }
+
+  private FaultProxy addInstance() throws IOException {
+    FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+    RabbitMessaging.Builder builder =
+        RabbitMessaging.builder()
+            .uri("amqp://" + proxy.host() + ":" + proxy.port() + "/" + name)
+            .credentials(name, name)
+            .closeTimeout(Duration.ofSeconds(10));
+    if (setup.management()) {
+      builder.managementUri(node.managementUrl());
+    }
+    Interruptions own = new Interruptions();
+    proxies.add(proxy);
+    interruptions.add(own);
+    instances.add(new RabbitInstance(builder, setup, workload, ledger, own));
+    return proxy;
   }
 
   private void addSteps(@Nullable Integer count, Step step) {
@@ -84,7 +105,7 @@ final class RabbitEpisode {
     try (RabbitPlainClient plain = new RabbitPlainClient(direct, ledger);
         Messaging producer = RabbitMessaging.create(direct)) {
       plain.declareQueues(setup);
-      MessageConsumer consumer = start();
+      instances.get(0).start();
       // On a busy machine, start() can return before the consumer has subscribed.
       require("subscribe", () -> !tap.methods("basic.consume-ok").isEmpty());
       if (plainConsumer) {
@@ -94,38 +115,54 @@ final class RabbitEpisode {
           && setup.consumerTimeout() != null) {
         control = plain.startControl(workload, setup);
       }
-      play(consumer, producer.publisher(SOURCE).open());
+      play(producer.publisher(SOURCE).open());
+      for (int i = 0; i < fleet.instances(); i++) {
+        if (requeuesAllowed && fleet.isPaused(i)) {
+          judgePaused(i);
+        }
+      }
+      stopControl();
+      instances.subList(1, instances.size()).forEach(RabbitInstance::stop);
       long closing = System.nanoTime();
-      stop();
+      instances.get(0).close();
       for (String queue : List.of(DEAD, RETRY, SOURCE)) {
         plain.drain(queue);
       }
-      interruptions.add(RESTART, closing, System.nanoTime());
+      interruptions.get(0).add(RESTART, closing, System.nanoTime());
       // A dropped message can have a copy that is still to be read.
-      await(() -> plain.hasDrained() && numbers(plain.drops()).containsAll(ledger.missing()));
+      Waiting.until(
+          () -> plain.hasDrained() && numbers(plain.drops()).containsAll(ledger.missing()),
+          WAIT_LIMIT);
       if (plain.hasLostItsDeadLetters()) {
         excuseDeadLetters(numbers(plain.drops()));
       }
       judge(plain);
     } finally {
-      stop();
+      stopControl();
+      instances.forEach(RabbitInstance::close);
+      proxies.forEach(FaultProxy::close);
     }
   }
 
   /** Publishes half of the messages first, and a part of the others before each step. */
-  private void play(MessageConsumer first, Publisher<byte[]> publisher) throws Exception {
-    MessageConsumer consumer = first;
+  private void play(Publisher<byte[]> publisher) throws Exception {
+    fleet.reach(0, instances);
     int half = workload.messages() / 2;
     int parts = steps.size() + 1;
     publish(publisher, 0, half);
     require("receive a message", workload::wasCalled);
+    fleet.reach(1, instances);
     for (int i = 0; i < parts; i++) {
       publish(publisher, half + half * i / parts, half + half * (i + 1) / parts);
-      TimeUnit.MILLISECONDS.sleep(RUN_MILLIS / parts);
+      TimeUnit.MILLISECONDS.sleep(RUN_MILLIS / parts / 2);
+      if (i == 0) {
+        fleet.reach(2, instances);
+      }
+      TimeUnit.MILLISECONDS.sleep(RUN_MILLIS / parts / 2);
       if (i < steps.size()) {
         long from = System.nanoTime();
-        consumer = interrupt(consumer, steps.get(i));
-        interruptions.add(steps.get(i).kind(), from, System.nanoTime());
+        interrupt(instances.get(0), proxies.get(0), steps.get(i));
+        interruptions.get(0).add(steps.get(i).kind(), from, System.nanoTime());
         if (control != null && steps.get(i).kind() != PAUSE) {
           control.restart();
         }
@@ -155,58 +192,56 @@ final class RabbitEpisode {
         });
   }
 
-  /** Returns the consumer that runs after the step. */
-  private MessageConsumer interrupt(MessageConsumer consumer, Step step) throws Exception {
+  private void interrupt(RabbitInstance instance, FaultProxy proxy, Step step) throws Exception {
     switch (step.kind()) {
       case RESTART -> {
-        stop();
-        return start();
+        stopControl();
+        instance.close();
+        instance.start();
       }
       case PAUSE -> {
-        consumer.pause(Duration.ofMillis(1));
+        instance.pause();
         TimeUnit.MILLISECONDS.sleep(step.millis());
-        consumer.resume();
+        instance.resume();
       }
       case CUT -> {
         int accepted = proxy.accepted();
         proxy.cut(FaultProxy.Cut.RESET);
         // A consumer that has paused itself need not connect again.
-        await(() -> proxy.accepted() > accepted, Duration.ofSeconds(3));
+        Waiting.until(() -> proxy.accepted() > accepted, Duration.ofSeconds(3));
       }
     }
-    return consumer;
   }
 
-  private MessageConsumer start() {
-    RabbitMessaging.Builder builder =
-        RabbitMessaging.builder()
-            .uri("amqp://" + proxy.host() + ":" + proxy.port() + "/" + name)
-            .credentials(name, name)
-            .closeTimeout(Duration.ofSeconds(10));
-    if (setup.management()) {
-      builder.managementUri(node.managementUrl());
-    }
-    RabbitMessaging started = builder.build();
-    application = started;
-    if (!setup.plainDeclares()) {
-      RabbitQueue queue = setup.quorum() ? RabbitQueue.quorum(SOURCE) : RabbitQueue.classic(SOURCE);
-      started.declare(
-          setup.singleActive() ? queue.argument("x-single-active-consumer", true) : queue);
-    }
-    poller = Executors.newSingleThreadExecutor();
-    return workload.start(started, poller);
-  }
-
-  private void stop() throws IOException, InterruptedException {
+  private void stopControl() throws IOException, InterruptedException {
     if (control != null) {
       control.stop();
     }
-    poller.shutdown();
-    require("return from poll", poller::isTerminated);
-    if (application != null) {
-      application.close();
-      application = null;
+  }
+
+  /** The first instance still runs, so the paused one must keep nothing that it could start. */
+  private void judgePaused(int instance) throws InterruptedException {
+    ledger.count("paused instances that must keep nothing");
+    long deadline = System.nanoTime() + WAIT_LIMIT.toNanos();
+    List<RabbitDeliveries.Stored> kept;
+    do {
+      TimeUnit.SECONDS.sleep(1);
+      kept =
+          new RabbitDeliveries(tap.events(), interruptions)
+              .keptBy(instance).stream().filter(this::mustLeave).toList();
+    } while (!kept.isEmpty() && System.nanoTime() < deadline);
+    if (!kept.isEmpty()) {
+      ledger.violation(kept.size() + " wait in a paused instance, first " + kept.get(0));
     }
+  }
+
+  /** A failed message stays if its copy is not allowed or does not fit, a retry until it is due. */
+  private boolean mustLeave(RabbitDeliveries.Stored message) {
+    boolean copiesWork =
+        setup.permissions() == RabbitSetup.Permissions.ALL && setup.maxLength() == null;
+    return message.queue().equals(SOURCE)
+        ? copiesWork || !workload.fails(Integer.parseInt(message.messageId()))
+        : copiesWork && workload.retryDelay().compareTo(WAIT_LIMIT) < 0;
   }
 
   /** The broker reports no drop for the messages of an expired queue. */
@@ -220,6 +255,12 @@ final class RabbitEpisode {
     tap.events(RabbitDeliveries::isConsumerTimeout)
         .forEach(frame -> ledger.count("consumer timeouts"));
     RabbitDeliveries deliveries = new RabbitDeliveries(tap.events(), interruptions);
+    Interruptions all = Interruptions.ofAll(interruptions);
+    ledger.count("requeued by a running instance", deliveries.requeued());
+    List<RabbitDeliveries.Stored> twice = deliveries.requeuedTwice();
+    if (!twice.isEmpty()) {
+      ledger.violation(twice.size() + " requeued twice by one instance, first " + twice.get(0));
+    }
     Map<Integer, String> causes = new HashMap<>();
     Map<Integer, Long> retries = RabbitCopies.storedIn(RETRY, tap.events());
     Map<Integer, Long> refused = RabbitCopies.refusedBy(RETRY, tap.events());
@@ -234,12 +275,13 @@ final class RabbitEpisode {
           deliveries.ends(drop.queue(), drop.number(), since, drop.nanos());
       String what = drop.reason() + " in " + drop.queue();
       RabbitDrop.Evidence seen = new RabbitDrop.Evidence(ends, firstCopy, plain.hasLostToo(drop));
-      String excuse = drop.excuse(seen, setup, interruptions);
+      String excuse =
+          drop.excuse(seen, setup, drop.queue().equals(SOURCE) ? all : interruptions.get(0));
       if (excuse != null) {
         ledger.excuse(drop.number(), what + " " + excuse);
       } else if (drop.followsSubscribingAgain(seen, setup)) {
         ledger.knownLimit(drop.number(), "subscribing again after a consumer timeout");
-      } else if (drop.precedesRefusalAtClose(seen, refused.get(drop.number()), interruptions)) {
+      } else if (drop.precedesRefusalAtClose(seen, refused.get(drop.number()), all)) {
         ledger.knownLimit(drop.number(), "timed-out retry that did not fit at close()");
       } else {
         String copy = drop.followsOurCopy(seen) ? "a copy to that queue and " : "";
@@ -257,20 +299,8 @@ final class RabbitEpisode {
   }
 
   private void require(String action, BooleanSupplier condition) throws InterruptedException {
-    await(condition);
-    if (!condition.getAsBoolean()) {
+    if (!Waiting.until(condition, WAIT_LIMIT)) {
       ledger.violation("the consumer did not " + action);
-    }
-  }
-
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    await(condition, WAIT_LIMIT);
-  }
-
-  private static void await(BooleanSupplier condition, Duration limit) throws InterruptedException {
-    long start = System.nanoTime();
-    while (!condition.getAsBoolean() && System.nanoTime() - start < limit.toNanos()) {
-      TimeUnit.MILLISECONDS.sleep(50);
     }
   }
 }

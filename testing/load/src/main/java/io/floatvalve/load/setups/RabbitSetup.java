@@ -101,6 +101,12 @@ record RabbitSetup(
         && (!management || permissions == Permissions.READ_SOURCE_ONLY);
   }
 
+  /** Returns whether the queue and the known policy let an instance requeue its surplus. */
+  boolean allowsRequeues() {
+    boolean deletes = ttl != null || maxLength != null || deliveryLimit != null;
+    return !singleActive && !(management && deletes);
+  }
+
   String queueType() {
     return quorum ? "quorum" : "classic";
   }

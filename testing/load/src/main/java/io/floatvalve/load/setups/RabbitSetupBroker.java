@@ -1,6 +1,5 @@
 package io.floatvalve.load.setups;
 
-import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
 import java.net.URI;
@@ -31,8 +30,8 @@ final class RabbitSetupBroker implements SetupBroker {
   public void runEpisode(String name, Draw draw, Ledger ledger) throws Exception {
     RabbitSetup setup = RabbitSetup.draw(draw, !node.version().startsWith("3."));
     createVirtualHost(name, setup);
-    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port())) {
-      new RabbitEpisode(node, name, proxy, setup, draw, ledger).run();
+    try {
+      new RabbitEpisode(node, name, setup, draw, ledger).run();
     } finally {
       request("DELETE", "vhosts/" + name, "");
     }

@@ -1,0 +1,62 @@
+package io.floatvalve.load.setups;
+
+import io.floatvalve.testkit.PulsarFrame;
+import io.floatvalve.testkit.PulsarFrame.Entry;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Reads from the frames of a fleet which entries each instance has kept or returned. */
+final class PulsarReturns {
+  private record Return(int connection, long consumer, Entry entry) {}
+
+  private final Set<Entry> delivered = new HashSet<>();
+  private final Map<Entry, Integer> heldSinceFirstDelivery = new HashMap<>();
+  private final Set<Return> returns = new HashSet<>();
+  private final List<Entry> returnedTwice = new ArrayList<>();
+
+  PulsarReturns(List<PulsarFrame> frames) {
+    frames.forEach(this::read);
+  }
+
+  private void read(PulsarFrame frame) {
+    int connection = frame.seen().connection();
+    if (frame instanceof PulsarFrame.Message sent) {
+      if (delivered.add(sent.entry()) && sent.redeliveries() == 0) {
+        heldSinceFirstDelivery.put(sent.entry(), Fleet.instanceOf(connection));
+      } else {
+        heldSinceFirstDelivery.remove(sent.entry());
+      }
+    } else if (frame instanceof PulsarFrame.Ack ack) {
+      ack.entries().stream()
+          .filter(entry -> ack.remaining().getOrDefault(entry, Set.of()).isEmpty())
+          .forEach(heldSinceFirstDelivery::remove);
+    } else if (frame instanceof PulsarFrame.RedeliverUnacknowledged request) {
+      for (Entry entry : request.entries()) {
+        heldSinceFirstDelivery.remove(entry);
+        if (!returns.add(new Return(connection, request.consumer(), entry))) {
+          returnedTwice.add(entry);
+        }
+      }
+    }
+  }
+
+  /** An entry that was delivered before is left out, because it may have been returned already. */
+  List<Entry> keptBy(int instance) {
+    return heldSinceFirstDelivery.entrySet().stream()
+        .filter(held -> held.getValue() == instance)
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  int returned() {
+    return returns.size();
+  }
+
+  List<Entry> returnedTwice() {
+    return returnedTwice;
+  }
+}
