@@ -23,7 +23,7 @@ final class PulsarNamespace {
       Pattern.compile(
           "pulsar_storage_backlog_quota_exceeded_evictions_total\\{.*topic=\"([^\"]+)\".*} [1-9]");
   private static final String PRODUCE = "[\"produce\"]";
-  private static final String PRODUCE_AND_CONSUME = "[\"produce\",\"consume\"]";
+  static final String PRODUCE_AND_CONSUME = "[\"produce\",\"consume\"]";
 
   final String source;
   final String deadLetters;

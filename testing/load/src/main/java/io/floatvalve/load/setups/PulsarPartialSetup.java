@@ -24,6 +24,7 @@ import org.apache.pulsar.client.api.Schema;
 final class PulsarPartialSetup implements PartialSetup<PulsarMessaging>, AutoCloseable {
   private static final String SUBSCRIPTION = PulsarNamespace.SUBSCRIPTION;
   private static final String RETRY = "-" + SUBSCRIPTION + "-RETRY";
+  private static final String PRODUCE_AND_CONSUME = PulsarNamespace.PRODUCE_AND_CONSUME;
 
   private enum Failure {
     TOPIC_DELETED,
@@ -82,6 +83,10 @@ final class PulsarPartialSetup implements PartialSetup<PulsarMessaging>, AutoClo
         "POST",
         "namespaces/public/" + role + "/autoTopicCreation",
         "{\"allowAutoTopicCreation\":false}");
+    if (failure == Failure.TOPIC_DELETED) {
+      // The permissions of a topic are deleted with it, which would make it a forbidden one.
+      rest.send("POST", "namespaces/public/" + role + "/permissions/" + role, PRODUCE_AND_CONSUME);
+    }
     for (Part topic : topics) {
       create(topic.name(), partitions);
       create(topic.name() + RETRY, 0);
@@ -97,7 +102,7 @@ final class PulsarPartialSetup implements PartialSetup<PulsarMessaging>, AutoClo
   }
 
   private void grant(String topic) {
-    rest.send("POST", permissions(topic), "[\"produce\",\"consume\"]");
+    rest.send("POST", permissions(topic), PRODUCE_AND_CONSUME);
   }
 
   /** The broker checks the permission when a client comes back after the unload. */
