@@ -47,6 +47,9 @@ public abstract class BrokerMessaging implements Messaging {
   /** Problems that the subclass has reported. The key contains the code and the source. */
   private final Map<String, Health.Finding> problems = new ConcurrentSkipListMap<>();
 
+  /** Like {@link #problems}, but the rest of the application works. */
+  private final Map<String, Health.Finding> limitations = new ConcurrentSkipListMap<>();
+
   /** Creates an object without publishers and consumers. */
   protected BrokerMessaging(Broker broker, MessagingSettings settings) {
     this.broker = broker;
@@ -114,9 +117,21 @@ public abstract class BrokerMessaging implements Messaging {
     problems.put(key(problem.code(), problem.source()), problem);
   }
 
-  /** Removes a problem that {@link #addProblem} has added. Does nothing if there is none. */
+  /** Like {@link #addProblem}, but {@link #health} is {@code DEGRADED}. */
+  protected final void addLimitation(Health.Finding problem) {
+    limitations.put(key(problem.code(), problem.source()), problem);
+  }
+
+  /** Removes a problem or a limitation. Does nothing if there is none. */
   protected final void removeProblem(String code, String source) {
     problems.remove(key(code, source));
+    limitations.remove(key(code, source));
+  }
+
+  private List<Health.Finding> ownFindings() {
+    List<Health.Finding> all = new ArrayList<>(problems.values());
+    all.addAll(limitations.values());
+    return all;
   }
 
   private static String key(String code, String source) {
@@ -140,7 +155,7 @@ public abstract class BrokerMessaging implements Messaging {
 
   @Override
   public final Health health() {
-    List<Health.Finding> findings = new ArrayList<>(problems.values());
+    List<Health.Finding> findings = ownFindings();
     explanation().parts().forEach(part -> findings.addAll(part.healthFindings()));
     return new Health(status(findings), findings);
   }
@@ -170,7 +185,7 @@ public abstract class BrokerMessaging implements Messaging {
   @Override
   public final String explain() {
     StringBuilder text = new StringBuilder(explanation().text());
-    for (Health.Finding each : problems.values()) {
+    for (Health.Finding each : ownFindings()) {
       text.append(Printable.text(each.source()))
           .append(":\n  PROBLEM: ")
           .append(Printable.text(each.problem()))

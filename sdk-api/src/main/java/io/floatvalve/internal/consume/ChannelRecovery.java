@@ -133,7 +133,9 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
       startUsing(next);
       started.complete(null);
     } catch (Throwable e) { // also unexpected exceptions of an adapter: try again
-      if (refusal(e) != null && started.completeExceptionally(e)) {
+      if (e instanceof BrokerException known
+          && known.isRefusal()
+          && started.completeExceptionally(e)) {
         return; // start() throws the exception
       }
       reportAndRetry(attempt, e);

@@ -23,9 +23,11 @@ final class CommonFindings {
     BrokerException.Kind kind = refusal == null ? BrokerException.Kind.UNREACHABLE : refusal;
     return new Finding(
         "not-connected",
-        (kind == BrokerException.Kind.UNREACHABLE
-                ? "not connected to the broker: "
-                : "the broker refuses the connection or channel: ")
+        switch (kind) {
+              case UNREACHABLE -> "not connected to the broker: ";
+              case UNAVAILABLE -> "a part of the broker is unavailable: ";
+              default -> "the broker refuses the connection or channel: ";
+            }
             + (lastLoss.isEmpty() ? "connecting" : lastLoss),
         List.of("reconnected " + count(reopened, "time") + " before"),
         switch (kind) {
@@ -37,6 +39,7 @@ final class CommonFindings {
           case CONFLICT ->
               "close the other consumer if it is exclusive, or use the properties that the queue or"
                   + " topic has; Floatvalve keeps trying";
+          case UNAVAILABLE -> "start the node that is down; Floatvalve keeps trying";
           case INVALID -> "correct the settings, then restart the application";
           case UNREACHABLE, CLOSED ->
               "check the error above, the address and the network; Floatvalve keeps trying to"

@@ -128,7 +128,7 @@ final class ChannelRecovery {
       failure = "the channel was lost while it was opened";
     } catch (BrokerException e) {
       refused = e.kind() == BrokerException.Kind.UNREACHABLE ? null : e.kind();
-      if (refused != null && opened.completeExceptionally(e)) {
+      if (e.isRefusal() && opened.completeExceptionally(e)) {
         return; // the thread that waits in `open` throws the exception
       }
       if (e.kind() == BrokerException.Kind.CLOSED) {

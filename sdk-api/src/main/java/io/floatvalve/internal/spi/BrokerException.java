@@ -11,6 +11,8 @@ public final class BrokerException extends MessagingException {
   public enum Kind {
     /** No broker answered before the timeout. A retry may succeed. */
     UNREACHABLE,
+    /** The broker answers, but this queue or topic does not, or its node is down. */
+    UNAVAILABLE,
     /** The broker rejected the credentials, or a permission is missing. */
     REFUSED,
     /** A queue, exchange or topic does not exist. */
@@ -32,6 +34,11 @@ public final class BrokerException extends MessagingException {
   public BrokerException(Kind kind, String message, @Nullable Throwable cause) {
     super(message, cause);
     this.kind = Objects.requireNonNull(kind, "kind");
+  }
+
+  /** Returns whether the broker has refused, so that a caller who waits gets this exception. */
+  public boolean isRefusal() {
+    return kind != Kind.UNREACHABLE && kind != Kind.UNAVAILABLE;
   }
 
   public Kind kind() {
