@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq.internal.connection;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.BlockedListener;
 import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.ChannelContinuationTimeoutException;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Consumer;
 import com.rabbitmq.client.ExceptionHandler;
@@ -121,10 +122,18 @@ public final class AmqpConnection {
    */
   public <T> T onNewChannel(ChannelCommands<T> commands) throws IOException {
     Channel channel = newChannel();
+    boolean answered = true;
     try {
       return commands.run(channel);
+    } catch (ChannelContinuationTimeoutException e) {
+      answered = false;
+      throw e;
     } finally {
-      abort(channel);
+      if (answered) {
+        abort(channel);
+      } else {
+        abortWhenAnswered(channel);
+      }
     }
   }
 
@@ -291,6 +300,23 @@ public final class AmqpConnection {
     } catch (IOException | RuntimeException e) {
       LOG.debug("closing {} failed", channel, e);
     }
+  }
+
+  /**
+   * Closes a channel in the background, once the broker has answered its requests. {@link #abort}
+   * would free its number after 10 seconds, and the next channel with that number would hang too.
+   */
+  public static void abortWhenAnswered(Channel channel) {
+    Threads.start(
+        "floatvalve-rabbit-close",
+        () -> {
+          try {
+            channel.asyncCompletableRpc(new AMQP.Channel.Flow.Builder().active().build()).join();
+          } catch (IOException | RuntimeException e) {
+            LOG.debug("{} has ended without an answer", channel, e);
+          }
+          abort(channel);
+        });
   }
 
   /**

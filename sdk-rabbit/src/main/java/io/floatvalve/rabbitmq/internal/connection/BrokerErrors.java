@@ -26,6 +26,10 @@ public final class BrokerErrors {
 
   private static final Pattern INEQUIVALENT =
       Pattern.compile("PRECONDITION_FAILED - inequivalent arg '([^']+)'");
+  private static final Pattern UNAVAILABLE =
+      Pattern.compile(
+          "is down or inaccessible|process is stopped by supervisor|has crashed and failed"
+              + "|failed to perform operation on");
 
   private BrokerErrors() {}
 
@@ -161,10 +165,28 @@ public final class BrokerErrors {
    */
   public static boolean isQueueUnavailable(Throwable failure) {
     CloseReason closing = closeReason(failure);
-    return closing != null
-        && closing.code() == AMQP.NOT_FOUND
-        && (closing.text().contains("is down or inaccessible")
-            || closing.text().contains("process is stopped by supervisor"));
+    if (closing == null) {
+      return failure instanceof BrokerException known && known.kind() == Kind.UNAVAILABLE;
+    }
+    return closing.code() == AMQP.NOT_FOUND && UNAVAILABLE.matcher(closing.text()).find();
+  }
+
+  public static boolean hasCode(Throwable failure, int replyCode) {
+    CloseReason closing = closeReason(failure);
+    return closing != null && closing.code() == replyCode;
+  }
+
+  /** Returns whether the broker has closed the whole connection in answer to a command. */
+  public static boolean isConnectionError(Throwable failure) {
+    for (Throwable t = failure; t != null; t = t.getCause()) {
+      if (t instanceof ShutdownSignalException signal && signal.isHardError()) {
+        CloseReason closing = closeReason(signal);
+        return closing != null
+            && closing.code() != AMQP.CONNECTION_FORCED
+            && !isLimitReached(closing);
+      }
+    }
+    return false;
   }
 
   /** The broker's error does not identify a message that is too large, but contains its size. */
@@ -248,7 +270,7 @@ public final class BrokerErrors {
       return Kind.UNREACHABLE;
     }
     return switch (closing.code()) {
-      case AMQP.NOT_FOUND -> Kind.NOT_FOUND;
+      case AMQP.NOT_FOUND -> isQueueUnavailable(failure) ? Kind.UNAVAILABLE : Kind.NOT_FOUND;
       case AMQP.ACCESS_REFUSED -> Kind.REFUSED;
       case AMQP.RESOURCE_LOCKED, AMQP.PRECONDITION_FAILED -> Kind.CONFLICT;
       case AMQP.NOT_ALLOWED, AMQP.NOT_IMPLEMENTED, AMQP.COMMAND_INVALID, AMQP.SYNTAX_ERROR ->
