@@ -25,6 +25,7 @@ import org.slf4j.LoggerFactory;
 final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMessaging {
   private static final Logger LOG = LoggerFactory.getLogger(DefaultRabbitMessaging.class);
   private static final String DECLARATION_REFUSED = "declaration-refused";
+  private static final String KEEPS_TRYING = " Floatvalve keeps trying.";
   private static final String NOT_CONNECTED = "not-connected";
 
   private final RabbitBroker broker;
@@ -87,19 +88,38 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
 
   private final class DeclarationReporter implements Declarations.Listener {
     @Override
-    public void refused(String what, BrokerException failure, boolean retried) {
-      String problem = "The broker refused to " + what + ": " + failure.getMessage();
-      String advice =
-          retried
-              ? "Correct the cause on the broker. Floatvalve keeps trying."
-              : "Correct the declaration or the queue, then restart the application.";
-      addProblem(new Health.Finding(DECLARATION_REFUSED, what, problem, advice));
-      report(Event.Type.REFUSED_BY_BROKER, name, problem, failure);
+    public void failed(Declarations.Problem problem, String source, BrokerException failure) {
+      resolved(source);
+      String text = String.valueOf(failure.getMessage());
+      switch (problem) {
+        case REFUSED -> {
+          text = "The broker refused to " + source + ": " + text;
+          String advice = "Correct the cause on the broker, or the declaration." + KEEPS_TRYING;
+          addProblem(new Health.Finding(DECLARATION_REFUSED, source, text, advice));
+        }
+        case UNANSWERED ->
+            addLimitation(
+                new Health.Finding(
+                    "declaration-unanswered",
+                    source,
+                    text,
+                    "Look for a node of the cluster that is down or cut off." + KEEPS_TRYING));
+        case QUEUE_UNAVAILABLE ->
+            addLimitation(
+                new Health.Finding(
+                    "queue-unavailable",
+                    source,
+                    text,
+                    "Start the node of this queue. Other queues keep working." + KEEPS_TRYING));
+      }
+      report(Event.Type.REFUSED_BY_BROKER, name, text, failure);
     }
 
     @Override
-    public void resolved(String what) {
-      removeProblem(DECLARATION_REFUSED, what);
+    public void resolved(String source) {
+      removeProblem(DECLARATION_REFUSED, source);
+      removeProblem("declaration-unanswered", source);
+      removeProblem("queue-unavailable", source);
     }
   }
 
@@ -221,6 +241,20 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
   @Override
   public void unbind(String queue, String exchange, String routingKey, Map<String, ?> arguments) {
     broker.declarations().unbind(Binding.of(queue, exchange, routingKey, arguments), startupWait());
+  }
+
+  @Override
+  public void bindExchange(
+      String destination, String source, String routingKey, Map<String, ?> arguments) {
+    Binding binding = Binding.ofExchange(destination, source, routingKey, arguments);
+    broker.declarations().bind(binding, startupWait());
+  }
+
+  @Override
+  public void unbindExchange(
+      String destination, String source, String routingKey, Map<String, ?> arguments) {
+    Binding binding = Binding.ofExchange(destination, source, routingKey, arguments);
+    broker.declarations().unbind(binding, startupWait());
   }
 
   @Override

@@ -24,6 +24,7 @@ import io.floatvalve.rabbitmq.internal.publish.PublishChannelOpener;
 import io.floatvalve.rabbitmq.internal.publish.Routing;
 import io.floatvalve.rabbitmq.internal.topology.DeclarationSender;
 import io.floatvalve.rabbitmq.internal.topology.Declarations;
+import io.floatvalve.rabbitmq.internal.topology.SideConnections;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -47,12 +48,19 @@ final class RabbitBroker implements Broker {
    */
   private static final int PUBLISH_FRAME_MAX = 126_976;
 
+  /**
+   * The broker closes a connection only after it has answered all requests, also those to a crashed
+   * node. The consumers have closed their channels before, so nothing else is on its way.
+   */
+  private static final Duration BRIEF_CLOSE = Duration.ofSeconds(3);
+
   private final SharedConnection publishConnection;
   private final SharedConnection consumeConnection;
   private final SharedConnection retryConnection;
   private final SharedConnection commandConnection;
   private final SharedConnection deadLetterConnection;
   private final Map<String, SharedConnection> connectionsByQueue = new ConcurrentHashMap<>();
+  private final SideConnections sideConnections;
   private final Declarations declarations;
   private final ConnectionSettings settings;
   private volatile boolean closed;
@@ -71,7 +79,9 @@ final class RabbitBroker implements Broker {
         new SharedConnection(settings, name + " (commands)", PUBLISH_FRAME_MAX);
     this.deadLetterConnection =
         new SharedConnection(settings.forConsuming(), name + " (dead letters)", 0);
-    this.declarations = new Declarations(consumeConnection);
+    this.sideConnections =
+        new SideConnections(() -> new SharedConnection(settings, name + " (checks)", 0));
+    this.declarations = new Declarations(consumeConnection, sideConnections);
   }
 
   /**
@@ -118,10 +128,15 @@ final class RabbitBroker implements Broker {
 
   /** Asks on the connection of the consumers, because it owns the exclusive queues. */
   long readyMessages(String queue) {
-    return run(
-        "count the messages of queue '" + queue + "'",
-        consumeConnection,
-        channel -> channel.messageCount(queue));
+    try {
+      declarations.awaitStoredDeclarations();
+      return declarations
+          .probe()
+          .ask(consumeConnection.get(DeclarationSender.TIMEOUT), declarations.nameOnBroker(queue))
+          .getMessageCount();
+    } catch (IOException | ShutdownSignalException | BrokerException e) {
+      throw BrokerErrors.commandFailure("count the messages of queue '" + queue + "'", e);
+    }
   }
 
   DeadLetterReader openDeadLetters(String queue, DeadLetterReader.Listener listener) {
@@ -130,14 +145,10 @@ final class RabbitBroker implements Broker {
 
   /** Uses a separate connection, because a wrong command can close or block it. */
   <T extends @Nullable Object> T withChannel(ChannelFunction<T> commands) {
-    return run("run the commands of withChannel", commandConnection, commands);
-  }
-
-  private <T extends @Nullable Object> T run(
-      String what, SharedConnection connection, ChannelFunction<T> commands) {
+    String what = "run the commands of withChannel";
     try {
       declarations.awaitStoredDeclarations();
-      Channel channel = connection.get(DeclarationSender.TIMEOUT).newChannel();
+      Channel channel = commandConnection.get(DeclarationSender.TIMEOUT).newChannel();
       try {
         return commands.apply(channel);
       } finally {
@@ -208,17 +219,16 @@ final class RabbitBroker implements Broker {
   public void close(Duration timeout) {
     closed = true;
     List<Thread> closing = new ArrayList<>();
-    List<SharedConnection> all =
-        new ArrayList<>(
-            List.of(
-                consumeConnection,
-                publishConnection,
-                retryConnection,
-                commandConnection,
-                deadLetterConnection));
-    all.addAll(connectionsByQueue.values());
-    for (SharedConnection each : all) {
+    for (SharedConnection each :
+        List.of(publishConnection, retryConnection, commandConnection, deadLetterConnection)) {
       closing.add(Threads.start("floatvalve-rabbit-close", () -> each.close(timeout)));
+    }
+    List<SharedConnection> declaring = new ArrayList<>(sideConnections.shutDown());
+    declaring.add(consumeConnection);
+    declaring.addAll(connectionsByQueue.values());
+    Duration brief = timeout.compareTo(BRIEF_CLOSE) < 0 ? timeout : BRIEF_CLOSE;
+    for (SharedConnection each : declaring) {
+      closing.add(Threads.start("floatvalve-rabbit-close", () -> each.close(brief)));
     }
     long deadline = System.nanoTime() + timeout.toNanos();
     closing.forEach(

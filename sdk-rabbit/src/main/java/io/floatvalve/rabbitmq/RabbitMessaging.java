@@ -28,7 +28,7 @@ public interface RabbitMessaging extends Messaging {
   /**
    * Connects in the background and returns at once. Queues and exchanges that are declared while
    * the broker cannot be reached are created later, before a publisher or consumer opens. If the
-   * broker refuses one of them, {@link #health} is {@code DOWN}.
+   * broker refuses one of them, {@link #health} is {@code DOWN} until a later attempt succeeds.
    */
   static RabbitMessaging create(String uri) {
     return builder().uri(uri).build();
@@ -108,6 +108,28 @@ public interface RabbitMessaging extends Messaging {
   /** Removes the binding with these arguments, if it exists. */
   default void unbind(String queue, String exchange, String routingKey, Map<String, ?> arguments) {
     throw new UnsupportedOperationException("unbind");
+  }
+
+  /** Routes the messages of the exchange {@code source} on to another one. Both must exist. */
+  default void bindExchange(String destination, String source, String routingKey) {
+    bindExchange(destination, source, routingKey, Map.of());
+  }
+
+  /** Binds an exchange with arguments, such as those that a headers exchange matches. */
+  default void bindExchange(
+      String destination, String source, String routingKey, Map<String, ?> arguments) {
+    throw new UnsupportedOperationException("bindExchange");
+  }
+
+  /** Removes a binding between exchanges that has no arguments, if it exists. */
+  default void unbindExchange(String destination, String source, String routingKey) {
+    unbindExchange(destination, source, routingKey, Map.of());
+  }
+
+  /** Removes the binding between exchanges that has these arguments, if it exists. */
+  default void unbindExchange(
+      String destination, String source, String routingKey, Map<String, ?> arguments) {
+    throw new UnsupportedOperationException("unbindExchange");
   }
 
   /**

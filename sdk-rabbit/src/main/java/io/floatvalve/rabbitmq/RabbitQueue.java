@@ -39,7 +39,9 @@ public final class RabbitQueue {
 
   /**
    * Describes an {@linkplain #exclusive exclusive} queue with a unique {@link #name()}: the prefix,
-   * a dot and a random part. The name stays the same after a reconnect.
+   * a dot and a random part. The name stays the same after a reconnect. While the broker keeps it
+   * locked, as after the crash of a node, a queue with another name gets the bindings and
+   * consumers. It receives no message that is published to the name.
    */
   public static RabbitQueue temporary(String prefix) {
     return new RabbitQueue(QueueDeclaration.temporary(prefix));
@@ -66,7 +68,8 @@ public final class RabbitQueue {
     if (!declaration.isClassic()) {
       throw new IllegalStateException(this + ": " + setting + " needs RabbitQueue.classic");
     }
-    var flags = new QueueDeclaration.Flags(durable, declaration.flags().exclusive(), autoDelete);
+    var old = declaration.flags();
+    var flags = new QueueDeclaration.Flags(durable, old.exclusive(), autoDelete, old.temporary());
     return new RabbitQueue(
         new QueueDeclaration(name(), flags, declaration.arguments(), declaration.bindings()));
   }

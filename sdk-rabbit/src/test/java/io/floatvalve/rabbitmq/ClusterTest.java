@@ -1,22 +1,31 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Codec;
+import io.floatvalve.Event;
+import io.floatvalve.Health;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /** Checks what happens if one node of a cluster stops, and the application uses another node. */
 @NeedsRabbit
@@ -31,7 +40,7 @@ class ClusterTest {
 
   @BeforeAll
   static void startNodes() {
-    nodes = RabbitNode.startCluster(2);
+    nodes = RabbitNode.startCluster(3);
   }
 
   @AfterAll
@@ -91,6 +100,211 @@ class ClusterTest {
 
       assertThat(retried.values()).containsOnly(1);
       assertThat(fixture.ready(retryQueue)).isZero();
+    }
+  }
+
+  /** One node is killed for all these tests. The last test starts it again. */
+  @Nested
+  @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+  @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+  class KilledNode {
+    private static final Duration SOON = Duration.ofSeconds(25);
+
+    private final List<ConsumerFixture> services = new ArrayList<>();
+    private final String lost = newName("lost");
+    private final String healthy = newName("healthy");
+    private final String logs = newName("logs");
+    private final RabbitQueue temporary = RabbitQueue.temporary("logs").bind(logs, "first");
+    private final Set<String> broadcasts = ConcurrentHashMap.newKeySet();
+    private final Set<String> fromLost = ConcurrentHashMap.newKeySet();
+    private ConsumerFixture plain;
+    private ConsumerFixture subscriber;
+    private Worker running;
+    private Worker starting;
+
+    /** Consumes a queue of a healthy node. Its failure queues are on the killed node. */
+    private final class Worker {
+      final ConsumerFixture service = service(used.uri());
+      final String queue = plain.queue("classic");
+      final Set<String> handled = ConcurrentHashMap.newKeySet();
+
+      Worker() throws Exception {
+        try (RabbitMessaging first = RabbitMessaging.create(stopped.uri())) {
+          first.consumer(queue).deadLetter(queue + ".dead").start(d -> {});
+        }
+      }
+
+      void start() {
+        service
+            .messaging
+            .consumer(queue, Codec.text())
+            .retryDelays(Duration.ofMillis(100))
+            .maxAttempts(2)
+            .deadLetter(queue + ".dead")
+            .start(
+                d -> {
+                  int number = Integer.parseInt(d.value());
+                  if (number < 0 || (number % 2 == 0 && d.attempt() == 1)) {
+                    throw new IllegalStateException("fails");
+                  }
+                  handled.add(d.value());
+                });
+      }
+
+      void assertHandlesAllGoodMessages() throws Exception {
+        plain.publish(queue, -MESSAGES, MESSAGES);
+        await().atMost(SOON).untilAsserted(() -> assertThat(handled).hasSize(MESSAGES));
+        awaitFinding(service, "retries-not-read", queue + ".retry");
+        awaitFinding(service, "dead-letters-refused", queue + ".dead");
+        assertThat(service.messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
+      }
+    }
+
+    private ConsumerFixture service(String... uris) {
+      ConsumerFixture service = new ConsumerFixture(used, RabbitMessaging.builder().uri(uris));
+      services.add(service);
+      return service;
+    }
+
+    @BeforeAll
+    void killNode() throws Exception {
+      plain = service(used.uri());
+      plain.messaging.declare(RabbitQueue.quorum(healthy));
+      try (ConsumerFixture other = new ConsumerFixture(stopped)) {
+        other.declare(lost, "classic", Map.of());
+        other.publish(lost, 0, 1);
+      }
+      starting = new Worker();
+      running = new Worker();
+      running.start();
+      await().atMost(TIMEOUT).until(() -> plain.consumers(running.queue + ".retry") == 1);
+      subscriber = service(stopped.uri(), used.uri());
+      subscriber.messaging.declareExchange(logs, "direct");
+      subscriber.messaging.declare(temporary);
+      subscriber
+          .messaging
+          .consumer(temporary.name(), Codec.text())
+          .start(d -> broadcasts.add(d.message().routingKey()));
+      stopped.syncDeclarations();
+      stopped.kill();
+    }
+
+    @AfterAll
+    void closeServices() {
+      if (!stopped.isRunning()) {
+        stopped.restart();
+      }
+      services.forEach(ConsumerFixture::close);
+    }
+
+    private static Health.Finding awaitFinding(ConsumerFixture service, String code, String name) {
+      return await(code + " for " + name)
+          .atMost(SOON)
+          .until(
+              () ->
+                  service.messaging.health().findings().stream()
+                      .filter(f -> f.code().equals(code) && f.problem().contains("'" + name + "'"))
+                      .findAny(),
+              found -> found.isPresent())
+          .orElseThrow();
+    }
+
+    @Test
+    @Order(1)
+    void itsDeclaredQueue_stopsNoOtherPublisherOrConsumer() {
+      ConsumerFixture service = service(used.uri());
+      String exchange = newName("exchange");
+      Set<String> handled = ConcurrentHashMap.newKeySet();
+      service.messaging.declareExchange(exchange, "direct");
+      service.messaging.declare(RabbitQueue.classic(lost).bind(exchange, "lost"));
+      service.messaging.declare(RabbitQueue.quorum(healthy).bind(exchange, "healthy"));
+      service.messaging.consumer(healthy, Codec.text()).start(d -> handled.add(d.value()));
+      var publisher = service.messaging.exchangePublisher(exchange, "healthy", Codec.text()).open();
+
+      for (int i = 0; i < MESSAGES; i++) {
+        publisher.publish("message " + i);
+      }
+
+      await().atMost(SOON).untilAsserted(() -> assertThat(handled).hasSize(MESSAGES));
+      awaitFinding(service, "queue-unavailable", lost);
+      assertThat(service.messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
+    }
+
+    @Test
+    @Order(2)
+    void itsFailureQueues_doNotStopARunningConsumer() throws Exception {
+      running.assertHandlesAllGoodMessages();
+    }
+
+    @Test
+    @Order(3)
+    void itsFailureQueues_doNotStopAStartingConsumer() throws Exception {
+      starting.start();
+      starting.assertHandlesAllGoodMessages();
+    }
+
+    @Test
+    @Order(4)
+    void itsTemporaryQueue_isReplaced_andKeepsItsName() {
+      awaitBroadcast("first");
+
+      subscriber.messaging.bind(temporary.name(), logs, "second");
+
+      awaitBroadcast("second");
+      assertThat(subscriber.messaging.readyMessages(temporary.name())).isNotNegative();
+    }
+
+    private void awaitBroadcast(String key) {
+      await()
+          .atMost(SOON)
+          .until(
+              () ->
+                  plain.broker.withChannel(
+                      c -> {
+                        c.basicPublish(logs, key, null, new byte[0]);
+                        return broadcasts.contains(key);
+                      }));
+    }
+
+    @Test
+    @Order(5)
+    void consumerOfItsQueue_namesTheQueue_andClosesInTime() {
+      ConsumerFixture service = service(used.uri());
+      ConsumerFixture closed = new ConsumerFixture(used);
+      service.messaging.consumer(lost, Codec.text()).start(d -> fromLost.add(d.value()));
+      closed.messaging.declare(lost);
+
+      Health.Finding finding = awaitFinding(service, "not-connected", lost);
+
+      assertThat(finding.advice()).contains("node").doesNotContain("network");
+      await().atMost(SOON).until(() -> closed.messaging.close(Duration.ofMinutes(1)));
+    }
+
+    @Test
+    @Order(6)
+    void itsReturn_endsAllFindings() {
+      stopped.restart();
+
+      for (ConsumerFixture each : services) {
+        await()
+            .atMost(TIMEOUT)
+            .untilAsserted(
+                () ->
+                    assertThat(each.messaging.health().findings())
+                        .extracting(Health.Finding::code)
+                        .doesNotContain(
+                            "queue-unavailable",
+                            "retries-not-read",
+                            "dead-letters-refused",
+                            "not-connected"));
+      }
+      await().atMost(TIMEOUT).until(() -> fromLost.contains("0"));
+      for (Worker each : List.of(running, starting)) {
+        await().atMost(TIMEOUT).until(() -> plain.ready(each.queue + ".dead") >= MESSAGES);
+        assertThat(each.service.events)
+            .extracting(Event::type)
+            .doesNotContain(Event.Type.CONNECTION_LOST);
+      }
     }
   }
 }

@@ -105,6 +105,27 @@ class TopologyTest extends TopologyFixture {
   }
 
   @Test
+  void bindingBetweenExchanges_isRestored_unlessRemoved() throws Exception {
+    String own = newName("own");
+    messaging.declareExchange(exchange, "direct");
+    messaging.declare(RabbitExchange.of(own, "fanout").autoDelete());
+    messaging.declare(RabbitQueue.classic(queue).autoDelete().bind(own, ""));
+    for (String key : List.of("reconnected", "deleted", "removed")) {
+      messaging.bindExchange(own, exchange, key);
+    }
+    messaging.unbindExchange(own, exchange, "removed");
+    List<String> handled = consume(queue);
+
+    duringOutage(c -> c.exchangeDelete(own));
+    awaitRouted("reconnected", handled);
+    broker.withChannel(c -> c.queueDelete(queue));
+    awaitRouted("deleted", handled);
+
+    var removed = messaging.exchangePublisher(exchange, "removed", Codec.text()).open();
+    assertThatThrownBy(() -> removed.publish("one")).hasMessageContaining("NO_ROUTE");
+  }
+
+  @Test
   void autoDeleteQueue_isRestoredOnlyForAConsumer() throws Exception {
     messaging.declareExchange(exchange, "direct");
     messaging.declare(RabbitQueue.classic(queue).autoDelete().bind(exchange, "new"));

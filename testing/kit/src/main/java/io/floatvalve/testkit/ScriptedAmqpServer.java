@@ -858,7 +858,9 @@ public final class ScriptedAmqpServer implements AutoCloseable {
 
     private void handleConsumerMethod(ServerChannel channel, Method method) {
       int id = channel.number;
-      if (method instanceof AMQImpl.Basic.Qos) {
+      if (method instanceof AMQImpl.Channel.Flow) {
+        answerUnlessNowait(id, false, new AMQImpl.Channel.FlowOk(true));
+      } else if (method instanceof AMQImpl.Basic.Qos) {
         answerUnlessNowait(id, false, new AMQImpl.Basic.QosOk());
       } else if (method instanceof AMQImpl.Basic.Consume consume) {
         String tag = consume.getConsumerTag();

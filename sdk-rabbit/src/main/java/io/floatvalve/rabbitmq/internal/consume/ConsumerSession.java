@@ -39,6 +39,9 @@ public final class ConsumerSession implements ReceiveSession {
   private volatile @Nullable QueueSubscription source;
   private volatile @Nullable RetrySubscription retries;
 
+  /** After a refusal of the first attempt, the engine continues only if its caller has left. */
+  private volatile boolean refused;
+
   /** Retries without a channel. An attempt removes them, because it can outlast its timeout. */
   private final AtomicReference<@Nullable RetrySubscription> kept = new AtomicReference<>();
 
@@ -81,6 +84,7 @@ public final class ConsumerSession implements ReceiveSession {
     try {
       return adopt(opener.await());
     } catch (BrokerException e) {
+      refused |= e.isRefusal();
       leaveRetriesToOthers();
       throw e;
     }
@@ -162,6 +166,11 @@ public final class ConsumerSession implements ReceiveSession {
 
     EarlierChannels(@Nullable QueueSubscription lost) {
       this.lost = lost;
+    }
+
+    @Override
+    public boolean callerMayWait() {
+      return lost == null && !refused;
     }
 
     @Override

@@ -1,10 +1,13 @@
 package io.floatvalve.rabbitmq.internal.consume;
 
 import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.ChannelContinuationTimeoutException;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.connection.WriteBuffer;
+import io.floatvalve.rabbitmq.internal.topology.QueueProbe;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +44,8 @@ final class QueueLease implements ConnectionTimer.Task {
   private final String queue;
   private final ConnectionTimer timer;
   private volatile long nextNanos = ConnectionTimer.NEVER;
+  private volatile long renewingSince = ConnectionTimer.NEVER;
+  private volatile @Nullable String unavailability;
   private volatile boolean closed;
   private volatile @Nullable Channel channel;
 
@@ -75,15 +80,32 @@ final class QueueLease implements ConnectionTimer.Task {
         current = connection.newChannel();
         channel = current;
       }
+      renewingSince = timer.now();
       renewal.run(current);
+      unavailability = null;
       renewIn(renewal.intervalNanos());
     } catch (IOException | RuntimeException e) {
       LOG.debug("renewing {} failed", queue, e);
-      renewIn(AFTER_FAILURE_NANOS);
+      boolean silent = e instanceof ChannelContinuationTimeoutException;
+      if (silent) {
+        closeChannel();
+        unavailability = QueueProbe.SILENCE;
+      } else {
+        unavailability = BrokerErrors.isQueueUnavailable(e) ? BrokerErrors.detail(e) : null;
+      }
+      renewIn(unavailability == null ? AFTER_FAILURE_NANOS : INTERVAL_NANOS);
     }
+    renewingSince = ConnectionTimer.NEVER;
     if (closed) {
       close();
     }
+  }
+
+  /** Returns why the queue cannot be used although it exists, or null. */
+  @Nullable String unavailability() {
+    return timer.now() - QueueProbe.LIMIT.toNanos() > renewingSince
+        ? QueueProbe.SILENCE
+        : unavailability;
   }
 
   private void renewIn(long nanos) {
@@ -94,9 +116,14 @@ final class QueueLease implements ConnectionTimer.Task {
   void close() {
     closed = true;
     timer.remove(this);
+    closeChannel();
+  }
+
+  private void closeChannel() {
     Channel last = channel;
+    channel = null;
     if (last != null && last.isOpen()) {
-      Threads.start("floatvalve-rabbit-close", () -> AmqpConnection.abort(last));
+      AmqpConnection.abortWhenAnswered(last);
     }
   }
 }

@@ -44,7 +44,7 @@ public final class ReceiveChannel implements ReceiveLink {
   private final @Nullable CopySender deadLetters;
   private final @Nullable Address deadLetter;
   private final @Nullable String deadLetterQueue;
-  private final @Nullable QueueLease lease;
+  private final @Nullable DeadLetterTarget deadLetterTarget;
   private final @Nullable HarmfulPolicies policies;
   private final WritePermissions permissions;
   private final ReturnedRetries returned;
@@ -58,7 +58,7 @@ public final class ReceiveChannel implements ReceiveLink {
   /**
    * Creates an object that begins to consume when {@link #setPrefetch} is called.
    *
-   * @param retries null if failed messages wait in this process
+   * @param retries null if the consumer has no retry queue to read
    * @param deadLetters null if the consumer has no destination for dead letters
    */
   ReceiveChannel(
@@ -68,7 +68,7 @@ public final class ReceiveChannel implements ReceiveLink {
       SourceLimits limits,
       @Nullable RetrySubscription retries,
       @Nullable CopySender deadLetters,
-      @Nullable QueueLease lease,
+      @Nullable DeadLetterTarget deadLetterTarget,
       WritePermissions permissions,
       @Nullable HarmfulPolicies policies) {
     this.source = source;
@@ -77,9 +77,10 @@ public final class ReceiveChannel implements ReceiveLink {
     this.deadLetters = deadLetters;
     this.deadLetter = request.deadLetter();
     this.deadLetterQueue = FailureQueues.deadLetterQueue(request);
-    this.lease = lease;
+    this.deadLetterTarget = deadLetterTarget;
     this.permissions = permissions;
-    this.returned = new ReturnedRetries(source, retries);
+    boolean copies = retries != null && FailureQueues.storesRetries(request, settings);
+    this.returned = new ReturnedRetries(source, copies ? retries : null);
     this.policies = policies;
     this.consumerTimeout = consumerTimeout(settings.queue());
     this.traits =
@@ -88,7 +89,7 @@ public final class ReceiveChannel implements ReceiveLink {
             RESIZE_EVERY,
             PrefetchDemand.RESIZE_BY,
             source.canRequeue(),
-            retries != null,
+            copies,
             "");
     this.handlers = request.handlers();
     if (retries != null) {
@@ -112,8 +113,8 @@ public final class ReceiveChannel implements ReceiveLink {
     if (hasTimedOut()) {
       limits.warnIfDeliveryLimitIsUnknown();
     }
-    if (lease != null) {
-      lease.close();
+    if (deadLetterTarget != null) {
+      deadLetterTarget.close();
     }
     if (deadLetters != null) {
       deadLetters.close();
@@ -175,6 +176,9 @@ public final class ReceiveChannel implements ReceiveLink {
     if (retries != null) {
       all.addAll(retries.findings());
       all.addAll(policyFindings(retries.queue()));
+    }
+    if (deadLetterTarget != null) {
+      all.addAll(deadLetterTarget.findings());
     }
     all.addAll(policyFindings(deadLetterQueue));
     return all;

@@ -11,8 +11,8 @@ import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import io.floatvalve.rabbitmq.internal.management.HarmfulPolicies;
 import io.floatvalve.rabbitmq.internal.publish.CopySender;
-import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
 import io.floatvalve.rabbitmq.internal.retry.FailureQueues;
+import io.floatvalve.rabbitmq.internal.retry.RetryQueue;
 import io.floatvalve.rabbitmq.internal.retry.RetrySubscription;
 import io.floatvalve.rabbitmq.internal.subscription.ConsumedQueue;
 import io.floatvalve.rabbitmq.internal.subscription.QueueSubscription;
@@ -28,6 +28,7 @@ import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
+import io.floatvalve.rabbitmq.internal.topology.Queues;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -38,11 +39,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Opens a channel for a consumer, and creates the retry queue and the dead-letter queue. Does not
- * consume yet.
+ * consume yet. Only a failure of the consumed queue keeps the channel from opening, and a wrong
+ * setting while the application waits.
  */
 final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
   /** What the earlier channels of the consumer have left. */
   interface Earlier {
+    /** Returns whether {@code start} may still throw a refusal to the application. */
+    boolean callerMayWait();
+
     /** Returns null for the first channel. */
     @Nullable SubscriptionHistory history();
 
@@ -94,10 +99,10 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     Channel channel = newChannel(openConnection);
     RetrySubscription retries = null;
     try {
-      declarations().restoreIfSelfDeleting(Address.queue(queue), openConnection);
-      declarations().restoreIfDeleted(queue, openConnection);
-      channel.queueDeclarePassive(queue);
-      QueueProperties properties = properties(openConnection);
+      String name = restoreSource(openConnection);
+      QueueDeclaration confirmed =
+          earlier.history() == null ? declarations().confirmed(queue, openConnection) : null;
+      QueueProperties properties = properties(openConnection, confirmed);
       QueueType type = properties.type();
       if (settings.exclusive() && type == QueueType.QUORUM) {
         throw exception(
@@ -108,21 +113,23 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
       }
       ConsumedQueue consumed =
           new ConsumedQueue(
-              queue,
+              name,
               settings.exclusive(),
               consumerArguments(type),
               properties,
               openConnection.majorVersion(),
               request.ordering() != Ordering.NONE,
               consumeConnection.hasOneConsumerPerChannel());
-      SourceLimits limits =
-          new SourceLimits(
-              consumed, DeliveryLimit.ask(openConnection, queue, properties), policies);
-      FailureQueues queues = new FailureQueues(queue, properties, settings);
-      CopySender deadLetters = deadLetters(openConnection, queues);
-      boolean usesRetryQueue = usesRetryQueue(openConnection, queues);
-      WritePermissions permissions =
-          new WritePermissions(openConnection, queue, usesRetryQueue, request.deadLetter());
+      DeliveryLimit limit =
+          confirmed == null
+              ? DeliveryLimit.ask(openConnection, name, properties)
+              : DeliveryLimit.of(properties, openConnection.majorVersion());
+      boolean storesRetries = FailureQueues.storesRetries(request, settings);
+      FailureQueues queues =
+          new FailureQueues(queue, properties, settings, storesRetries, declarations());
+      DeadLetterTarget target = deadLetterTarget(openConnection, queues);
+      retries = earlier.removeRetriesOn(openConnection);
+      RetryQueue retryQueue = retries == null ? retryQueue(openConnection, queues) : null;
       QueueSubscription source =
           new QueueSubscription(
               openConnection,
@@ -133,16 +140,29 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               new Subscriber(openConnection, channel, type),
               consumed,
               Objects.requireNonNullElseGet(earlier.history(), SubscriptionHistory::beginningNow));
-      retries = usesRetryQueue ? retries(openConnection, queues, source) : null;
+      Consumer<String> onConnectionLost = detail -> source.closeAfterFailure(true, detail);
+      if (retries != null) {
+        retries.continueWith(notifier, onConnectionLost);
+      } else if (retryQueue != null) {
+        retries = newRetries(openConnection, retryQueue, queues, onConnectionLost);
+      }
+      CopySender deadLetters = target == null ? null : copySender(queues);
+      if (target != null) {
+        target.start(lease(openConnection, queues, deadLetters));
+      }
       return new ReceiveChannel(
           request,
           settings,
           source,
-          limits,
+          new SourceLimits(consumed, limit, policies),
           retries,
           deadLetters,
-          lease(openConnection, queues, deadLetters),
-          permissions,
+          target,
+          new WritePermissions(
+              declarations().permissions(),
+              queue,
+              storesRetries && retries != null,
+              request.deadLetter()),
           policies);
     } catch (IOException | RuntimeException e) {
       notifier.stop();
@@ -154,13 +174,26 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     }
   }
 
-  private QueueProperties properties(AmqpConnection openConnection) throws IOException {
+  /** Returns the name of the consumed queue on the broker. Throws unless that queue works. */
+  private String restoreSource(AmqpConnection openConnection) throws IOException {
+    try {
+      declarations().restoreIfSelfDeleting(Address.queue(queue), openConnection);
+      declarations().restoreIfDeleted(queue, openConnection);
+      String name = declarations().nameOnBroker(queue);
+      declarations().probe().ask(openConnection, name);
+      return name;
+    } catch (BrokerException e) {
+      throw exception(e.kind(), String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private QueueProperties properties(
+      AmqpConnection openConnection, @Nullable QueueDeclaration confirmed) throws IOException {
     if (settings.streamOffset() != null) {
       return QueueProperties.STREAM; // other queues refuse this consumer
     }
-    return declared != null
-        ? QueueProperties.of(declared)
-        : QueueProperties.ask(openConnection, queue);
+    QueueDeclaration known = confirmed != null ? confirmed : declared;
+    return known != null ? QueueProperties.of(known) : QueueProperties.ask(openConnection, queue);
   }
 
   private Map<String, Object> consumerArguments(QueueType type) {
@@ -182,45 +215,34 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
         : history.streamOffset(settings.streamOffset());
   }
 
-  /**
-   * Returns whether failed messages wait in a retry queue. An ordered consumer has none, because it
-   * would break the order. One that is not needed but exists may hold retries.
-   */
-  private boolean usesRetryQueue(AmqpConnection openConnection, FailureQueues queues)
-      throws IOException {
-    if (request.ordering() != Ordering.NONE || !settings.retryQueues()) {
-      return false;
+  /** Returns null if the consumer has no retry queue to read. */
+  private @Nullable RetryQueue retryQueue(AmqpConnection openConnection, FailureQueues queues) {
+    if (settings.retryQueue() == null && declared != null && declared.isAutoDelete()) {
+      return null;
     }
-    if (settings.retryQueue() != null) {
-      return true;
+    try {
+      RetryQueue found = queues.prepareRetryQueue(openConnection);
+      return found.owner() == RetryQueue.Owner.UNUSED ? null : found;
+    } catch (IOException | BrokerException e) {
+      throwIfItStopsTheStart(
+          openConnection,
+          e,
+          settings.retryQueueOf(queue),
+          "; or call declareRetryQueues(false), and failed messages wait in this process");
+      return queues.unpreparedRetryQueue(e);
     }
-    return (declared == null || !declared.isAutoDelete())
-        && (queues.needsRetryQueue() || isVisible(openConnection, settings.retryQueueOf(queue)));
   }
 
-  /** From 4.2.6 on, the broker refuses the question if the user has no permission on the queue. */
-  private static boolean isVisible(AmqpConnection openConnection, String name) throws IOException {
-    return openConnection.refusalOf(c -> c.queueDeclarePassive(name)).isEmpty();
-  }
-
-  private RetrySubscription retries(
-      AmqpConnection openConnection, FailureQueues queues, QueueSubscription source)
+  private RetrySubscription newRetries(
+      AmqpConnection openConnection,
+      RetryQueue retryQueue,
+      FailureQueues queues,
+      Consumer<String> onConnectionLost)
       throws IOException {
-    Consumer<String> onConnectionLost = detail -> source.closeAfterFailure(true, detail);
-    RetrySubscription kept = earlier.removeRetriesOn(openConnection);
-    if (kept != null) {
-      kept.continueWith(notifier, onConnectionLost);
-      return kept;
-    }
-    createQueueIfMissing(
-        openConnection,
-        queues,
-        settings.retryQueueOf(queue),
-        "; or call declareRetryQueues(false), and failed messages wait in this process");
     RetrySubscription created =
         new RetrySubscription(
             openConnection,
-            queues.inspectRetryQueue(openConnection),
+            retryQueue,
             queues,
             request.maxBytes(),
             copySender(queues),
@@ -246,46 +268,51 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
             openConnection, name, new QuorumRenewal(openConnection, name, policies, deadLetters));
   }
 
-  /** Returns the sender for dead letters, or null if the consumer has no destination for them. */
-  private @Nullable CopySender deadLetters(AmqpConnection openConnection, FailureQueues queues)
-      throws IOException {
+  /** Returns null if the consumer has no destination for dead letters. */
+  private @Nullable DeadLetterTarget deadLetterTarget(
+      AmqpConnection openConnection, FailureQueues queues) {
     Address to = request.deadLetter();
     if (to == null) {
       return null;
     }
-    String exchange = PublishChannel.exchange(to);
-    if (exchange.isEmpty()) {
-      createQueueIfMissing(openConnection, queues, to.routingKey(), "");
-    } else {
-      openConnection.onNewChannel(c -> c.exchangeDeclarePassive(exchange));
+    DeadLetterTarget target =
+        new DeadLetterTarget(openConnection, to, queues, declarations().newOwnRequests());
+    try {
+      target.prepare();
+    } catch (IOException | BrokerException e) {
+      throwIfItStopsTheStart(openConnection, e, FailureQueues.deadLetterQueue(request), "");
+      target.failed(e);
     }
-    return copySender(queues);
+    return target;
   }
 
   private CopySender copySender(FailureQueues queues) {
     return new CopySender(retryConnection, queues::createIfMissing);
   }
 
-  private void createQueueIfMissing(
-      AmqpConnection openConnection, FailureQueues queues, String name, String advice)
-      throws IOException {
-    try {
-      queues.createIfMissing(openConnection, name);
-    } catch (IOException e) {
-      BrokerErrors.CloseReason closing = BrokerErrors.closeReason(e);
-      if (closing == null || closing.code() != AMQP.ACCESS_REFUSED) {
-        throw e;
-      }
-      throw exception(
-          BrokerException.Kind.REFUSED,
-          "queue '"
-              + name
-              + "' does not exist and may not be created ("
-              + closing
-              + "). Create it, or allow the user to configure, write and read it"
-              + advice,
-          e);
+  /**
+   * Throws for a lost connection. A missing exchange or permission is thrown only to an application
+   * that waits.
+   *
+   * @param name of the queue that was to be created; null for an exchange
+   */
+  private void throwIfItStopsTheStart(
+      AmqpConnection openConnection, Exception failure, @Nullable String name, String advice) {
+    if (!openConnection.isUsable()) {
+      throw exception(BrokerException.Kind.UNREACHABLE, BrokerErrors.detail(failure), failure);
     }
+    boolean forbidden = BrokerErrors.hasCode(failure, AMQP.ACCESS_REFUSED);
+    if (!earlier.callerMayWait() || !(forbidden || Queues.isMissing(failure))) {
+      return;
+    }
+    String why = BrokerErrors.detail(failure);
+    throw exception(
+        BrokerErrors.openFailureKind(failure),
+        forbidden && name != null
+            ? "queue '%s' does not exist and may not be created (%s). Create it, or allow the user to configure, write and read it%s"
+                .formatted(name, why, advice)
+            : why,
+        failure);
   }
 
   @Override

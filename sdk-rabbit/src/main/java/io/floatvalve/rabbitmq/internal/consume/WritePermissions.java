@@ -2,9 +2,9 @@ package io.floatvalve.rabbitmq.internal.consume;
 
 import io.floatvalve.Health;
 import io.floatvalve.internal.spi.Address;
-import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
+import io.floatvalve.rabbitmq.internal.topology.PermissionProbe;
 import java.io.IOException;
 import java.util.List;
 import java.util.Queue;
@@ -19,19 +19,40 @@ final class WritePermissions {
   private static final String DEFAULT_EXCHANGE = "amq.default";
   private static final long RECHECK_NANOS = 30_000_000_000L;
 
+  private interface Questions {
+    void ask() throws IOException;
+  }
+
   private record Missing(String exchange, Health.Finding finding) {}
 
-  private final AmqpConnection connection;
+  private final PermissionProbe probe;
   private final String queue;
   private final Queue<Missing> missing = new ConcurrentLinkedQueue<>();
   private long checkedNanos = System.nanoTime(); // guarded by the lock of this object
 
-  /** Waits for the broker. */
+  /** Asks in the background. */
   WritePermissions(
-      AmqpConnection connection, String queue, boolean retries, @Nullable Address deadLetter)
-      throws IOException {
-    this.connection = connection;
+      PermissionProbe probe, String queue, boolean retries, @Nullable Address deadLetter) {
+    this.probe = probe;
     this.queue = queue;
+    if (retries || deadLetter != null) {
+      inBackground(() -> checkAll(retries, deadLetter));
+    }
+  }
+
+  private void inBackground(Questions questions) {
+    Threads.start(
+        "floatvalve-rabbit-permissions",
+        () -> {
+          try {
+            questions.ask();
+          } catch (IOException | RuntimeException e) {
+            LOG.debug("checking the permissions for {} failed", queue, e);
+          }
+        });
+  }
+
+  private void checkAll(boolean retries, @Nullable Address deadLetter) throws IOException {
     if (retries) {
       check(DEFAULT_EXCHANGE, "retries wait in this process", "call declareRetryQueues(false)");
     }
@@ -45,7 +66,7 @@ final class WritePermissions {
   }
 
   private void check(String exchange, String consequence, String alternative) throws IOException {
-    if (isRefused(exchange)) {
+    if (!probe.mayWrite(exchange, queue)) {
       String problem = "the user may not write to exchange '" + exchange + "', so " + consequence;
       String advice = "grant the permission write on this exchange, or " + alternative;
       LOG.warn("Consumer of queue '{}': {}; {}", queue, problem, advice);
@@ -56,34 +77,20 @@ final class WritePermissions {
     }
   }
 
-  /**
-   * The broker never unbinds from the default exchange, but first checks the write permission on
-   * the destination. A published probe could reach a queue, or get the connection blocked.
-   */
-  private boolean isRefused(String exchange) throws IOException {
-    return connection
-        .refusalOf(c -> c.exchangeUnbind(exchange, "", ""))
-        .contains("access to exchange '" + exchange + "'");
-  }
-
   /** Returns the last result, and renews it in the background. */
   synchronized List<Health.Finding> findings() {
     if (!missing.isEmpty() && System.nanoTime() - checkedNanos > RECHECK_NANOS) {
       checkedNanos = System.nanoTime();
-      Threads.start("floatvalve-rabbit-permissions", this::removeGranted);
+      inBackground(this::removeGranted);
     }
     return missing.stream().map(Missing::finding).toList();
   }
 
-  private void removeGranted() {
-    try {
-      for (Missing each : List.copyOf(missing)) {
-        if (!isRefused(each.exchange())) {
-          missing.remove(each);
-        }
+  private void removeGranted() throws IOException {
+    for (Missing each : List.copyOf(missing)) {
+      if (probe.mayWrite(each.exchange(), queue)) {
+        missing.remove(each);
       }
-    } catch (IOException | RuntimeException e) {
-      LOG.debug("checking the permissions for {} failed", queue, e);
     }
   }
 }

@@ -1,17 +1,24 @@
 package io.floatvalve.rabbitmq.internal.retry;
 
+import com.rabbitmq.client.AMQP;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.rabbitmq.internal.topology.Declarations;
+import io.floatvalve.rabbitmq.internal.topology.OwnRequests;
+import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
+import io.floatvalve.rabbitmq.internal.topology.QueueProbe;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
+import io.floatvalve.rabbitmq.internal.topology.Queues;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -30,18 +37,31 @@ public final class FailureQueues {
   private final String source;
   private final QueueProperties properties;
   private final RabbitConsumerSettings settings;
+  private final boolean storesRetries;
+  private final QueueProbe probe;
+  private final OwnRequests<RetryQueue> preparations;
+  private final OwnRequests<Boolean> creations;
 
-  public FailureQueues(String source, QueueProperties properties, RabbitConsumerSettings settings) {
+  public FailureQueues(
+      String source,
+      QueueProperties properties,
+      RabbitConsumerSettings settings,
+      boolean storesRetries,
+      Declarations declarations) {
     this.source = source;
     this.properties = properties;
     this.settings = settings;
+    this.storesRetries = storesRetries;
+    this.probe = declarations.probe();
+    this.preparations = declarations.newOwnRequests();
+    this.creations = declarations.newOwnRequests();
   }
 
   /** Returns why the name of the retry queue cannot be used, or null if it can. */
   public static @Nullable String retryQueueRefusal(
       ReceiveRequest request, RabbitConsumerSettings settings) {
     String chosen = settings.retryQueue();
-    if (!settings.retryQueues() || request.ordering() != Ordering.NONE) {
+    if (!storesRetries(request, settings)) {
       return chosen == null
           ? null
           : "retryQueue cannot be combined with an order or declareRetryQueues(false)";
@@ -73,26 +93,65 @@ public final class FailureQueues {
    * an expiry of its own it could vanish first. An expiring quorum queue needs one all the same,
    * because long waits in the process use up its delivery limit.
    */
-  public boolean needsRetryQueue() {
+  private boolean needsRetryQueue() {
     return properties.type() != QueueType.STREAM
         && properties.autoDelete() != QueueProperties.Answer.YES
         && !(type() == QueueType.CLASSIC && properties.arguments().containsKey(EXPIRES));
   }
 
+  /**
+   * An order cannot be kept with a retry queue. A consumer that stores no retries still reads those
+   * that an earlier one has left.
+   */
+  public static boolean storesRetries(ReceiveRequest request, RabbitConsumerSettings settings) {
+    return settings.retryQueues() && request.ordering() == Ordering.NONE;
+  }
+
   /** Never creates the consumed queue, which belongs to the application. */
   public void createIfMissing(AmqpConnection connection, String queue) throws IOException {
-    if (!queue.equals(source) && !Declarations.exists(connection, queue)) {
-      connection.onNewChannel(c -> c.queueDeclare(queue, true, false, false, arguments()));
+    if (!queue.equals(source)) {
+      declaration(queue).createIfMissing(connection);
     }
   }
 
-  /** RabbitMQ 4 cancels the consumers of a quorum queue a moment before it removes the queue. */
-  void createAfterDeletion(AmqpConnection connection, String queue) throws IOException {
+  /** Returns false if the queue does not exist. Throws if its node is down. */
+  boolean isAvailable(AmqpConnection connection, String queue) throws IOException {
+    try {
+      requireAvailable(connection, queue);
+      return true;
+    } catch (IOException e) {
+      if (Queues.isMissing(e)) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  void requireAvailable(AmqpConnection connection, String queue) throws IOException {
+    probe.ask(connection, queue);
+  }
+
+  /**
+   * Returns false if the queue is deleted and not needed. RabbitMQ 4 cancels the consumers of a
+   * quorum queue a moment before it removes the queue.
+   */
+  boolean createAfterDeletion(AmqpConnection connection, String queue) throws IOException {
     long start = System.nanoTime();
-    while (System.nanoTime() - start < DELETION_NANOS && Declarations.exists(connection, queue)) {
+    while (isAvailable(connection, queue)) {
+      if (System.nanoTime() - start >= DELETION_NANOS) {
+        return true;
+      }
       LockSupport.parkNanos(DELETION_NANOS / 50);
     }
-    createIfMissing(connection, queue);
+    if (storesRetries) {
+      creations.run(connection, "prepare " + queue, declaration(queue)::createIfMissing);
+    }
+    return storesRetries;
+  }
+
+  private QueueDeclaration declaration(String queue) {
+    return new QueueDeclaration(
+        queue, new QueueDeclaration.Flags(true, false, false, false), arguments(), List.of());
   }
 
   private Map<String, Object> arguments() {
@@ -109,16 +168,47 @@ public final class FailureQueues {
     return arguments;
   }
 
-  /** Asks the broker about the retry queue, which must exist. */
-  public RetryQueue inspectRetryQueue(AmqpConnection connection) throws IOException {
+  /** Creates the retry queue if it is needed, and inspects it. Waits a few seconds at most. */
+  public RetryQueue prepareRetryQueue(AmqpConnection connection) throws IOException {
     String name = settings.retryQueueOf(source);
-    if (connection
-        .refusalOf(c -> c.queueDeclare(name, true, false, false, arguments()))
-        .isEmpty()) {
-      return new RetryQueue(name, type(), RetryQueue.Owner.FLOATVALVE);
+    return preparations.run(connection, "prepare " + name, on -> prepare(on, name));
+  }
+
+  /** Returns a retry queue that its consumer must prepare later. */
+  public RetryQueue unpreparedRetryQueue(Exception failure) {
+    return new RetryQueue(
+        settings.retryQueueOf(source),
+        QueueType.UNKNOWN,
+        RetryQueue.Owner.UNKNOWN,
+        BrokerErrors.detail(failure));
+  }
+
+  private RetryQueue prepare(AmqpConnection connection, String name) throws IOException {
+    RetryQueue unused = new RetryQueue(name, type(), RetryQueue.Owner.UNUSED, null);
+    boolean needed = storesRetries && (settings.retryQueue() != null || needsRetryQueue());
+    if (!needed && !isVisible(connection, name)) {
+      return unused;
+    }
+    if (declaration(name).createIfMissing(connection)) {
+      return new RetryQueue(name, type(), RetryQueue.Owner.FLOATVALVE, null);
+    }
+    if (!storesRetries) {
+      return unused; // a queue of others may be the reason for this setting
     }
     QueueProperties found = QueueProperties.ask(connection, name);
-    return new RetryQueue(name, found.type(), owner(found.arguments()));
+    return new RetryQueue(name, found.type(), owner(found.arguments()), null);
+  }
+
+  /** From 4.2.6 on, the broker refuses the question if the user has no permission on the queue. */
+  private static boolean isVisible(AmqpConnection connection, String name) throws IOException {
+    try {
+      return AmqpLimits.shortStringRefusal("name", name) == null && Queues.exists(connection, name);
+    } catch (IOException e) {
+      if (BrokerErrors.hasCode(e, AMQP.ACCESS_REFUSED)) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   private RetryQueue.Owner owner(Map<String, Object> arguments) {

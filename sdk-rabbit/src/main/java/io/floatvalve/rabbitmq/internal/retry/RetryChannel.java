@@ -51,6 +51,7 @@ final class RetryChannel implements ConnectionTimer.Task {
   private final Listener listener;
   private volatile long nextRunNanos = ConnectionTimer.NEVER;
   private volatile long lastActivityNanos = System.nanoTime() - QUIET_NANOS;
+  private volatile boolean unanswered; // a request to a crashed node takes a minute
 
   private int consumers; // used by the thread that changes the consumer
 
@@ -84,7 +85,9 @@ final class RetryChannel implements ConnectionTimer.Task {
   void consume(int prefetch) throws IOException {
     consumers++;
     Map<String, Object> arguments = type == QueueType.QUORUM ? QUORUM_ARGUMENTS : Map.of();
+    unanswered = true;
     subscriber.consume(queue, prefetch, consumerTag(), false, arguments, new Deliveries());
+    unanswered = false;
     lastActivityNanos = System.nanoTime();
   }
 
@@ -94,7 +97,9 @@ final class RetryChannel implements ConnectionTimer.Task {
 
   /** Cancels the consumer, whose messages stay unacknowledged. Waits for the broker. */
   void cancel() throws IOException {
+    unanswered = true;
     channel.basicCancel(consumerTag());
+    unanswered = false;
     synchronized (this) {
       lastTagOfCancelled = lastTag;
       usedPrefetch = 0;
@@ -226,7 +231,9 @@ final class RetryChannel implements ConnectionTimer.Task {
     return Threads.start(
         "floatvalve-rabbit-close",
         () -> {
-          if (channel.isOpen()) {
+          if (unanswered) {
+            AmqpConnection.abortWhenAnswered(channel);
+          } else if (channel.isOpen()) {
             awaitQuiet();
             AmqpConnection.abort(channel);
           }

@@ -6,7 +6,6 @@ import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.subscription.OtherConsumers;
-import io.floatvalve.rabbitmq.internal.topology.Declarations;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.io.IOException;
 import java.util.List;
@@ -37,7 +36,7 @@ final class RetryConsumer implements RetryChannel.Listener {
   }
 
   private final AmqpConnection connection;
-  private final RetryQueue queue;
+  private volatile RetryQueue queue;
   private final FailureQueues queues;
   private final RetryBuffer buffer;
   private final RetryPrefetch prefetches;
@@ -101,6 +100,25 @@ final class RetryConsumer implements RetryChannel.Listener {
     timedOut.addFromLostConnection(earlier.timedOut());
   }
 
+  /** Returns whether the queue can be read now. */
+  boolean accept(RetryQueue found) {
+    synchronized (buffer) {
+      queue = found;
+      if (found.problem() != null) {
+        report(found.problem());
+      } else if (found.owner() == RetryQueue.Owner.OTHERS) {
+        leaveToOthers("it is a delay queue with a dead-letter exchange of its own");
+      } else if (found.owner() == RetryQueue.Owner.UNUSED) {
+        buffer.removeIf(each -> true);
+        problem = null;
+        stop();
+      } else {
+        return true;
+      }
+      return false;
+    }
+  }
+
   /** Opens the channel and waits for the broker. Caller must not hold the lock. */
   void open(QueueType type) throws IOException {
     RetryChannel opened = new RetryChannel(connection, queue.name(), type, this);
@@ -149,6 +167,9 @@ final class RetryConsumer implements RetryChannel.Listener {
     if (from > 0) {
       current.cancel();
     }
+    if (from == 0) {
+      queues.requireAvailable(connection, queue.name());
+    }
     if (to > 0) {
       current.consume(to);
       synchronized (buffer) {
@@ -187,15 +208,19 @@ final class RetryConsumer implements RetryChannel.Listener {
   }
 
   private void reopen() throws IOException {
+    if (queue.problem() != null && !accept(queues.prepareRetryQueue(connection))) {
+      return;
+    }
     boolean wasDeleted;
     boolean wasDown;
     synchronized (buffer) {
       wasDeleted = deleted;
       wasDown = nodeWasDown;
     }
-    boolean restored = wasDown && Declarations.exists(connection, queue.name());
-    if (wasDeleted && !restored) {
-      queues.createAfterDeletion(connection, queue.name());
+    boolean restored = wasDown && queues.isAvailable(connection, queue.name());
+    if (wasDeleted && !restored && !queues.createAfterDeletion(connection, queue.name())) {
+      accept(new RetryQueue(queue.name(), queue.type(), RetryQueue.Owner.UNUSED, null));
+      return;
     }
     synchronized (buffer) {
       // A queue that returns with its node still contains its persistent messages.
@@ -308,7 +333,10 @@ final class RetryConsumer implements RetryChannel.Listener {
 
   /** Returns the problem if it lasts until somebody removes its cause, otherwise null. */
   @Nullable String lastingProblem() {
-    return foreign || forbidden ? problem : null;
+    if (queue.owner() == RetryQueue.Owner.UNUSED) {
+      return "this consumer has no retry queue";
+    }
+    return foreign || forbidden || nodeWasDown || queue.problem() != null ? problem : null;
   }
 
   /**

@@ -1,15 +1,22 @@
 package io.floatvalve.rabbitmq.internal.retry;
 
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
+import org.jspecify.annotations.Nullable;
 
-/** What the broker has said about the queue that has the name of a consumer's retry queue. */
-public record RetryQueue(String name, QueueType type, Owner owner) {
+/**
+ * What the broker has said about the queue that has the name of a consumer's retry queue.
+ *
+ * @param problem why the queue could not be created or inspected; null if it was
+ */
+public record RetryQueue(String name, QueueType type, Owner owner, @Nullable String problem) {
   public enum Owner {
     /** It has Floatvalve's arguments, or the application has chosen its name. */
     FLOATVALVE,
     /** Its arguments show that it is a delay queue. */
     OTHERS,
     /** Only its messages can show whom it serves. */
-    UNKNOWN
+    UNKNOWN,
+    /** The consumer needs no retry queue, and none was left that it should read. */
+    UNUSED
   }
 }

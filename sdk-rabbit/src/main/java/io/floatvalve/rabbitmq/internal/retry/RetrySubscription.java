@@ -93,9 +93,7 @@ public final class RetrySubscription implements ConnectionTimer.Task {
             search,
             this::runSoon,
             detail -> this.onConnectionLost.accept(detail));
-    if (queue.owner() == RetryQueue.Owner.OTHERS) {
-      consumer.leaveToOthers("it is a delay queue with a dead-letter exchange of its own");
-    } else {
+    if (consumer.accept(queue)) {
       consumer.open(queue.type());
     }
     timer.add(this);
@@ -374,7 +372,7 @@ public final class RetrySubscription implements ConnectionTimer.Task {
           new Health.Finding(
               "retries-not-read",
               source,
-              "the retry queue is not read: " + problem,
+              "the retry " + source + " is not read: " + problem,
               "remove the cause. Until then, the messages in that queue are not handled"));
     }
     return timer.now() >= lateUntilNanos

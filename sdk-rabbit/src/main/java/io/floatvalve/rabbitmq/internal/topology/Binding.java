@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq.internal.topology;
 
+import com.rabbitmq.client.Channel;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
 import io.floatvalve.rabbitmq.internal.message.MessageMapper;
@@ -8,27 +10,64 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A binding of a queue to an exchange. */
+/** A binding of a queue or an exchange, the destination, to the exchange that it receives from. */
 public record Binding(
-    String queue, String exchange, String routingKey, Map<String, Object> arguments) {
+    Address destination, Address source, String routingKey, Map<String, Object> arguments) {
   /** Checks the application's values. */
   public static Binding of(
       String queue, String exchange, String routingKey, Map<String, ?> arguments) {
-    return new Binding(
-        AmqpLimits.requireName("queue", queue),
+    return of(
+        Address.queue(AmqpLimits.requireName("queue", queue)),
         AmqpLimits.requireName("exchange", exchange),
+        routingKey,
+        arguments);
+  }
+
+  /** Checks the application's values. */
+  public static Binding ofExchange(
+      String destination, String source, String routingKey, Map<String, ?> arguments) {
+    return of(
+        Part.exchange(AmqpLimits.requireName("destination", destination)),
+        AmqpLimits.requireName("source", source),
+        routingKey,
+        arguments);
+  }
+
+  private static Binding of(
+      Address destination, String source, String routingKey, Map<String, ?> arguments) {
+    return new Binding(
+        destination,
+        Part.exchange(source),
         AmqpLimits.requireShortString("routingKey", routingKey),
         DeclarationArguments.copyOf(arguments));
   }
 
-  void create(AmqpConnection connection) throws IOException {
-    connection.onNewChannel(
-        c -> c.queueBind(queue, exchange, routingKey, MessageMapper.toAmqp(arguments)));
+  Binding to(Address other) {
+    return new Binding(other, source, routingKey, arguments);
   }
 
-  void remove(AmqpConnection connection) throws IOException {
+  boolean connects(Object end) {
+    return destination.equals(end) || source.equals(end);
+  }
+
+  private boolean bindsQueue() {
+    return destination.kind() == Address.Kind.QUEUE;
+  }
+
+  void create(AmqpConnection connection) throws IOException {
+    Map<String, Object> table = MessageMapper.toAmqp(arguments);
     connection.onNewChannel(
-        c -> c.queueUnbind(queue, exchange, routingKey, MessageMapper.toAmqp(arguments)));
+        c ->
+            bindsQueue()
+                ? c.queueBind(destination.name(), source.name(), routingKey, table)
+                : c.exchangeBind(destination.name(), source.name(), routingKey, table));
+  }
+
+  Object remove(Channel channel) throws IOException {
+    Map<String, Object> table = MessageMapper.toAmqp(arguments);
+    return bindsQueue()
+        ? channel.queueUnbind(destination.name(), source.name(), routingKey, table)
+        : channel.exchangeUnbind(destination.name(), source.name(), routingKey, table);
   }
 
   @Override
@@ -42,17 +81,13 @@ public record Binding(
   }
 
   private List<Object> identity() {
-    return List.of(queue, exchange, routingKey, DeclarationArguments.identity(arguments));
+    return List.of(destination, source, routingKey, DeclarationArguments.identity(arguments));
   }
 
   @Override
   public String toString() {
-    return "the binding '"
-        + routingKey
-        + "' of queue '"
-        + queue
-        + "' to exchange '"
-        + exchange
-        + "'";
+    return "the binding '%s' of %s '%s' to exchange '%s'"
+        .formatted(
+            routingKey, bindsQueue() ? "queue" : "exchange", destination.name(), source.name());
   }
 }

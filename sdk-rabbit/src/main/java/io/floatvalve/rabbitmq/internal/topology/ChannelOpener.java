@@ -138,11 +138,7 @@ public abstract class ChannelOpener<L> {
     if (cause == null) {
       return exception(Kind.UNREACHABLE, "unknown cause", null);
     }
-    Kind kind =
-        BrokerErrors.isQueueUnavailable(cause)
-            ? Kind.UNREACHABLE
-            : BrokerErrors.openFailureKind(cause);
-    return exception(kind, BrokerErrors.detail(cause), cause);
+    return exception(BrokerErrors.openFailureKind(cause), BrokerErrors.detail(cause), cause);
   }
 
   public final BrokerException exception(Kind kind, String why, @Nullable Throwable cause) {

@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq.internal.topology;
 
-import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.StartupWait;
@@ -8,13 +7,14 @@ import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
-import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the application's declarations in order, after the topology was restored. While the broker
@@ -23,37 +23,46 @@ import java.util.concurrent.locks.ReentrantLock;
 public final class DeclarationSender {
   public static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  private record Declaration(
-      String what, Topology.Commands commands, CompletableFuture<Void> done) {}
+  /**
+   * Marks a connection as used. Otherwise, a consumer that waits too long for a large topology
+   * would close the connection, and the work would begin again.
+   */
+  private static final AmqpConnection.ConnectionListener IN_USE =
+      new AmqpConnection.ConnectionListener() {
+        @Override
+        public void blocked(String reason) {}
+
+        @Override
+        public void unblocked() {}
+      };
+
+  /** What one call of the application declares or removes. */
+  private record Call(Queue<Part> unsent, CompletableFuture<Void> done) {}
 
   private final SharedConnection connections;
   private final Topology topology;
   private final TopologyRestorer restorer;
-  // A declaration stays here until the broker has answered.
-  private final Queue<Declaration> stored = new ConcurrentLinkedQueue<>();
+  // A call stays here until each of its parts is accepted, refused or set aside.
+  private final Queue<Call> stored = new ConcurrentLinkedQueue<>();
   // Held during I/O, so that no channel is opened before the declarations. Only threads that
   // connect, declare or open a channel take it, never those of the application.
   private final ReentrantLock sendLock = new ReentrantLock();
   private final AtomicBoolean retrying = new AtomicBoolean();
-  private volatile Declarations.Listener listener = new Declarations.Listener() {};
+  private volatile @Nullable AmqpConnection restoredOn;
 
-  DeclarationSender(SharedConnection connections, Topology topology) {
+  DeclarationSender(SharedConnection connections, Topology topology, TopologyRestorer restorer) {
     this.connections = connections;
     this.topology = topology;
-    this.restorer = new TopologyRestorer(topology);
+    this.restorer = restorer;
   }
 
-  void setListener(Declarations.Listener listener) {
-    this.listener = listener;
-  }
-
-  /** Stores a declaration, and waits for the broker's answer as long as {@code startup} allows. */
-  void submit(String what, StartupWait startup, Topology.Commands commands) {
-    if (restorer.isCurrent() && stored.isEmpty()) {
+  /** Stores a call, and waits for the broker's answer as long as {@code startup} allows. */
+  void submit(List<Part> parts, StartupWait startup) {
+    if (isRestored() && stored.isEmpty()) {
       startup.brokerAnswered();
     }
     CompletableFuture<Void> done = new CompletableFuture<>();
-    stored.add(new Declaration(what, commands, done));
+    stored.add(new Call(new ConcurrentLinkedQueue<>(parts), done));
     Threads.start(
         "floatvalve-rabbit-declare",
         () -> {
@@ -74,82 +83,72 @@ public final class DeclarationSender {
     }
     sendLock.lock();
     try {
-      for (Declaration next = stored.peek(); next != null; next = stored.peek()) {
-        send(next);
-        stored.remove();
-      }
-      if (!topology.isEmpty()) {
-        restoredConnection();
+      AmqpConnection connection = connect();
+      connection.addListener(IN_USE);
+      try {
+        restoreIfNew(connection);
+        for (Call next = stored.peek(); next != null; next = stored.peek()) {
+          send(next, connection);
+          stored.remove();
+        }
+      } finally {
+        connection.removeListener(IN_USE);
       }
     } finally {
       sendLock.unlock();
+      retryInBackground();
     }
+  }
+
+  /** A refused login is thrown to the callers that wait. The other calls stay stored. */
+  private AmqpConnection connect() {
+    try {
+      return connections.get(TIMEOUT);
+    } catch (BrokerException e) {
+      if (e.kind() != Kind.UNREACHABLE) {
+        stored.removeIf(
+            each ->
+                each.done()
+                    .completeExceptionally(
+                        BrokerErrors.commandFailure(each.unsent().element().what, e)));
+      }
+      throw e;
+    }
+  }
+
+  private boolean isRestored() {
+    AmqpConnection connection = restoredOn;
+    return connection != null && connection.isUsable();
   }
 
   private boolean isAllSent() {
-    return stored.isEmpty() && (restorer.isCurrent() || topology.isEmpty());
+    return stored.isEmpty() && (isRestored() || topology.isEmpty());
   }
 
-  private void send(Declaration next) {
-    try {
-      next.commands().run(restoredConnection());
-      next.done().complete(null);
-    } catch (IOException | RuntimeException e) {
-      BrokerException failure = BrokerErrors.commandFailure(next.what(), e);
-      if (failure.kind() == Kind.UNREACHABLE) {
-        throw failure;
-      }
-      if (!next.done().completeExceptionally(failure) && failure.kind() != Kind.CLOSED) {
-        listener.refused(next.what(), failure, false);
-      }
-    }
-  }
-
-  /** Returns the connection. If it is new, restores the topology first. */
-  private AmqpConnection restoredConnection() {
-    assert sendLock.isHeldByCurrentThread();
-    AmqpConnection connection = connections.get(TIMEOUT);
-    if (!restorer.isCurrent()) {
-      restorer.restoreAll(connection, listener);
+  private void restoreIfNew(AmqpConnection connection) {
+    if (!connection.equals(restoredOn)) {
+      restorer.restore(topology.parts(), connection);
+      restoredOn = connection;
       connection.clientConnection().addShutdownListener(signal -> retryInBackground());
-      if (restorer.hasMissingParts()) {
-        retryInBackground();
-      }
-    }
-    return connection;
-  }
-
-  /** Declares a queue or exchange again if it is one that the broker deletes by itself. */
-  void restoreIfSelfDeleting(Address address, AmqpConnection connection) throws IOException {
-    if (topology.selfDeletingParts(address).isEmpty()) {
-      return;
-    }
-    sendLock.lock();
-    try {
-      for (Topology.Part part : topology.selfDeletingParts(address)) {
-        TopologyRestorer.restore(part, connection);
-      }
-    } finally {
-      sendLock.unlock();
     }
   }
 
-  void restoreQueue(String queue) {
-    sendLock.lock();
-    try {
-      restorer.markMissing(topology.partsOf(queue));
-      restorer.restoreMissing(restoredConnection(), listener);
-    } finally {
-      sendLock.unlock();
+  private void send(Call call, AmqpConnection connection) {
+    for (Part next = call.unsent().peek(); next != null; next = call.unsent().peek()) {
+      if (!restorer.apply(next, connection, call.done()::completeExceptionally)) {
+        return;
+      }
+      call.unsent().remove();
     }
-    retryInBackground();
+    call.done().complete(null);
   }
 
   private boolean needsRetry() {
-    return !connections.isClosed() && (!isAllSent() || restorer.hasMissingParts());
+    return !connections.isClosed() && (!isAllSent() || restorer.hasFailedParts());
   }
 
-  private void retryInBackground() {
+  /** Must be called when a part may have failed. */
+  void retryInBackground() {
     if (needsRetry() && retrying.compareAndSet(false, true)) {
       Threads.start(
           "floatvalve-rabbit-declare",
@@ -165,14 +164,11 @@ public final class DeclarationSender {
   }
 
   private void retry() {
-    sendLock.lock();
     try {
       sendStored();
-      restorer.restoreMissing(restoredConnection(), listener);
+      restorer.retryFailed(connections.get(TIMEOUT));
     } catch (BrokerException e) {
       // The broker cannot be reached, so the caller tries again.
-    } finally {
-      sendLock.unlock();
     }
   }
 }

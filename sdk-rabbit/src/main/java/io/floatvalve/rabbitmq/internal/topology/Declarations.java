@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq.internal.topology;
 
-import com.rabbitmq.client.AMQP;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
@@ -10,6 +9,8 @@ import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -19,30 +20,59 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes queues, exchanges and bindings for the application. Each change that the broker accepts
- * enters the {@link Topology}. Thread-safe.
+ * Changes queues, exchanges and bindings for the application. Each change enters the {@link
+ * Topology}, unless its caller receives a refusal. Thread-safe.
  */
 public final class Declarations {
-  /** Is notified of declarations for which the application does not wait. */
+  public enum Problem {
+    REFUSED,
+    UNANSWERED,
+    QUEUE_UNAVAILABLE
+  }
+
+  /** Is notified of problems for which the application does not wait. */
   public interface Listener {
-    /** The broker has refused a declaration. If {@code retried}, it is sent again. */
-    default void refused(String what, BrokerException failure, boolean retried) {}
+    /** Floatvalve keeps trying. This replaces an earlier problem of the same source. */
+    default void failed(Problem problem, String source, BrokerException failure) {}
 
     /** A declaration has succeeded, or is no longer needed. */
-    default void resolved(String what) {}
+    default void resolved(String source) {}
   }
 
   private final Topology topology = new Topology();
+  private final Substitutes substitutes = new Substitutes(topology);
+  private final QueueProbe probe = new QueueProbe();
+  private final PermissionProbe permissions;
+  private final Rehearsals rehearsals;
+  private final TopologyRestorer restorer;
   private final DeclarationSender sender;
   // Unlike the topology, this includes queues whose declaration still waits for the broker.
   private final Map<String, QueueDeclaration> declared = new ConcurrentHashMap<>();
+  private volatile Listener listener = new Listener() {};
 
-  public Declarations(SharedConnection connections) {
-    this.sender = new DeclarationSender(connections, topology);
+  public Declarations(SharedConnection connections, SideConnections sideConnections) {
+    Listener current = new CurrentListener();
+    this.permissions = new PermissionProbe(sideConnections);
+    this.rehearsals = new Rehearsals(sideConnections);
+    QueueWatch watch = new QueueWatch(connections, topology, probe, current);
+    this.restorer = new TopologyRestorer(topology, rehearsals, watch, current);
+    this.sender = new DeclarationSender(connections, topology, restorer);
   }
 
   public void setListener(Listener listener) {
-    sender.setListener(listener);
+    this.listener = listener;
+  }
+
+  public QueueProbe probe() {
+    return probe;
+  }
+
+  public PermissionProbe permissions() {
+    return permissions;
+  }
+
+  public <T> OwnRequests<T> newOwnRequests() {
+    return new OwnRequests<>(rehearsals);
   }
 
   /** Returns the application's declaration of a queue, or null if there is none. */
@@ -50,96 +80,64 @@ public final class Declarations {
     return declared.get(queue);
   }
 
+  /** Returns the name that a queue has on the broker. It can differ for a temporary queue. */
+  public String nameOnBroker(String queue) {
+    return substitutes.nameOf(queue);
+  }
+
   public void declareQueueIfMissing(String name, StartupWait startup) {
-    QueueDeclaration queue = QueueDeclaration.durable(name, "quorum");
-    sender.submit(
-        "declare " + queue,
-        startup,
-        connection -> {
-          queue.createIfMissing(connection);
-          topology.addIfMissing(queue);
-        });
+    submit(new Part.OfQueue(QueueDeclaration.durable(name, "quorum"), true, substitutes), startup);
   }
 
   public void declareQueue(QueueDeclaration queue, StartupWait startup) {
-    sender.submit(
-        "declare " + queue,
-        startup,
-        connection -> {
-          topology.add(queue.create(connection));
-          for (Binding each : queue.bindings()) {
-            createBinding(each, connection);
-          }
-        });
+    List<Part> parts = new ArrayList<>();
+    parts.add(new Part.OfQueue(queue, false, substitutes));
+    queue.bindings().forEach(each -> parts.add(new Part.OfBinding(each, topology, substitutes)));
+    sender.submit(parts, startup);
     declared.put(queue.name(), queue);
   }
 
   public void declareExchangeIfMissing(ExchangeDeclaration exchange, StartupWait startup) {
-    sender.submit(
-        "declare " + exchange,
-        startup,
-        connection -> topology.addIfMissing(exchange.createIfMissing(connection)));
+    submit(new Part.OfExchange(exchange, true), startup);
   }
 
   public void declareExchange(ExchangeDeclaration exchange, StartupWait startup) {
-    sender.submit(
-        "declare " + exchange,
-        startup,
-        connection -> {
-          exchange.create(connection);
-          topology.add(exchange);
-        });
+    submit(new Part.OfExchange(exchange, false), startup);
   }
 
   public void bind(Binding binding, StartupWait startup) {
-    sender.submit(
-        "create " + binding,
-        startup,
-        connection -> {
-          if (topology.isLeftToConsumers(binding.queue()) && !exists(connection, binding.queue())) {
-            // After an outage, this binding can come before the consumer that restores the queue.
-            topology.add(binding);
-          } else {
-            createBinding(binding, connection);
-          }
-        });
-  }
-
-  private void createBinding(Binding binding, AmqpConnection connection) throws IOException {
-    sender.restoreIfSelfDeleting(Address.exchange(binding.exchange(), ""), connection);
-    binding.create(connection);
-    topology.add(binding);
+    submit(new Part.OfBinding(binding, topology, substitutes), startup);
   }
 
   public void unbind(Binding binding, StartupWait startup) {
-    sender.submit(
-        "remove " + binding,
-        startup,
-        connection -> {
-          binding.remove(connection);
-          topology.remove(binding);
-        });
+    submit(
+        new Part.Removal(binding, "remove " + binding, c -> substitutes.apply(binding).remove(c)),
+        startup);
   }
 
   public void deleteQueue(String name, StartupWait startup) {
-    sender.submit(
-        "delete queue '" + name + "'",
-        startup,
-        connection -> {
-          connection.onNewChannel(channel -> channel.queueDelete(name));
-          topology.removeQueue(name);
-        });
+    submit(
+        new Part.Removal(
+            Address.queue(name),
+            "delete queue '" + name + "'",
+            channel -> {
+              channel.queueDelete(substitutes.nameOf(name));
+              substitutes.forget(name);
+              return true;
+            }),
+        startup);
     declared.remove(name);
   }
 
   public void deleteExchange(String name, StartupWait startup) {
-    sender.submit(
-        "delete exchange '" + name + "'",
-        startup,
-        connection -> {
-          connection.onNewChannel(channel -> channel.exchangeDelete(name));
-          topology.removeExchange(name);
-        });
+    submit(
+        new Part.Removal(
+            Part.exchange(name), "delete exchange '" + name + "'", c -> c.exchangeDelete(name)),
+        startup);
+  }
+
+  private void submit(Part part, StartupWait startup) {
+    sender.submit(List.of(part), startup);
   }
 
   /** Restores the topology and sends what is stored. Throws if the broker cannot be reached. */
@@ -165,40 +163,67 @@ public final class Declarations {
 
   /**
    * Declares the queue of a consumer or the exchange of a publisher again, if it is one that the
-   * broker deletes by itself.
+   * broker deletes by itself. Throws while its first declaration has no answer.
    */
-  public void restoreIfSelfDeleting(Address address, AmqpConnection connection) throws IOException {
-    QueueDeclaration queue = address.kind() == Address.Kind.QUEUE ? find(address.name()) : null;
-    if (queue != null && queue.isAutoDelete()) {
-      topology.leaveToConsumers(queue.name());
+  public void restoreIfSelfDeleting(Address used, AmqpConnection connection) {
+    boolean isQueue = used.kind() == Address.Kind.QUEUE;
+    Address address = isQueue ? used : Part.exchange(used.name());
+    Part own = topology.find(address);
+    if (own == null) {
+      return;
     }
-    sender.restoreIfSelfDeleting(address, connection);
+    BrokerException failure = restorer.failureOf(address);
+    if (!own.accepted && failure != null && failure.kind() == Kind.UNAVAILABLE) {
+      throw new BrokerException(failure.kind(), String.valueOf(failure.getMessage()), failure);
+    }
+    QueueDeclaration queue = isQueue ? find(address.name()) : null;
+    if (queue != null && queue.isAutoDelete()) {
+      topology.leaveToConsumers(address);
+    }
+    List<Part> others = new ArrayList<>(topology.selfDeletingParts(address));
+    if (others.remove(own) && (own.accepted || failure == null)) {
+      restorer.restoreOrThrow(own, connection);
+    }
+    restore(others, connection);
   }
 
   /** Declares a queue and its bindings again, if another client has deleted it. */
   public void restoreIfDeleted(String queue, AmqpConnection connection) throws IOException {
-    if (!topology.partsOf(queue).isEmpty() && !exists(connection, queue)) {
-      sender.restoreQueue(queue);
+    Address address = Address.queue(queue);
+    if (topology.find(address) != null && !Queues.exists(connection, nameOnBroker(queue))) {
+      restore(topology.partsOf(address), connection);
     }
   }
 
-  /**
-   * Returns whether a queue with this name exists, with any arguments. Returns false if its node
-   * has stopped.
-   */
-  public static boolean exists(AmqpConnection connection, String queue) throws IOException {
+  private void restore(List<Part> parts, AmqpConnection connection) {
     try {
-      connection.onNewChannel(channel -> channel.queueDeclarePassive(queue));
-      return true;
-    } catch (IOException e) {
-      BrokerErrors.CloseReason closing = BrokerErrors.closeReason(e);
-      if (closing != null && closing.code() == AMQP.NOT_FOUND) {
-        return false;
-      }
-      if (closing != null && closing.code() == AMQP.RESOURCE_LOCKED) {
-        return true; // the queue exists, and only another connection can use it
-      }
-      throw e;
+      restorer.restore(parts, connection);
+    } finally {
+      sender.retryInBackground();
+    }
+  }
+
+  /** Returns the declaration of a queue if the broker confirms that the queue matches it. */
+  public @Nullable QueueDeclaration confirmed(String queue, AmqpConnection connection)
+      throws IOException {
+    QueueDeclaration last =
+        topology.find(Address.queue(queue)) instanceof Part.OfQueue part
+            ? part.matchingDeclaration()
+            : null;
+    return last != null && connection.refusalOf(last.named(nameOnBroker(queue))::send).isEmpty()
+        ? last
+        : null;
+  }
+
+  private final class CurrentListener implements Listener {
+    @Override
+    public void failed(Problem problem, String source, BrokerException failure) {
+      listener.failed(problem, source, failure);
+    }
+
+    @Override
+    public void resolved(String source) {
+      listener.resolved(source);
     }
   }
 }

@@ -37,6 +37,17 @@ public record DeliveryLimit(long requeues, boolean assumed) {
     };
   }
 
+  /** Returns the limit of a queue that has exactly these arguments. */
+  public static DeliveryLimit of(QueueProperties complete, int majorVersion) {
+    if (complete.type() != QueueType.QUORUM) {
+      return complete.type() == QueueType.UNKNOWN ? DEFAULT : NONE;
+    }
+    if (complete.arguments().get(ARGUMENT) instanceof Number declared) {
+      return of(declared.longValue(), majorVersion);
+    }
+    return majorVersion == 3 ? NONE : DEFAULT;
+  }
+
   /** The broker names the real limit when it refuses a declaration with another one. */
   private static DeliveryLimit askQuorumQueue(
       AmqpConnection connection, String queue, Map<String, Object> known) throws IOException {

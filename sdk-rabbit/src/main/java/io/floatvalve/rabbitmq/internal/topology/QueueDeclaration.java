@@ -17,7 +17,12 @@ public record QueueDeclaration(
   private static final String TYPE = "x-queue-type";
   private static final String DELIVERY_LIMIT = "x-delivery-limit";
 
-  public record Flags(boolean durable, boolean exclusive, boolean autoDelete) {}
+  /**
+   * The flags of a queue.
+   *
+   * @param temporary whether Floatvalve has chosen the name
+   */
+  public record Flags(boolean durable, boolean exclusive, boolean autoDelete, boolean temporary) {}
 
   public QueueDeclaration {
     name = AmqpLimits.requireName("queue", name);
@@ -26,15 +31,25 @@ public record QueueDeclaration(
   }
 
   public static QueueDeclaration durable(String name, String type) {
-    return new QueueDeclaration(name, new Flags(true, false, false), Map.of(TYPE, type), List.of());
+    return new QueueDeclaration(
+        name, new Flags(true, false, false, false), Map.of(TYPE, type), List.of());
   }
 
   public static QueueDeclaration exclusive(String name) {
-    return new QueueDeclaration(name, new Flags(false, true, true), Map.of(), List.of());
+    return new QueueDeclaration(name, new Flags(false, true, true, false), Map.of(), List.of());
   }
 
   public static QueueDeclaration temporary(String prefix) {
-    return exclusive(AmqpLimits.requireName("prefix", prefix) + "." + UUID.randomUUID());
+    String name = AmqpLimits.requireName("prefix", prefix) + "." + UUID.randomUUID();
+    return new QueueDeclaration(name, new Flags(false, true, true, true), Map.of(), List.of());
+  }
+
+  String anotherTemporaryName() {
+    return temporary(name.substring(0, name.lastIndexOf('.'))).name();
+  }
+
+  QueueDeclaration named(String other) {
+    return new QueueDeclaration(other, flags, arguments, bindings);
   }
 
   public QueueDeclaration withArgument(String argument, Object value) {
@@ -65,13 +80,24 @@ public record QueueDeclaration(
         MessageMapper.toAmqp(arguments));
   }
 
+  /** Like {@link #declare}, but does not wait for a queue on another node; see {@link Queues}. */
+  boolean send(Channel channel) throws IOException {
+    if (flags.exclusive()) {
+      declare(channel); // the broker then waits for the end of a queue that it is deleting
+      return true;
+    }
+    channel.queueDeclareNoWait(
+        name, flags.durable(), false, flags.autoDelete(), MessageMapper.toAmqp(arguments));
+    return Queues.awaitEarlierCommands(channel);
+  }
+
   /**
    * Declares the queue, and returns it as it is on the broker. Also accepts the queue if {@link
    * #createIfMissing} has created it.
    */
   QueueDeclaration create(AmqpConnection connection) throws IOException {
     try {
-      connection.onNewChannel(this::declare);
+      connection.onNewChannel(this::send);
       return this;
     } catch (IOException e) {
       if (arguments.containsKey(DELIVERY_LIMIT)
@@ -80,7 +106,7 @@ public record QueueDeclaration(
       }
       QueueDeclaration unlimited = withoutDeliveryLimit(connection);
       try {
-        connection.onNewChannel(unlimited::declare);
+        connection.onNewChannel(unlimited::send);
       } catch (IOException second) {
         throw DELIVERY_LIMIT.equals(BrokerErrors.inequivalentArgument(second)) ? e : second;
       }
@@ -88,16 +114,20 @@ public record QueueDeclaration(
     }
   }
 
-  /** Creates the queue without a delivery limit, unless it exists, even on a stopped node. */
-  void createIfMissing(AmqpConnection connection) throws IOException {
+  /**
+   * Creates the queue unless it exists. Returns whether it is known to have these settings. Asking
+   * for it first would put an error into the broker's log if it is new.
+   */
+  public boolean createIfMissing(AmqpConnection connection) throws IOException {
     try {
-      if (!Declarations.exists(connection, name)) {
-        connection.onNewChannel(withoutDeliveryLimit(connection)::declare);
-      }
+      return connection.onNewChannel(this::send);
     } catch (IOException e) {
-      if (!BrokerErrors.isQueueUnavailable(e) && BrokerErrors.inequivalentArgument(e) == null) {
-        throw e;
+      if (BrokerErrors.inequivalentArgument(e) != null
+          || BrokerErrors.hasCode(e, AMQP.RESOURCE_LOCKED)
+          || (BrokerErrors.hasCode(e, AMQP.ACCESS_REFUSED) && Queues.exists(connection, name))) {
+        return false;
       }
+      throw e;
     }
   }
 
@@ -106,7 +136,7 @@ public record QueueDeclaration(
    * limit, and would drop a message after 21 deliveries. The argument -1 switches the limit off.
    * RabbitMQ 3 has no default limit, and would drop messages because of this argument.
    */
-  private QueueDeclaration withoutDeliveryLimit(AmqpConnection connection) {
+  QueueDeclaration withoutDeliveryLimit(AmqpConnection connection) {
     return connection.majorVersion() >= 4 ? withArgument(DELIVERY_LIMIT, -1) : this;
   }
 

@@ -1,0 +1,184 @@
+package io.floatvalve.rabbitmq.internal.topology;
+
+import io.floatvalve.internal.spi.Address;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import java.io.IOException;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** One exchange, queue or binding that the application has declared, or the removal of one. */
+abstract sealed class Part {
+  /** The {@link Address} of the queue or exchange, or the {@link Binding}. */
+  final Object subject;
+
+  /** The text after "cannot" in a message. */
+  final String what;
+
+  /** Whether the broker has ever accepted it. */
+  volatile boolean accepted;
+
+  private Part(Object subject, String what) {
+    this.subject = subject;
+    this.what = what;
+  }
+
+  /** Waits for the broker. Sending a part twice has the effect of sending it once. */
+  abstract void send(AmqpConnection connection) throws IOException;
+
+  /** Returns whether the broker deletes it when it is not used. */
+  boolean isSelfDeleting() {
+    return false;
+  }
+
+  /** Returns whether an earlier declaration stays, because it may have arguments. */
+  boolean isOnlyIfMissing() {
+    return false;
+  }
+
+  /** Returns a feature for whose use some brokers close the connection, or null. */
+  @Nullable String feature() {
+    return null;
+  }
+
+  static Address exchange(String name) {
+    return Address.exchange(name, "");
+  }
+
+  static final class OfExchange extends Part {
+    private static final Set<String> BUILT_IN = Set.of("direct", "fanout", "topic", "headers");
+
+    private final boolean ifMissing;
+    private volatile ExchangeDeclaration declaration;
+
+    OfExchange(ExchangeDeclaration declaration, boolean ifMissing) {
+      super(exchange(declaration.name()), "declare " + declaration);
+      this.declaration = declaration;
+      this.ifMissing = ifMissing;
+    }
+
+    @Override
+    void send(AmqpConnection connection) throws IOException {
+      if (ifMissing) {
+        declaration = declaration.createIfMissing(connection);
+      } else {
+        declaration.create(connection);
+      }
+    }
+
+    @Override
+    boolean isSelfDeleting() {
+      return declaration.autoDelete();
+    }
+
+    @Override
+    boolean isOnlyIfMissing() {
+      return ifMissing;
+    }
+
+    @Override
+    @Nullable String feature() {
+      return BUILT_IN.contains(declaration.type()) ? null : "exchange type " + declaration.type();
+    }
+  }
+
+  static final class OfQueue extends Part {
+    private final boolean ifMissing;
+    private final Substitutes substitutes;
+    private volatile QueueDeclaration declaration;
+    private volatile boolean matches;
+
+    OfQueue(QueueDeclaration declaration, boolean ifMissing, Substitutes substitutes) {
+      super(Address.queue(declaration.name()), "declare " + declaration);
+      this.declaration = declaration;
+      this.ifMissing = ifMissing;
+      this.substitutes = substitutes;
+    }
+
+    @Override
+    void send(AmqpConnection connection) throws IOException {
+      matches = false;
+      if (declaration.flags().temporary()) {
+        substitutes.create(declaration, connection);
+      } else if (ifMissing) {
+        declaration = declaration.withoutDeliveryLimit(connection);
+        if (!declaration.createIfMissing(connection)) {
+          return;
+        }
+      } else {
+        declaration = declaration.create(connection);
+      }
+      matches = true;
+    }
+
+    String name() {
+      return declaration.name();
+    }
+
+    /** Returns the declaration if the queue had exactly its settings when it was last sent. */
+    @Nullable QueueDeclaration matchingDeclaration() {
+      return matches ? declaration : null;
+    }
+
+    /** Returns whether the queue may be stored on one node only, other than the connection's. */
+    boolean mayBeOnAnotherNode() {
+      return !declaration.flags().exclusive() && (declaration.isClassic() || !matches);
+    }
+
+    @Override
+    boolean isSelfDeleting() {
+      return declaration.isSelfDeleting();
+    }
+
+    @Override
+    boolean isOnlyIfMissing() {
+      return ifMissing;
+    }
+
+    @Override
+    @Nullable String feature() {
+      QueueDeclaration.Flags flags = declaration.flags();
+      return flags.durable() || flags.exclusive() ? null : "transient queues";
+    }
+  }
+
+  static final class OfBinding extends Part {
+    final Binding binding;
+    private final Topology topology;
+    private final Substitutes substitutes;
+
+    OfBinding(Binding binding, Topology topology, Substitutes substitutes) {
+      super(binding, "create " + binding);
+      this.binding = binding;
+      this.topology = topology;
+      this.substitutes = substitutes;
+    }
+
+    @Override
+    void send(AmqpConnection connection) throws IOException {
+      Binding actual = substitutes.apply(binding);
+      try {
+        actual.create(connection);
+      } catch (IOException e) {
+        // After an outage, this binding can come before the consumer that restores the queue.
+        if (!topology.isLeftToConsumers(binding.destination())
+            || connection.refusalOf(c -> Queues.find(c, actual.destination().name())).isEmpty()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  static final class Removal extends Part {
+    private final AmqpConnection.ChannelCommands<?> commands;
+
+    Removal(Object subject, String what, AmqpConnection.ChannelCommands<?> commands) {
+      super(subject, what);
+      this.commands = commands;
+    }
+
+    @Override
+    void send(AmqpConnection connection) throws IOException {
+      connection.onNewChannel(commands);
+    }
+  }
+}

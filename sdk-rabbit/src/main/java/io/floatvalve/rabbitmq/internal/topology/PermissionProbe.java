@@ -1,0 +1,42 @@
+package io.floatvalve.rabbitmq.internal.topology;
+
+import java.io.IOException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+
+/** Asks whether the user may write to an exchange, without publishing to it. Thread-safe. */
+public final class PermissionProbe {
+  private static final String KEY = "floatvalve.permission-check";
+
+  private final SideConnections connections;
+  private final Set<String> granted = ConcurrentHashMap.newKeySet();
+  // Held during I/O, so that consumers that start together need one connection.
+  private final ReentrantLock asking = new ReentrantLock();
+
+  PermissionProbe(SideConnections connections) {
+    this.connections = connections;
+  }
+
+  /**
+   * Removes a binding that does not exist, for which the broker checks the write permission on the
+   * destination. A cluster without a majority answers that by closing the connection.
+   *
+   * @param readable a name that the user may read
+   */
+  public boolean mayWrite(String exchange, String readable) throws IOException {
+    asking.lock();
+    try {
+      if (!granted.contains(exchange)
+          && connections
+              .run(own -> own.refusalOf(c -> c.exchangeUnbind(exchange, readable, KEY)))
+              .contains("access to exchange '" + exchange + "'")) {
+        return false;
+      }
+      granted.add(exchange);
+      return true;
+    } finally {
+      asking.unlock();
+    }
+  }
+}

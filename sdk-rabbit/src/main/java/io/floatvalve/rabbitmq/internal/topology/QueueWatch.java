@@ -1,0 +1,91 @@
+package io.floatvalve.rabbitmq.internal.topology;
+
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Asks each newly declared or restored queue in the background whether it works, and reports it
+ * until it does. Thread-safe.
+ */
+final class QueueWatch {
+  private final SharedConnection connections;
+  private final Topology topology;
+  private final QueueProbe probe;
+  private final Declarations.Listener listener;
+  private final Set<Part.OfQueue> unchecked = ConcurrentHashMap.newKeySet();
+  private final Set<Part.OfQueue> reported = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean running = new AtomicBoolean();
+
+  QueueWatch(
+      SharedConnection connections,
+      Topology topology,
+      QueueProbe probe,
+      Declarations.Listener listener) {
+    this.connections = connections;
+    this.topology = topology;
+    this.probe = probe;
+    this.listener = listener;
+  }
+
+  void add(Part.OfQueue queue) {
+    unchecked.add(queue);
+    start();
+  }
+
+  private boolean hasWork() {
+    return !unchecked.isEmpty() && !connections.isClosed();
+  }
+
+  private void start() {
+    if (hasWork() && running.compareAndSet(false, true)) {
+      Threads.start("floatvalve-rabbit-declare", this::checkAll);
+    }
+  }
+
+  private void checkAll() {
+    for (int round = 1; hasWork(); round++) {
+      for (Part.OfQueue each : List.copyOf(unchecked)) {
+        if (!topology.contains(each) || isSettled(each)) {
+          unchecked.remove(each);
+          if (reported.remove(each)) {
+            listener.resolved(each.subject.toString());
+          }
+        }
+      }
+      if (hasWork()) {
+        Threads.backOff(round);
+      }
+    }
+    running.set(false);
+    start(); // a queue may have been added since the last check
+  }
+
+  private boolean isSettled(Part.OfQueue queue) {
+    AmqpConnection connection = connections.current();
+    if (connection == null || !connection.isUsable()) {
+      return false;
+    }
+    try {
+      probe.ask(connection, queue.name());
+      return true;
+    } catch (IOException | RuntimeException e) {
+      if (!BrokerErrors.isQueueUnavailable(e)) {
+        return BrokerErrors.closeReason(e) != null && connection.isUsable();
+      }
+      if (reported.add(queue)) {
+        listener.failed(
+            Declarations.Problem.QUEUE_UNAVAILABLE,
+            queue.subject.toString(),
+            BrokerErrors.commandFailure("use " + queue.subject, e));
+      }
+      return false;
+    }
+  }
+}

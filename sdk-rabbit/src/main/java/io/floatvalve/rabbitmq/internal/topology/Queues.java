@@ -1,0 +1,55 @@
+package io.floatvalve.rabbitmq.internal.topology;
+
+import com.rabbitmq.client.AMQP;
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import java.io.IOException;
+
+/**
+ * Commands that only read the broker's description of a queue. An ordinary declaration also asks
+ * the queue for its size, which takes a minute if its node has crashed.
+ */
+public final class Queues {
+  private Queues() {}
+
+  /**
+   * Returns whether a queue has this name. Throws if the broker knows that its node has stopped.
+   */
+  public static boolean exists(AmqpConnection connection, String queue) throws IOException {
+    try {
+      connection.onNewChannel(channel -> find(channel, queue));
+      return true;
+    } catch (IOException e) {
+      if (isMissing(e)) {
+        return false;
+      }
+      if (BrokerErrors.hasCode(e, AMQP.RESOURCE_LOCKED)) {
+        return true; // the queue exists, and only another connection can use it
+      }
+      throw e;
+    }
+  }
+
+  public static boolean isMissing(Exception failure) {
+    return BrokerErrors.hasCode(failure, AMQP.NOT_FOUND)
+        && !BrokerErrors.isQueueUnavailable(failure);
+  }
+
+  /** Throws if the queue does not exist, or this connection may not use it. */
+  public static boolean find(Channel channel, String queue) throws IOException {
+    channel.asyncRpc(new AMQP.Queue.Declare.Builder().queue(queue).passive().nowait().build());
+    return awaitEarlierCommands(channel);
+  }
+
+  /** The broker answers in order, and closes the channel if it has refused an earlier command. */
+  static boolean awaitEarlierCommands(Channel channel) throws IOException {
+    try {
+      channel.rpc(new AMQP.Channel.Flow.Builder().active().build());
+      return true;
+    } catch (ShutdownSignalException e) {
+      throw new IOException(e);
+    }
+  }
+}
