@@ -5,12 +5,14 @@ import java.util.List;
 import java.util.Locale;
 
 /** Draws a horizontal bar chart as SVG, with colours for light and dark pages. */
-final class BarChart {
+public final class BarChart {
   private static final int WIDTH = 720;
   private static final int NAME_WIDTH = 170;
   private static final int VALUE_WIDTH = 170;
   private static final int ROW_HEIGHT = 30;
-  private static final String STYLE =
+
+  /** The colours of all charts. */
+  public static final String STYLE =
       """
       <style>
         text { font: 13px system-ui, sans-serif; fill: #24292f }

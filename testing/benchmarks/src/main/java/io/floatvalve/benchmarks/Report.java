@@ -68,9 +68,11 @@ final class Report {
             """
             # Benchmarks
 
-            `testing/with-rabbitmq-4 testing/benchmarks/run` writes this page. It compares libraries \
+            `testing/with-rabbitmq-4 testing/benchmarks/run` writes this page, except for the fleet. It compares libraries \
             on a private RabbitMQ 4 and Pulsar 4 on the same machine. Your numbers will differ; compare \
             the ratios. [Flow control](internals/flow-benchmark.md) has a benchmark of its own.
+
+            %s## Rates and latencies
 
             Each library runs %d times (3 for latencies) after a warm-up, in turn with the others. A \
             ratio compares it with the first row in the same round: the median, and in brackets the \
@@ -90,6 +92,7 @@ final class Report {
             of 1,000. amqp-client and the tuned spring-rabbit acknowledge 250 messages at once. \
             The tuned spring-pulsar receives 250 at once; the default one consumes a thirtieth of the messages.
             """,
+            fleetSection(folder.resolve("benchmarks.md")),
             rounds,
             System.getProperty("java.specification.version"),
             Runtime.getRuntime().availableProcessors(),
@@ -110,6 +113,14 @@ final class Report {
       Files.writeString(images.resolve(section.image()), chart(section).toSvg());
     }
     Files.writeString(folder.resolve("benchmarks.md"), page);
+  }
+
+  /** Returns the section that another command measures, so that the new page keeps it. */
+  private static String fleetSection(Path page) throws IOException {
+    String text = Files.exists(page) ? Files.readString(page) : "";
+    int begin = text.indexOf("## A fleet\n");
+    int end = text.indexOf("## Rates and latencies\n");
+    return begin < 0 || end < begin ? "" : text.substring(begin, end);
   }
 
   private static void writeTable(StringBuilder page, Comparison<?> comparison, boolean latency) {

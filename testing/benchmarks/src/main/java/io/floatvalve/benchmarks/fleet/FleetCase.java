@@ -30,13 +30,6 @@ final class FleetCase {
 
   record Step(int second, Action action, int instance) {}
 
-  /** What may run at the same time without taking the processor from the case. */
-  enum Company {
-    OTHER_CASES,
-    OTHER_SETTINGS,
-    NONE
-  }
-
   final String name;
   final String description;
   final List<Step> steps = new ArrayList<>();
@@ -53,7 +46,11 @@ final class FleetCase {
   Duration roundTrip = Duration.ZERO;
   Work work = (message, instance, second) -> 20;
   int limitSeconds = 35;
-  Company company = Company.OTHER_CASES;
+
+  /** After this time the runs need almost no processor, so the next case may begin. */
+  int busySeconds = Integer.MAX_VALUE;
+
+  boolean oneSettingAtATime;
 
   FleetCase(String name, String description) {
     this.name = name;
@@ -112,8 +109,13 @@ final class FleetCase {
     return this;
   }
 
-  FleetCase beside(Company others) {
-    company = others;
+  FleetCase quietAfter(int seconds) {
+    busySeconds = seconds;
+    return this;
+  }
+
+  FleetCase oneSettingAtATime() {
+    oneSettingAtATime = true;
     return this;
   }
 

@@ -10,7 +10,6 @@ import static io.floatvalve.benchmarks.fleet.FleetCase.Action.SIGCONT;
 import static io.floatvalve.benchmarks.fleet.FleetCase.Action.SIGKILL;
 import static io.floatvalve.benchmarks.fleet.FleetCase.Action.SIGSTOP;
 
-import io.floatvalve.benchmarks.fleet.FleetCase.Company;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -21,6 +20,7 @@ final class FleetCases {
       new FleetCase("slow-instance", "200 messages a second of 20 ms; one instance turns to 400 ms")
           .steady(200, 22)
           .work((message, instance, second) -> instance == 0 && second >= 2 ? 400 : 20)
+          .quietAfter(23)
           .cutOffAfter(50);
 
   static final List<FleetCase> ALL =
@@ -44,8 +44,7 @@ final class FleetCases {
               .steady(200, 18)
               .at(3, SIGSTOP, 0)
               .at(13, SIGCONT, 0)
-              .at(15, SIGKILL, 1)
-              .beside(Company.OTHER_SETTINGS),
+              .at(15, SIGKILL, 1),
           new FleetCase("rolling-restart", "200 a second of 50 ms; all restart, 4 s apart")
               .steady(200, 18)
               .millis(50)
@@ -62,11 +61,13 @@ final class FleetCases {
               .steady(200, 2)
               .failingOnce()
               .at(0, PAUSE, 0)
-              .at(15, RESUME, 0),
+              .at(15, RESUME, 0)
+              .quietAfter(5),
           new FleetCase("scale-out", "400 jobs of 0.5 s wait; three instances join after 3 s")
               .backlog(400)
               .millis(500)
               .at(3, JOIN, 1, 2, 3)
+              .quietAfter(5)
               .cutOffAfter(48),
           new FleetCase(
                   "quick-then-slow", "200 jobs of 1 s follow 6,000 of 1 ms; three join after 2 s")
@@ -74,25 +75,27 @@ final class FleetCases {
               .measuredFrom(6_000)
               .work((message, instance, second) -> message < 6_000 ? 1 : 1_000)
               .at(2, JOIN, 1, 2, 3)
+              .quietAfter(5)
               .cutOffAfter(45),
           new FleetCase("retry-wave", "1,000 jobs of 0.1 s fail once; three join after 3 s")
               .backlog(1_000)
               .millis(100)
               .failingOnce()
               .at(3, JOIN, 1, 2, 3)
+              .quietAfter(12)
               .cutOffAfter(30),
           new FleetCase("round-trip", "10,000 jobs of 5 ms wait, at 20 ms round-trip time")
               .backlog(10_000)
               .millis(5)
               .roundTripMillis(20)
               .cutOffAfter(20)
-              .beside(Company.NONE),
+              .oneSettingAtATime(),
           new FleetCase("batches", "4,000 messages wait; a batch of up to 50 takes 1 s")
               .backlog(4_000)
               .inBatchesOf(50)
               .millis(1_000)
               .cutOffAfter(22)
-              .beside(Company.OTHER_SETTINGS));
+              .quietAfter(8));
 
   /** Loads the classes of the brokers and the clients. Its results are not shown. */
   static final FleetCase WARM_UP =

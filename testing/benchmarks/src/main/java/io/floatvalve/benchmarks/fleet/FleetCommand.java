@@ -1,5 +1,7 @@
 package io.floatvalve.benchmarks.fleet;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -8,6 +10,7 @@ import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -20,6 +23,9 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true)
 public final class FleetCommand implements Callable<Integer> {
   private static final int MAX_PARALLEL = 20;
+
+  /** How many trials may run out beside the busy ones. */
+  private static final int QUIET_TRIALS = 4;
 
   @Parameters(paramLabel = "CASE", description = "The cases to measure. Default: all.")
   private List<String> names = new ArrayList<>();
@@ -41,8 +47,11 @@ public final class FleetCommand implements Callable<Integer> {
   @Option(
       names = "--parallel",
       paramLabel = "N",
-      description = "Runs N light cases at once (default: 2). Raise it only with few settings.")
-  private int parallel = 2;
+      description = "Runs N cases at once (default: 1). Raise it only with few settings.")
+  private int parallel = 1;
+
+  @Option(names = "--write", description = "Writes the results into README.md and docs.")
+  private boolean write;
 
   @Option(names = "--list", description = "Prints the cases.")
   private boolean list;
@@ -54,7 +63,7 @@ public final class FleetCommand implements Callable<Integer> {
   private volatile boolean failed;
 
   @Override
-  public Integer call() {
+  public Integer call() throws IOException {
     if (list) {
       System.out.print(FleetTables.descriptions());
       return 0;
@@ -65,12 +74,18 @@ public final class FleetCommand implements Callable<Integer> {
     if (!rows.isEmpty()) {
       System.out.print(new FleetTables(rows, settings).summary());
     }
+    if (write && !failed) {
+      FleetPages.write(Path.of(""), rows);
+    }
     return failed ? 1 : 0;
   }
 
   private void checkOptions() {
     if (parallel < 1 || parallel > MAX_PARALLEL) {
       throw refusal("--parallel must be between 1 and " + MAX_PARALLEL);
+    }
+    if (write && spec.commandLine().getParseResult().matchedArgs().size() > 1) {
+      throw refusal("--write needs the whole run. Leave out the cases and the other options.");
     }
     for (String inherited : List.of("--messages", "--rounds", "--bulk-millis")) {
       if (spec.commandLine().getParseResult().hasMatchedOption(inherited)) {
@@ -92,24 +107,22 @@ public final class FleetCommand implements Callable<Integer> {
     List<Broker> brokers = new CopyOnWriteArrayList<>();
     try {
       Threads.forEach(EnumSet.copyOf(kinds), kind -> start(kind, brokers));
-      Queue<Trial> light = new ConcurrentLinkedQueue<>();
-      Queue<Trial> heavy = new ConcurrentLinkedQueue<>();
+      Semaphore turn = new Semaphore(parallel, true);
+      Queue<Trial> trials = new ConcurrentLinkedQueue<>();
       for (FleetCase each : cases) {
-        Queue<Trial> trials = each.company == FleetCase.Company.OTHER_CASES ? light : heavy;
-        brokers.forEach(broker -> trials.add(new Trial(each, broker)));
+        brokers.forEach(broker -> trials.add(new Trial(each, broker, turn)));
       }
-      Threads.forEach(Collections.nCopies(parallel, light), this::runAll);
-      runAll(heavy);
+      Threads.forEach(Collections.nCopies(parallel + QUIET_TRIALS, trials), this::runAll);
     } finally {
       Threads.forEach(brokers, Broker::close);
     }
   }
 
   private void start(Broker.Kind kind, List<Broker> started) throws Exception {
-    int proxies = Math.max(FleetCase.INSTANCES, parallel * settings.size());
+    int proxies = parallel * Math.max(FleetCase.INSTANCES, settings.size());
     Broker broker = kind == Broker.Kind.RABBIT ? new RabbitBroker() : new PulsarBroker(proxies);
     started.add(broker);
-    if (new Trial(FleetCases.WARM_UP, broker).run(settings).lostMessages()) {
+    if (new Trial(FleetCases.WARM_UP, broker, new Semaphore(1)).run(settings).lostMessages()) {
       throw new IllegalStateException("The warm-up has lost messages on " + kind.title);
     }
   }
@@ -117,16 +130,15 @@ public final class FleetCommand implements Callable<Integer> {
   /** Continues after a failure, so that the other results of a long run are not lost. */
   private void runAll(Queue<Trial> trials) {
     for (Trial trial = trials.poll(); trial != null; trial = trials.poll()) {
-      String name = trial.plan().name + " on " + trial.broker().kind().title;
       try {
         Row row = trial.run(settings);
         rows.add(row);
         System.out.println(FleetTables.details(row, settings));
         if (row.lostMessages()) {
-          fail(name + " has lost messages");
+          fail(trial.name() + " has lost messages");
         }
       } catch (Exception e) {
-        fail(name + " could not be measured");
+        fail(trial.name() + " could not be measured");
         e.printStackTrace(System.err);
       }
     }

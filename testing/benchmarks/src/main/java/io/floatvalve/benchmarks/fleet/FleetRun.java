@@ -70,6 +70,10 @@ final class FleetRun implements Closeable {
     return result;
   }
 
+  boolean isBusy() {
+    return clock.now() < plan.busySeconds;
+  }
+
   private void publish() throws Exception {
     Broker.Queue target = Objects.requireNonNull(queue);
     for (int message = 0; message < plan.messages; message++) {

@@ -11,7 +11,13 @@ record FleetTables(List<Row> rows, List<Setting> settings) {
   /** Returns all figures of a case, with a line for each setting. */
   static String details(Row row, List<Setting> settings) {
     List<List<String>> lines = new ArrayList<>();
-    String title = row.plan().name + " on " + row.broker().title;
+    String title =
+        String.format(
+            Locale.ROOT,
+            "%s on %s, CPU %.0f %%",
+            row.plan().name,
+            row.broker().title,
+            100 * row.cpuLoad());
     lines.add(List.of(title, "done", "p50", "p99", "max", "duplicates", "missing"));
     for (Setting setting : settings) {
       Result result = row.result(setting);

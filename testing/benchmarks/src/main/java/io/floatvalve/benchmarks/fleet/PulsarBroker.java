@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.PulsarClient;
 
@@ -15,7 +16,13 @@ final class PulsarBroker implements Broker {
   private final PulsarClient client;
 
   PulsarBroker(int proxies) throws IOException {
-    pulsar = PulsarWithProxies.start(proxies, List.of(), List.of("-Xmx1g"));
+    pulsar =
+        PulsarWithProxies.start(
+            proxies,
+            List.of(
+                "managedLedgerCacheEvictionTimeThresholdMillis=60000",
+                "managedLedgerCacheSizeMB=200"),
+            List.of("-Xmx1g", "-XX:MaxDirectMemorySize=1g"));
     client = PulsarClient.builder().serviceUrl(pulsar.node().serviceUrl()).build();
   }
 
@@ -41,6 +48,9 @@ final class PulsarBroker implements Broker {
   public Queue createQueue(String name) throws IOException {
     pulsar.node().rest().createTopic(name);
     pulsar.node().rest().createSubscription(name, Instance.SUBSCRIPTION);
+    // The broker caches only for connected consumers. Otherwise the bookie would limit a backlog.
+    Consumer<byte[]> idle =
+        client.newConsumer().topic(name).subscriptionName("cache").startPaused(true).subscribe();
     Producer<byte[]> producer = client.newProducer().topic(name).enableBatching(false).create();
     List<CompletableFuture<?>> sent = new ArrayList<>();
     return new Queue() {
@@ -57,6 +67,7 @@ final class PulsarBroker implements Broker {
       @Override
       public void close() throws IOException {
         producer.close();
+        idle.close();
       }
     };
   }

@@ -5,8 +5,12 @@ import java.util.Objects;
 import java.util.OptionalDouble;
 import java.util.function.Predicate;
 
-/** The results of one case on one broker. */
-record Row(FleetCase plan, Broker.Kind broker, Map<Setting, Result> results) {
+/**
+ * The results of one case on one broker.
+ *
+ * @param cpuLoad the share of the machine's processors that was in use while the case was busy
+ */
+record Row(FleetCase plan, Broker.Kind broker, Map<Setting, Result> results, double cpuLoad) {
   private static final double TOLERATED_FACTOR = 1.25;
 
   /** Differences between shorter times are mostly noise, and would decide the worst cases. */

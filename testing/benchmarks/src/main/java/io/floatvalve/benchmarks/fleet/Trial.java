@@ -1,34 +1,63 @@
 package io.floatvalve.benchmarks.fleet;
 
+import com.sun.management.OperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 
-/** Runs one case on one broker, with each of the chosen settings. */
-record Trial(FleetCase plan, Broker broker) {
-  Row run(List<Setting> settings) throws Exception {
-    Map<Setting, Result> results = new ConcurrentHashMap<>();
-    if (plan.company == FleetCase.Company.NONE) {
-      for (Setting each : settings) {
-        runSideBySide(List.of(each), results);
-      }
-    } else {
-      runSideBySide(settings, results);
-    }
-    return new Row(plan, broker.kind(), results);
+/**
+ * Runs one case on one broker, with each of the chosen settings. It needs its turn to prepare, to
+ * close, and while the case is busy. The sleeping handlers of slow settings overlap with the next
+ * trial.
+ */
+final class Trial {
+  private static final OperatingSystemMXBean SYSTEM =
+      ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+  private static final int CHECK_MILLIS = 100;
+
+  private final FleetCase plan;
+  private final Broker broker;
+  private final Semaphore turn;
+  private final Map<Setting, Result> results = new ConcurrentHashMap<>();
+  private double cpuLoad;
+
+  Trial(FleetCase plan, Broker broker, Semaphore turn) {
+    this.plan = plan;
+    this.broker = broker;
+    this.turn = turn;
   }
 
-  /** No run is prepared or closed while another is measured, since that needs the processor. */
-  private void runSideBySide(List<Setting> settings, Map<Setting, Result> results)
-      throws Exception {
+  String name() {
+    return plan.name + " on " + broker.kind().title;
+  }
+
+  Row run(List<Setting> settings) throws Exception {
+    turn.acquire();
+    try {
+      if (plan.oneSettingAtATime) {
+        for (Setting each : settings) {
+          runSideBySide(List.of(each));
+        }
+      } else {
+        runSideBySide(settings);
+      }
+    } finally {
+      turn.release();
+    }
+    return new Row(plan, broker.kind(), results, cpuLoad);
+  }
+
+  private void runSideBySide(List<Setting> settings) throws Exception {
     List<FleetRun> runs = settings.stream().map(each -> new FleetRun(plan, each, broker)).toList();
     try {
       Threads.forEach(runs, FleetRun::prepare);
       if (plan.needsProcesses()) {
-        measureInProcesses(runs, results);
+        measureInProcesses(runs);
       } else {
-        measure(runs, results);
+        measure(runs);
       }
       Threads.forEach(
           runs,
@@ -41,17 +70,28 @@ record Trial(FleetCase plan, Broker broker) {
     }
   }
 
-  private void measureInProcesses(List<FleetRun> runs, Map<Setting, Result> results)
-      throws Exception {
+  private void measureInProcesses(List<FleetRun> runs) throws Exception {
     try (Processes processes = new Processes(plan, runs)) {
       processes.start(broker.address());
       CompletableFuture<Void> signals = Threads.start(processes::play);
-      measure(runs, results);
+      measure(runs);
       signals.join();
     }
   }
 
-  private static void measure(List<FleetRun> runs, Map<Setting, Result> results) {
-    Threads.forEach(runs, each -> results.put(each.setting, each.measure()));
+  private void measure(List<FleetRun> runs) throws InterruptedException {
+    SYSTEM.getCpuLoad(); // the next call returns the average since this one
+    CompletableFuture<Void> measured =
+        Threads.start(
+            () -> Threads.forEach(runs, each -> results.put(each.setting, each.measure())));
+    while (!measured.isDone() && runs.stream().anyMatch(FleetRun::isBusy)) {
+      Thread.sleep(CHECK_MILLIS);
+    }
+    cpuLoad = Math.max(cpuLoad, SYSTEM.getCpuLoad());
+    if (!measured.isDone()) {
+      turn.release();
+      measured.whenComplete((result, error) -> turn.acquireUninterruptibly()).join();
+    }
+    measured.join();
   }
 }
