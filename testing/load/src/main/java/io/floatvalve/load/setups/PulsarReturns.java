@@ -15,6 +15,7 @@ final class PulsarReturns {
 
   private final Set<Entry> delivered = new HashSet<>();
   private final Map<Entry, Integer> heldSinceFirstDelivery = new HashMap<>();
+  private final Set<Return> deliveredAgain = new HashSet<>();
   private final Set<Return> returns = new HashSet<>();
   private final List<Entry> returnedTwice = new ArrayList<>();
 
@@ -25,6 +26,10 @@ final class PulsarReturns {
   private void read(PulsarFrame frame) {
     int connection = frame.seen().connection();
     if (frame instanceof PulsarFrame.Message sent) {
+      Return earlier = new Return(connection, sent.consumer(), sent.entry());
+      if (returns.contains(earlier)) {
+        deliveredAgain.add(earlier);
+      }
       if (delivered.add(sent.entry()) && sent.redeliveries() == 0) {
         heldSinceFirstDelivery.put(sent.entry(), Fleet.instanceOf(connection));
       } else {
@@ -37,7 +42,10 @@ final class PulsarReturns {
     } else if (frame instanceof PulsarFrame.RedeliverUnacknowledged request) {
       for (Entry entry : request.entries()) {
         heldSinceFirstDelivery.remove(entry);
-        if (!returns.add(new Return(connection, request.consumer(), entry))) {
+        // The messages of a batch can be returned one after the other, which is one return.
+        Return current = new Return(connection, request.consumer(), entry);
+        returns.add(current);
+        if (deliveredAgain.remove(current)) {
           returnedTwice.add(entry);
         }
       }

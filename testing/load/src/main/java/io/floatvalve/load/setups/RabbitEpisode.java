@@ -71,7 +71,7 @@ final class RabbitEpisode {
       steps.add(new Step(PAUSE, pause));
     }
     Collections.shuffle(steps, draw.random());
-    requeuesAllowed = setup.allowsRequeues() && workload.allowsRequeues();
+    requeuesAllowed = setup.allowsRequeues() && workload.keys() == 0;
     fleet = new Fleet(draw, true, requeuesAllowed);
     tap = AmqpTap.on(addInstance(), Integer.MAX_VALUE);
     for (int i = 1; i < fleet.instances(); i++) {

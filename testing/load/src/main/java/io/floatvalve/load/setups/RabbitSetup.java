@@ -104,7 +104,9 @@ record RabbitSetup(
   /** Returns whether the queue and the known policy let an instance requeue its surplus. */
   boolean allowsRequeues() {
     boolean deletes = ttl != null || maxLength != null || deliveryLimit != null;
-    return !singleActive && !(management && deletes);
+    // Without a declaration, a classic queue could be one that ends with its last consumer.
+    boolean mayBeAutoDelete = !quorum && permissions == Permissions.NO_CONFIGURE;
+    return !singleActive && !mayBeAutoDelete && !(management && deletes);
   }
 
   String queueType() {

@@ -111,11 +111,6 @@ final class RabbitWorkload {
     return slow == Slow.RETRIES ? earlierCalls > 0 : slow == Slow.FEW && number % 10 == 9;
   }
 
-  /** An order and a fixed prefetch keep the surplus. */
-  boolean allowsRequeues() {
-    return keys() == 0 && prefetch == null;
-  }
-
   boolean fails(int number) {
     return failures[number] > 0;
   }
