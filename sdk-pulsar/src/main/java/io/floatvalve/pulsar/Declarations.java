@@ -9,11 +9,10 @@ import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.apache.pulsar.client.api.MessageId;
@@ -29,15 +28,16 @@ import org.slf4j.LoggerFactory;
  * Creates topics and subscriptions for the application, and changes the position of subscriptions.
  * Thread-safe.
  *
- * <p>If the broker cannot be reached, this class stores the declaration, and repeats it before the
- * next publisher or consumer is opened.
+ * <p>If the broker does not answer in time, this class stores the declaration, and repeats it in
+ * the background. Only the publishers and consumers of its topic wait for it.
  */
 final class Declarations {
   private static final Logger LOG = LoggerFactory.getLogger(Declarations.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final long REPEAT_SECONDS = 10;
 
   private final PulsarBroker broker;
-  private final Queue<Declaration> pending = new ArrayDeque<>(); // guarded by this
+  private final Queue<Declaration> pending = new ConcurrentLinkedQueue<>();
   private volatile BiConsumer<String, BrokerException> onRefused = (what, failure) -> {};
 
   /** A request to the broker that can be repeated. */
@@ -45,7 +45,30 @@ final class Declarations {
     CompletableFuture<?> run(PulsarClient client);
   }
 
-  private record Declaration(String what, Request request) {}
+  private final class Declaration {
+    final String what;
+    final String topic;
+    private final Request request;
+    private @Nullable CompletableFuture<?> attempt; // guarded by this
+
+    Declaration(String what, String topic, Request request) {
+      this.what = what;
+      this.topic = TopicNames.withoutPartition(topic);
+      this.request = request;
+    }
+
+    /** Sends the request, unless it is on its way or has succeeded. */
+    synchronized CompletableFuture<?> send() {
+      if (attempt == null || attempt.isCompletedExceptionally()) {
+        try {
+          attempt = request.run(broker.client(PulsarBroker.Purpose.COPY));
+        } catch (PulsarClientException | RuntimeException e) {
+          attempt = CompletableFuture.failedFuture(e);
+        }
+      }
+      return attempt;
+    }
+  }
 
   Declarations(PulsarBroker broker) {
     this.broker = broker;
@@ -63,7 +86,7 @@ final class Declarations {
   /** Creates a topic if it does not exist. */
   void declareTopic(String name) {
     String topic = TopicNames.persistent(name);
-    declare("declare topic " + name, client -> createTopic(client, topic));
+    declare("declare topic " + name, topic, client -> createTopic(client, topic));
   }
 
   private static CompletableFuture<?> createTopic(PulsarClient client, String topic) {
@@ -112,6 +135,7 @@ final class Declarations {
     String topic = TopicNames.persistent(topicName);
     declare(
         "declare subscription " + subscription + " of " + topicName,
+        topic,
         client -> SubscriptionKeeper.create(client, topic, subscription));
   }
 
@@ -120,21 +144,23 @@ final class Declarations {
    * Waits for the broker, and throws if it cannot be reached.
    */
   void seek(String topicName, String subscription, Instant publishTime, @Nullable AdminHttp admin) {
-    Seek seek = new Seek(TopicNames.persistent(topicName), subscription, publishTime, admin);
-    run(new Declaration("move subscription " + subscription + " of " + topicName, seek::run));
+    String topic = TopicNames.persistent(topicName);
+    Seek seek = new Seek(topic, subscription, publishTime, admin);
+    run(
+        new Declaration(
+            "move subscription " + subscription + " of " + topicName, topic, seek::run));
   }
 
-  private void declare(String what, Request request) {
-    Declaration declaration = new Declaration(what, request);
+  private void declare(String what, String topic, Request request) {
+    Declaration declaration = new Declaration(what, topic, request);
     try {
       run(declaration);
     } catch (BrokerException e) {
       if (e.kind() != Kind.UNREACHABLE) {
         throw e;
       }
-      synchronized (this) {
-        pending.add(declaration);
-      }
+      pending.add(declaration);
+      repeatLater(declaration);
       LOG.warn(
           "{}. Floatvalve will repeat the declaration when the broker can be reached.",
           e.getMessage());
@@ -143,64 +169,65 @@ final class Declarations {
 
   private void run(Declaration declaration) {
     broker.run(
-        declaration.what(),
+        declaration.what,
         TIMEOUT,
         deadline -> {
-          repeatStoredDeclarations(deadline);
-          return run(declaration, deadline);
+          PulsarBroker.await(repeat(declaration.topic), deadline);
+          return String.valueOf(PulsarBroker.await(declaration.send(), deadline));
         });
   }
 
-  private Object run(Declaration declaration, long deadline) throws Exception {
-    CompletableFuture<?> request =
-        declaration.request().run(broker.client(PulsarBroker.Purpose.COPY));
-    return String.valueOf(
-        request.get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS));
-  }
-
-  /**
-   * Repeats the stored declarations. If that fails, the next publisher or consumer repeats them.
-   */
-  void repeatStoredDeclarations() {
-    try {
-      broker.run(
-          "declare topics and subscriptions",
-          TIMEOUT,
-          deadline -> {
-            repeatStoredDeclarations(deadline);
-            return true;
-          });
-    } catch (BrokerException e) {
-      LOG.debug(
-          "declarations failed and will be repeated when the next publisher or consumer is opened",
-          e);
-    }
-  }
-
-  /**
-   * Repeats the stored declarations in order.
-   *
-   * @param deadline the {@link System#nanoTime} at which to stop waiting for the broker
-   */
-  void repeatStoredDeclarations(long deadline) throws Exception {
-    List<Runnable> refusals = new ArrayList<>();
-    synchronized (this) {
-      for (Declaration next = pending.peek(); next != null; next = pending.peek()) {
-        String what = next.what();
-        try {
-          Object unused = run(next, deadline);
-        } catch (java.util.concurrent.ExecutionException e) {
-          Throwable cause = Failures.cause(e);
-          Kind kind = Failures.openFailureKind(cause);
-          if (kind == Kind.UNREACHABLE) {
-            throw e;
+  private void repeatLater(Declaration declaration) {
+    Runnable again =
+        () -> {
+          if (pending.contains(declaration)) {
+            var unused = repeat(declaration);
+            repeatLater(declaration);
           }
-          BrokerException refusal = new BrokerException(kind, Failures.describe(cause), cause);
-          refusals.add(() -> onRefused.accept(what, refusal));
-        }
-        pending.remove();
-      }
+        };
+    try {
+      var unused = broker.scheduler().schedule(again, REPEAT_SECONDS, TimeUnit.SECONDS);
+    } catch (RejectedExecutionException e) {
+      LOG.debug("closed before it was possible to {}", declaration.what);
     }
-    refusals.forEach(Runnable::run);
+  }
+
+  /** Repeats all stored declarations. Does not wait. */
+  void repeatAll() {
+    for (Declaration each : pending) {
+      var unused = repeat(each);
+    }
+  }
+
+  /**
+   * Repeats the stored declarations of a topic. The result fails if the broker cannot be reached. A
+   * refusal goes to the listener instead.
+   */
+  CompletableFuture<Void> repeat(String topic) {
+    String whole = TopicNames.withoutPartition(topic);
+    return CompletableFuture.allOf(
+        pending.stream()
+            .filter(each -> each.topic.equals(whole))
+            .map(this::repeat)
+            .toArray(CompletableFuture[]::new));
+  }
+
+  private CompletableFuture<Void> repeat(Declaration declaration) {
+    return declaration
+        .send()
+        .thenRun(() -> pending.remove(declaration))
+        .exceptionallyCompose(
+            failure -> {
+              Throwable cause = Failures.cause(failure);
+              Kind kind = Failures.openFailureKind(cause);
+              if (kind == Kind.UNREACHABLE || kind == Kind.CLOSED) {
+                return CompletableFuture.failedFuture(cause);
+              }
+              if (pending.remove(declaration)) {
+                onRefused.accept(
+                    declaration.what, new BrokerException(kind, Failures.describe(cause), cause));
+              }
+              return CompletableFuture.completedFuture(null);
+            });
   }
 }

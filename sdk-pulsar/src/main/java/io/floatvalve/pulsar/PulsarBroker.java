@@ -9,6 +9,7 @@ import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveSession;
+import io.floatvalve.pulsar.internal.client.AnswerWait;
 import io.floatvalve.pulsar.internal.client.ClientSettings;
 import io.floatvalve.pulsar.internal.client.ConnectionCheck;
 import io.floatvalve.pulsar.internal.client.Failures;
@@ -29,6 +30,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -50,6 +52,7 @@ final class PulsarBroker implements Broker {
   private static final Logger LOG = LoggerFactory.getLogger(PulsarBroker.class);
   private static final long PERMITS_CHECK_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
   private static final Duration MAX_PERMITS_WAIT = Duration.ofSeconds(1);
+  private static final Duration SLOW_ANSWER = Duration.ofSeconds(10);
 
   /**
    * Each purpose has its own Pulsar client and connection. To throttle a producer, the broker stops
@@ -140,7 +143,8 @@ final class PulsarBroker implements Broker {
         new Thread(
             () -> {
               boolean reported = false;
-              while (!connectionCheck.isReachable()) {
+              while (!connectionCheck.isReachable(
+                  reported ? SLOW_ANSWER : connectionCheck.probeTimeout())) {
                 if (!reported) {
                   reported = true;
                   onUnreachable.run();
@@ -150,7 +154,7 @@ final class PulsarBroker implements Broker {
                 }
               }
               onReachable.run();
-              declarations.repeatStoredDeclarations();
+              declarations.repeatAll();
             },
             "floatvalve-pulsar-connect");
     thread.setDaemon(true);
@@ -174,19 +178,20 @@ final class PulsarBroker implements Broker {
    */
   @Override
   public PublishLink openPublish(PublishRequest request, PublishLink.Listener listener) {
-    return run(
+    return open(
         "publish to " + request.address().name(),
         request.timeout(),
-        deadline -> {
-          declarations.repeatStoredDeclarations(deadline);
+        () -> {
           ProducerSettings settings =
               (ProducerSettings) Objects.requireNonNull(request.nativeSettings());
           PulsarClient client = client(Purpose.PUBLISH);
           String topic = TopicNames.persistent(request.address().name());
           ProducerSettings.ConfiguredBuilder configured = settings.configure(client, topic);
-          CompletableFuture<Producer<byte[]>> opening = configured.builder().createAsync();
+          AnswerWait wait = answerWait(client, topic, request.timeout());
+          CompletableFuture<Producer<byte[]>> opening =
+              declarations.repeat(topic).thenCompose(nothing -> configured.builder().createAsync());
           try {
-            Producer<byte[]> producer = connectionCheck.await(opening, deadline);
+            Producer<byte[]> producer = connectionCheck.await(opening, wait);
             settings.producerOpened();
             return new TopicProducer(
                 producer,
@@ -209,16 +214,20 @@ final class PulsarBroker implements Broker {
 
   ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
     String from = request.addresses().stream().map(Address::name).collect(Collectors.joining(", "));
-    return run(
+    return open(
         "consume from " + from,
         request.timeout(),
-        deadline -> {
+        () -> {
           SubscriptionSettings settings =
               (SubscriptionSettings) Objects.requireNonNull(request.nativeSettings());
+          PulsarClient client = client(Purpose.CONSUME);
+          Subscription.Lookup lookup =
+              (topic, create) ->
+                  declarations
+                      .repeat(topic)
+                      .thenCompose(nothing -> client.getPartitionsForTopic(topic, create));
           Subscription subscription =
-              new Subscription(client(Purpose.CONSUME), scheduler, request, settings, resizable);
-          declarations.repeatStoredDeclarations(deadline);
-          List<String> topics = connectionCheck.await(subscription.partitions(true), deadline);
+              new Subscription(client, lookup, scheduler, request, settings, resizable);
           SubscriptionConsumer consumer =
               new SubscriptionConsumer(
                   subscription,
@@ -227,8 +236,9 @@ final class PulsarBroker implements Broker {
                   new CopySender(client(Purpose.COPY), subscription, request.timeout()),
                   new ExpiryPolicies(admin, subscription));
           try {
-            await(consumer.open(topics), deadline);
-            await(consumer.openRetriesAndDeadLetters(), deadline);
+            AnswerWait wait = answerWait(client, subscription.topics().get(0), request.timeout());
+            var unused = connectionCheck.await(consumer.open(), wait);
+            consumer.openOtherTopics(request.timeout().dividedBy(4));
             awaitPermits(consumer);
             consumer.start();
             return consumer;
@@ -237,6 +247,10 @@ final class PulsarBroker implements Broker {
             throw e;
           }
         });
+  }
+
+  private static AnswerWait answerWait(PulsarClient client, String topic, Duration timeout) {
+    return new AnswerWait(timeout, () -> client.getPartitionsForTopic(topic, true));
   }
 
   DeadLetterReader openDeadLetters(
@@ -294,13 +308,22 @@ final class PulsarBroker implements Broker {
    */
   <T> T run(String what, Duration timeout, Operation<T> operation) {
     long deadline = System.nanoTime() + timeout.toNanos();
+    return call(what, timeout, connectionCheck.probeTimeout(), () -> operation.run(deadline));
+  }
+
+  /** Like {@link #run}, but in the background, where a slow broker can be waited for. */
+  private <T> T open(String what, Duration timeout, Callable<T> opening) {
+    return call(what, timeout, timeout, opening);
+  }
+
+  private <T> T call(String what, Duration timeout, Duration patience, Callable<T> operation) {
     try {
       throwIfClosed();
-      if (unreachable && !connectionCheck.isReachable()) {
+      if (unreachable && !connectionCheck.isReachable(patience)) {
         throw new BrokerException(Kind.UNREACHABLE, "the broker cannot be reached", null);
       }
       connectionCheck.checkToken();
-      T result = operation.run(deadline);
+      T result = operation.call();
       unreachable = false;
       return result;
     } catch (Exception e) {

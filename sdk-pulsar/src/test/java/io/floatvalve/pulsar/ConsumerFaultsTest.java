@@ -339,8 +339,7 @@ final class ConsumerFaultsTest {
       ReceiveLink link = fixture.open(topic);
       link.setPrefetch(4, 0);
 
-      assertThat(link.traits().copies()).isFalse();
-      assertThat(link.traits().note()).contains(topic + "-s-RETRY");
+      assertThat(link.findings()).singleElement().asString().contains(topic + "-s-RETRY");
       assertThat(fixture.receive(link, 5)).hasSize(5);
       try (PulsarMessaging messaging = PulsarMessaging.create(node.serviceUrl())) {
         var unused = messaging.consumer(topic).subscription("s").start(delivery -> {});

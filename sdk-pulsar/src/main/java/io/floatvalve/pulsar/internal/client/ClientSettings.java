@@ -24,11 +24,11 @@ import org.slf4j.LoggerFactory;
 /** The address of the broker, and the application's settings for Pulsar's client. Immutable. */
 public final class ClientSettings {
   /*
-   * If the broker refuses a producer, Pulsar's client tries again, and reports the reason only
-   * after the operation timeout. So this timeout must be shorter than the time for which callers
-   * wait. The backoff is short, so that the client can still try several times.
+   * After a failed request, Pulsar's client tries again, and reports the reason only after the
+   * lookup timeout. So this timeout must be shorter than the time for which callers wait. It does
+   * not limit a slow answer. The backoff is short, so that the client can still try several times.
    */
-  private static final Duration OPERATION_TIMEOUT = Duration.ofSeconds(4);
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(4);
   private static final Duration LONGEST_BACKOFF = Duration.ofSeconds(1);
 
   /** Pulsar's client closes a connection if the broker does not answer for one to two intervals. */
@@ -75,8 +75,7 @@ public final class ClientSettings {
         PulsarClient.builder()
             .serviceUrl(serviceUrl)
             .connectionTimeout((int) CONNECT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-            .operationTimeout((int) OPERATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-            .lookupTimeout((int) OPERATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .lookupTimeout((int) LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .keepAliveInterval((int) KEEP_ALIVE_INTERVAL.toSeconds(), TimeUnit.SECONDS)
             .maxBackoffInterval(LONGEST_BACKOFF.toMillis(), TimeUnit.MILLISECONDS)
             .ioThreads(1)

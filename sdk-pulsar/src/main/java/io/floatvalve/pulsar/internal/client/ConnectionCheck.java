@@ -56,11 +56,14 @@ public final class ConnectionCheck {
   /**
    * Returns whether one of the addresses can be reached. With TLS, the broker only has to accept a
    * connection. Without TLS, it has to answer a ping.
+   *
+   * @param patience how long a broker that has accepted the connection may take for its answer
    */
-  public boolean isReachable() {
+  public boolean isReachable(Duration patience) {
     return settings.usesUnsupportedTransport()
         || settings.addresses().stream()
-            .anyMatch(each -> settings.isTls() ? acceptsConnections(each) : answersPing(each));
+            .anyMatch(
+                each -> settings.isTls() ? acceptsConnections(each) : answersPing(each, patience));
   }
 
   private boolean acceptsConnections(URI address) {
@@ -74,15 +77,13 @@ public final class ConnectionCheck {
   }
 
   /**
-   * Waits until a producer or consumer is open. Fails at the deadline, or as soon as this class has
-   * found out why opening cannot succeed.
-   *
-   * @param deadline a value of {@link System#nanoTime}
+   * Waits until a producer or consumer is open. Fails if the broker is silent, or as soon as this
+   * class has found out why opening cannot succeed.
    */
-  public <T> T await(CompletableFuture<T> opening, long deadline)
+  public <T> T await(CompletableFuture<T> opening, AnswerWait wait)
       throws ExecutionException, TimeoutException, InterruptedException {
     if (connectedBefore) {
-      return opening.get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
+      return wait.await(opening);
     }
     // The check can complete this copy with an exception. The caller still needs the original
     // result.
@@ -96,8 +97,7 @@ public final class ConnectionCheck {
       // The process cannot start another thread. Pulsar's client reports a failure too, but later.
     }
     try {
-      T value =
-          openingOrFailure.get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
+      T value = wait.await(openingOrFailure);
       connectedBefore = true;
       return value;
     } finally {
@@ -130,7 +130,8 @@ public final class ConnectionCheck {
     return address.getPort() >= 0 ? address.getPort() : settings.isTls() ? TLS_PORT : PLAIN_PORT;
   }
 
-  private Duration probeTimeout() {
+  /** Returns the time that is enough for a broker that is not slow. */
+  public Duration probeTimeout() {
     Duration timeout = settings.connectTimeout();
     return timeout.compareTo(MAX_PROBE_TIME) < 0 ? timeout : MAX_PROBE_TIME;
   }
@@ -161,7 +162,7 @@ public final class ConnectionCheck {
             port(address),
             settings.verifiesHostNames(),
             probeTimeout());
-    return refusal == null && isStillOpening(opening) && answersPing(address)
+    return refusal == null && isStillOpening(opening) && answersPing(address, probeTimeout())
         ? "this port does not use TLS, use pulsar://"
         : refusal;
   }
@@ -179,11 +180,11 @@ public final class ConnectionCheck {
   }
 
   /** Returns whether a broker answers a ping without TLS. No authentication is needed for that. */
-  private boolean answersPing(URI address) {
+  private boolean answersPing(URI address, Duration patience) {
     int millis = (int) Math.max(1, probeTimeout().toMillis());
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(address.getHost(), port(address)), millis);
-      socket.setSoTimeout(millis);
+      socket.setSoTimeout((int) Math.max(1, patience.toMillis()));
       socket.getOutputStream().write(PING);
       return Arrays.equals(socket.getInputStream().readNBytes(PONG.length), PONG);
     } catch (IOException e) {

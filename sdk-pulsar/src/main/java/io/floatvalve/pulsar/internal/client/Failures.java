@@ -82,6 +82,9 @@ public final class Failures {
    * Returns the {@link Kind} of the exception for a producer or consumer that could not be opened.
    */
   public static Kind openFailureKind(Throwable cause) {
+    if (cause instanceof BrokerException known) {
+      return known.kind();
+    }
     if (cause instanceof PulsarClientException.TopicDoesNotExistException
         || cause instanceof PulsarClientException.NotFoundException
         || cause instanceof PulsarClientException.SubscriptionNotFoundException) {
@@ -146,6 +149,9 @@ public final class Failures {
       return "unknown cause";
     }
     String message = cause.getMessage();
+    if (cause instanceof BrokerException && message != null) {
+      return message;
+    }
     String text =
         message == null || message.isBlank()
             ? cause.getClass().getSimpleName()

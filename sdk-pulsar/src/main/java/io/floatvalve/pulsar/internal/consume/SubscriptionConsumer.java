@@ -23,7 +23,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -48,6 +47,9 @@ public final class SubscriptionConsumer implements ReceiveLink {
   private static final long NO_ARRIVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long WAIT_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long REQUEUE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final String FIXED_PREFETCH =
+      "This version of Pulsar's client does not allow Floatvalve to adapt the prefetch:"
+          + " it is small and fixed";
 
   /** A value of {@link #notification}: the engine does not wait for a message. */
   private static final int NOT_NEEDED = 0;
@@ -71,8 +73,8 @@ public final class SubscriptionConsumer implements ReceiveLink {
   private final ExpiryPolicies policies;
   private final Partitions partitions;
   private final SubscriptionWatch watch;
-  private final List<String> restrictions = new ArrayList<>(); // not changed after `start`
-  private volatile @Nullable Traits traits;
+  private final SourceTopics sources;
+  private final Traits traits;
 
   private final Object polling = new Object();
   private final Deque<ReceivedMessage> buffer = new ArrayDeque<>(); // guarded by polling
@@ -101,23 +103,41 @@ public final class SubscriptionConsumer implements ReceiveLink {
     this.policies = policies;
     this.partitions = new Partitions(subscription, this::handleArrivingMessage);
     this.failureTopics = new FailureTopics(subscription, partitions, copies, policies);
+    this.sources = new SourceTopics(subscription, partitions);
     this.watch =
         new SubscriptionWatch(
-            subscription, partitions, listener, this::runPeriodicTasks, this::closeAndReport);
-    if (!subscription.resizable()) {
-      restrictions.add(
-          "This version of Pulsar's client does not allow Floatvalve to adapt the prefetch:"
-              + " it is small and fixed");
-    }
+            subscription,
+            partitions,
+            sources,
+            listener,
+            this::runPeriodicTasks,
+            this::closeAndReport);
+    this.traits =
+        new Traits(
+            subscription.resizable(),
+            Duration.ZERO,
+            0,
+            subscription.isSharedOrKeyShared(),
+            subscription.isShared(),
+            subscription.resizable() ? "" : FIXED_PREFETCH);
   }
 
-  /** Subscribes to these partitions. */
-  public CompletableFuture<Void> open(List<String> topics) {
-    return partitions.open(topics);
+  /** The result completes when the first partition is subscribed. It fails if all have failed. */
+  public CompletableFuture<?> open() {
+    return sources.open();
   }
 
-  public CompletableFuture<Void> openRetriesAndDeadLetters() {
-    return failureTopics.open().thenRun(() -> restrictions.addAll(failureTopics.restrictions()));
+  /**
+   * Opens the retry and dead-letter topics, and waits a while for them and for the other source
+   * topics. What takes longer continues in the background.
+   *
+   * @throws ExecutionException if the consumer's settings do not fit a source topic
+   */
+  public void openOtherTopics(Duration wait) throws ExecutionException, InterruptedException {
+    CompletableFuture.allOf(sources.attempts(), failureTopics.open())
+        .completeOnTimeout(null, wait.toNanos(), TimeUnit.NANOSECONDS)
+        .get();
+    sources.refuseConflicts();
   }
 
   /**
@@ -129,20 +149,12 @@ public final class SubscriptionConsumer implements ReceiveLink {
   }
 
   public void start() {
-    traits =
-        new Traits(
-            subscription.resizable(),
-            Duration.ZERO,
-            0,
-            subscription.isSharedOrKeyShared(),
-            failureTopics.storesRetries(),
-            String.join("; ", restrictions));
     watch.start(scheduler);
   }
 
   @Override
   public Traits traits() {
-    return Objects.requireNonNull(traits, "not started");
+    return traits;
   }
 
   @Override
@@ -495,6 +507,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
   @Override
   public List<Health.Finding> findings() {
     List<Health.Finding> all = new ArrayList<>(failureTopics.findings());
+    all.addAll(sources.findings());
     watch.finding().ifPresent(all::add);
     OrderWatch.finding(subscription.orderAtRisk(), partitions.all(), System.nanoTime())
         .ifPresent(all::add);

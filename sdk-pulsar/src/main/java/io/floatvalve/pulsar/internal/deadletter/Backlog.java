@@ -79,7 +79,7 @@ final class Backlog {
     await(Seek.requireSubscription(client, topic, subscription));
     ConsumerBuilder<byte[]> builder =
         client
-            .newConsumer(EncodedSchema.unregistered(null, true))
+            .newConsumer(EncodedSchema.unregistered(null))
             .topic(topic)
             .subscriptionName(subscription)
             .subscriptionType(SubscriptionType.Exclusive)

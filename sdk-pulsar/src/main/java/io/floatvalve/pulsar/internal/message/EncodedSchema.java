@@ -46,14 +46,12 @@ public final class EncodedSchema implements Schema<byte[]> {
   }
 
   /**
-   * Like {@link #of(Schema)}, but the schema is not registered with the topic.
-   *
-   * @param announce whether the broker learns that the consumer accepts any schema. If not, the
-   *     broker refuses consumers with a schema beside it, as long as the topic has none
+   * Like {@link #of(Schema)}, but the schema is not registered with the topic. The broker learns
+   * that the consumer accepts any schema. Otherwise it would refuse consumers with a schema beside
+   * it, as long as the topic has none.
    */
-  public static EncodedSchema unregistered(@Nullable Schema<?> values, boolean announce) {
-    return new EncodedSchema(
-        values == null ? null : values.clone(), announce ? ANY : Schema.BYTES.getSchemaInfo());
+  public static EncodedSchema unregistered(@Nullable Schema<?> values) {
+    return new EncodedSchema(values == null ? null : values.clone(), ANY);
   }
 
   /** Returns a schema for payloads of which only the {@link SchemaInfo} is known. */

@@ -1,13 +1,15 @@
 package io.floatvalve.pulsar.internal.partition;
 
+import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.ReceiveLink.Observation;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.permits.ReceiveQueue;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,8 +25,11 @@ public final class Partitions {
   private final Consumer<ReceiveQueue> onArrival;
   private volatile PartitionConsumer[] all = {};
   private volatile int maxUnacknowledged = Integer.MAX_VALUE;
+  private final AtomicLong receivedByRemoved = new AtomicLong();
+  private final AtomicLong unreadableOfRemoved = new AtomicLong();
 
   // The lock of this object guards the following fields.
+  private final Map<String, CompletableFuture<PartitionConsumer>> byTopic = new HashMap<>();
   private int permits; // 0 until `setPrefetch` is called
   private int polled;
   private int buffered;
@@ -49,35 +54,37 @@ public final class Partitions {
     return all;
   }
 
-  /** Subscribes to the partitions that exist when the consumer starts. */
-  public CompletableFuture<Void> open(List<String> topics) {
-    int share = Math.max(1, subscription.firstPrefetch() / Math.max(1, topics.size()));
-    PartitionConsumer[] first = new PartitionConsumer[topics.size()];
-    for (int i = 0; i < first.length; i++) {
-      first[i] = new PartitionConsumer(topics.get(i), true, subscription, onArrival, share);
+  /**
+   * Subscribes to a partition, unless it is consumed already.
+   *
+   * @param existedAtStart see {@link Subscription#subscribe}
+   * @param prefetch the first size of its receive queue
+   */
+  synchronized CompletableFuture<PartitionConsumer> add(
+      String topic, boolean existedAtStart, int prefetch) {
+    if (stopped || closed) {
+      return CompletableFuture.failedFuture(
+          new BrokerException(BrokerException.Kind.CLOSED, "the consumer is closing", null));
     }
-    all = first;
-    List<CompletableFuture<Void>> opening = new ArrayList<>();
-    for (PartitionConsumer each : first) {
-      opening.add(each.open());
+    CompletableFuture<PartitionConsumer> known = byTopic.get(topic);
+    if (known == null || known.isCompletedExceptionally()) {
+      var added = new PartitionConsumer(topic, existedAtStart, subscription, onArrival, prefetch);
+      known = added.open().thenRun(() -> addConsumer(added)).thenApply(nothing -> added);
+      byTopic.put(topic, known);
     }
-    return CompletableFuture.allOf(opening.toArray(CompletableFuture[]::new));
+    return known;
   }
 
-  /** Subscribes to these partitions, except those that are already consumed. */
-  public synchronized CompletableFuture<Void> add(List<String> topics) {
-    List<CompletableFuture<Void>> opening = new ArrayList<>();
-    Set<String> known = new HashSet<>();
-    for (PartitionConsumer each : all) {
-      known.add(each.topic());
+  /** Closes the consumer of a partition. The broker redelivers its unacknowledged messages. */
+  synchronized void remove(PartitionConsumer failed) {
+    List<PartitionConsumer> rest = new ArrayList<>(List.of(all));
+    if (rest.remove(failed)) {
+      all = rest.toArray(PartitionConsumer[]::new);
+      byTopic.remove(failed.topic());
+      receivedByRemoved.addAndGet(failed.received());
+      unreadableOfRemoved.addAndGet(failed.countUnreadable());
+      var unused = closeQuietly(failed);
     }
-    for (String topic : topics) {
-      if (known.add(topic) && !stopped && !closed) {
-        PartitionConsumer added = new PartitionConsumer(topic, false, subscription, onArrival, 1);
-        opening.add(added.open().thenRun(() -> addConsumer(added)));
-      }
-    }
-    return CompletableFuture.allOf(opening.toArray(CompletableFuture[]::new));
   }
 
   private synchronized void addConsumer(PartitionConsumer added) {
@@ -241,8 +248,8 @@ public final class Partitions {
     int unsent = 0;
     int partly = 0;
     long bytes = 0;
-    long received = 0;
-    long broken = 0;
+    long received = receivedByRemoved.get();
+    long broken = unreadableOfRemoved.get();
     for (PartitionConsumer each : all) {
       if (each.isActive()) {
         size += each.size();

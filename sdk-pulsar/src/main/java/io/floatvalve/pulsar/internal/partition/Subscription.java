@@ -14,7 +14,6 @@ import io.floatvalve.pulsar.internal.permits.FixedReceiveQueue;
 import io.floatvalve.pulsar.internal.permits.ReceiveQueue;
 import io.floatvalve.pulsar.internal.permits.ResizableReceiveQueue;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -58,7 +57,16 @@ public final class Subscription {
   private static final Duration ACKNOWLEDGEMENT_DELAY = Duration.ofMillis(100);
   private static final Duration PARTITION_SEARCH_INTERVAL = Duration.ofMinutes(1);
 
+  /** Pulsar's client logs a stack trace for each lookup of a missing topic. */
+  private static final Duration RETRY_TOPIC_SEARCH_INTERVAL = Duration.ofHours(1);
+
+  /** Looks up the partitions of a topic. Does not wait. */
+  public interface Lookup {
+    CompletableFuture<List<String>> partitions(String topic, boolean create);
+  }
+
   private final PulsarClient client;
+  private final Lookup lookup;
   private final ScheduledExecutorService scheduler;
   private final ReceiveRequest request;
   private final SubscriptionSettings settings;
@@ -79,11 +87,13 @@ public final class Subscription {
    */
   public Subscription(
       PulsarClient client,
+      Lookup lookup,
       ScheduledExecutorService scheduler,
       ReceiveRequest request,
       SubscriptionSettings settings,
       boolean resizable) {
     this.client = client;
+    this.lookup = lookup;
     this.scheduler = scheduler;
     this.request = request;
     this.settings = settings;
@@ -188,6 +198,11 @@ public final class Subscription {
     return values.duration("autoUpdatePartitionsInterval", PARTITION_SEARCH_INTERVAL);
   }
 
+  /** Returns how often a consumer that stores no retries looks for a missing retry topic. */
+  Duration retryTopicSearchInterval() {
+    return values.duration("autoUpdatePartitionsInterval", RETRY_TOPIC_SEARCH_INTERVAL);
+  }
+
   /**
    * Returns the application's key reader, or null. It is used to decrypt messages and to encrypt
    * their copies.
@@ -240,27 +255,13 @@ public final class Subscription {
   }
 
   /**
-   * Looks up the partitions of all topics.
+   * Looks up the partitions of a topic, after its deferred declarations.
    *
-   * @param create whether the broker may create missing topics
+   * @param create whether the broker may create it. Brokers before 3.0.6 and 3.3.1 always may, and
+   *     do not report that it is missing
    */
-  public CompletableFuture<List<String>> partitions(boolean create) {
-    List<CompletableFuture<List<String>>> parts = new ArrayList<>();
-    for (String topic : topics) {
-      parts.add(client.getPartitionsForTopic(topic, create));
-    }
-    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-        .thenApply(
-            nothing -> parts.stream().flatMap(part -> part.join().stream()).distinct().toList());
-  }
-
-  /**
-   * Looks up the partitions of a retry topic.
-   *
-   * @param create whether the broker may create it
-   */
-  public CompletableFuture<List<String>> retryPartitions(String retryTopic, boolean create) {
-    return client.getPartitionsForTopic(retryTopic, create);
+  CompletableFuture<List<String>> partitions(String topic, boolean create) {
+    return lookup.partitions(topic, create);
   }
 
   public List<Duration> retryDelays() {
@@ -281,18 +282,15 @@ public final class Subscription {
       int size,
       ConsumerInterceptor<byte[]> interceptor,
       FailoverRole role) {
-    return schemaFor(topic)
-        .thenCompose(schema -> subscribe(schema, topic, existedAtStart, size, interceptor, role));
-  }
-
-  private CompletableFuture<EncodedSchema> schemaFor(String topic) {
-    if (!isRetryTopic(topic)) {
-      return CompletableFuture.completedFuture(EncodedSchema.of(settings.schema()));
+    EncodedSchema schema =
+        isRetryTopic(topic)
+            ? EncodedSchema.unregistered(settings.schema())
+            : EncodedSchema.of(settings.schema());
+    try {
+      return subscribe(schema, topic, existedAtStart, size, interceptor, role);
+    } catch (RuntimeException e) { // thrown by the application's settings
+      return CompletableFuture.failedFuture(e);
     }
-    // Only brokers since 3.0 know consumers of any schema. Older ones also lack this kind of
-    // lookup.
-    return partitions(false)
-        .handle((found, failure) -> EncodedSchema.unregistered(settings.schema(), failure == null));
   }
 
   @SuppressWarnings("unchecked") // `intercept` has a generic varargs parameter

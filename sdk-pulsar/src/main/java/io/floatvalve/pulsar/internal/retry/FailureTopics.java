@@ -7,14 +7,15 @@ import io.floatvalve.internal.spi.ReceiveLink.CopyListener;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.partition.Partitions;
 import io.floatvalve.pulsar.internal.partition.ReceivedMessage;
+import io.floatvalve.pulsar.internal.partition.SubscribedTopic;
 import io.floatvalve.pulsar.internal.partition.Subscription;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.PulsarClientException;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,8 @@ public final class FailureTopics {
 
   private static final long REFUSAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  private static final long MAX_POLICY_DELAY_SECONDS = 5;
+
   private record Refusal(MessageId message, String reason, long nanos) {}
 
   private final Subscription subscription;
@@ -37,14 +40,14 @@ public final class FailureTopics {
   private final CopySender copies;
   private final ExpiryPolicies policies;
   private final DeletedRetries deleted = new DeletedRetries();
-  private final List<String> restrictions = new ArrayList<>(); // not changed after `open`
-  private boolean storesRetries; // not changed after `open`
+  private final Map<String, SubscribedTopic> retryTopics = new LinkedHashMap<>(); // never changed
   private volatile CompletableFuture<Void> policiesRead = CompletableFuture.completedFuture(null);
   private volatile @Nullable Refusal refusedDeadLetter;
-  private final Map<String, String> whyRetriesAreUnread = new ConcurrentHashMap<>(); // by topic
-  // The following fields are used only by `refreshIfDue`.
+  private volatile boolean deadLettersWereKept;
+  private volatile @Nullable Throwable whyDeadLettersAreNotKept;
+  // The following fields are used only by `open`, and then by `refreshIfDue`.
   private long refreshedNanos = System.nanoTime();
-  private CompletableFuture<Void> searching = CompletableFuture.completedFuture(null);
+  private CompletableFuture<Void> keeping = CompletableFuture.completedFuture(null);
 
   public FailureTopics(
       Subscription subscription,
@@ -55,121 +58,70 @@ public final class FailureTopics {
     this.partitions = partitions;
     this.copies = copies;
     this.policies = policies;
+    for (String each : subscription.retryTopics()) {
+      retryTopics.put(each, new SubscribedTopic(each, subscription, partitions));
+    }
   }
 
   /**
-   * Subscribes to the retry topic, and creates the subscription of the dead-letter topic. If the
-   * broker refuses one of them, the consumer still starts, with {@link #restrictions}.
+   * Subscribes to the retry topics, and creates the subscription of the dead-letter topic. The
+   * result never fails: a failure becomes a finding, and {@link #refreshIfDue} tries again.
    */
   public CompletableFuture<Void> open() {
-    return openRetries()
-        .thenCompose(nothing -> openDeadLetters())
-        .thenRun(() -> policiesRead = policies.read());
+    List<CompletableFuture<Void>> opening = new ArrayList<>();
+    retryTopics.values().forEach(each -> opening.add(each.open()));
+    keeping = keepDeadLetters();
+    opening.add(keeping);
+    CompletableFuture<Void> opened =
+        CompletableFuture.allOf(opening.toArray(CompletableFuture[]::new));
+    // The admin API knows the policies of a topic only when it exists.
+    policiesRead =
+        opened
+            .copy()
+            .completeOnTimeout(null, MAX_POLICY_DELAY_SECONDS, TimeUnit.SECONDS)
+            .thenCompose(nothing -> policies.read());
+    return opened;
   }
 
-  private CompletableFuture<Void> forEachRetryTopic(
-      Function<String, CompletableFuture<Void>> action) {
-    return CompletableFuture.allOf(
-        subscription.retryTopics().stream().map(action).toArray(CompletableFuture[]::new));
-  }
-
-  private CompletableFuture<Void> openRetries() {
-    if (!subscription.isShared()) {
-      return forEachRetryTopic(this::readExistingRetries);
+  private CompletableFuture<Void> keepDeadLetters() {
+    if (!subscription.hasDeadLetterTopic()) {
+      return CompletableFuture.completedFuture(null);
     }
-    return startEvenIfRefused(
-        forEachRetryTopic(
-                topic -> subscription.retryPartitions(topic, true).thenCompose(partitions::add))
-            .thenRun(() -> storesRetries = true),
-        "Failed messages wait in this process for their next attempt, because the retry topic "
-            + String.join(" or ", subscription.retryTopics())
-            + " cannot be used");
-  }
-
-  /**
-   * Earlier or other consumers of the subscription may store retries, even if this one does not.
-   */
-  private CompletableFuture<Void> readExistingRetries(String topic) {
-    return subscription
-        .retryPartitions(topic, false)
-        .thenCompose(
-            existing ->
-                partitions
-                    .add(existing)
-                    .whenComplete((nothing, failure) -> recordWhyUnread(topic, failure)))
-        .exceptionally(
-            failure -> {
-              LOG.debug("{} is not read: {}", topic, Failures.describe(Failures.cause(failure)));
+    return copies
+        .keepDeadLetterSubscription()
+        .handle(
+            (nothing, failure) -> {
+              recordRenewal(failure == null ? null : Failures.cause(failure));
               return null;
             });
   }
 
-  private void recordWhyUnread(String topic, @Nullable Throwable failure) {
-    if (failure == null) {
-      whyRetriesAreUnread.remove(topic);
-    } else {
-      whyRetriesAreUnread.put(topic, Failures.describe(Failures.cause(failure)));
+  /** A subscription that exists survives an outage of the broker. */
+  private void recordRenewal(@Nullable Throwable cause) {
+    if (cause == null) {
+      deadLettersWereKept = true;
+    } else if (deadLettersWereKept && Failures.openFailureKind(cause) == Kind.UNREACHABLE) {
+      return;
+    } else if (whyDeadLettersAreNotKept == null) {
+      Health.Finding finding = deadLettersNotKept(cause);
+      LOG.warn(
+          "Subscription '{}': {}; {}", subscription.name(), finding.problem(), finding.advice());
     }
-  }
-
-  private CompletableFuture<Void> openDeadLetters() {
-    return subscription.hasDeadLetterTopic()
-        ? startEvenIfRefused(
-            copies.keepDeadLetterSubscription(),
-            "The subscription that keeps the dead letters in "
-                + subscription.deadLetterTopic()
-                + " cannot be created or renewed")
-        : CompletableFuture.completedFuture(null);
-  }
-
-  private CompletableFuture<Void> startEvenIfRefused(
-      CompletableFuture<Void> opening, String effect) {
-    return opening.exceptionallyCompose(
-        failure -> {
-          Throwable cause = Failures.cause(failure);
-          Kind kind = Failures.openFailureKind(cause);
-          if (kind == Kind.UNREACHABLE) {
-            return CompletableFuture.failedFuture(cause);
-          }
-          String remedy =
-              kind == Kind.REFUSED
-                  ? "Grant the permissions produce and consume on the topic"
-                  : "Create the topic with its subscription";
-          String restriction =
-              effect
-                  + " ("
-                  + Failures.describe(cause)
-                  + "). "
-                  + remedy
-                  + ", and restart the consumer";
-          restrictions.add(restriction);
-          LOG.warn("Subscription '{}': {}", subscription.name(), restriction);
-          return CompletableFuture.completedFuture(null);
-        });
-  }
-
-  public boolean storesRetries() {
-    return storesRetries;
-  }
-
-  public List<String> restrictions() {
-    return restrictions;
+    whyDeadLettersAreNotKept = cause;
   }
 
   /** Follows changes on the broker. Called by one thread. Does not wait. */
   @SuppressWarnings("FutureReturnValueIgnored") // the next refresh repeats what has failed
   public void refreshIfDue(long now) {
+    retryTopics.values().forEach(each -> each.check(now));
     deleted.check(partitions.all(), now);
     if (now - refreshedNanos
         < Math.min(REFRESH_NANOS, subscription.partitionSearchInterval().toNanos())) {
       return;
     }
     refreshedNanos = now;
-    if (searching.isDone()) {
-      searching = forEachRetryTopic(this::readExistingRetries);
-    }
-    if (subscription.hasDeadLetterTopic()) {
-      copies.keepDeadLetterSubscription();
+    if (keeping.isDone()) {
+      keeping = keepDeadLetters();
     }
     policies.read();
   }
@@ -197,6 +149,26 @@ public final class FailureTopics {
       return copies.send(original, copy).thenAccept(id -> {});
     }
     String topic = subscription.retryTopicOf(original);
+    return requireSubscription(Objects.requireNonNull(retryTopics.get(topic)))
+        .thenCompose(nothing -> sendRetry(topic, original, copy));
+  }
+
+  /** Nobody would read a retry in a topic to which this consumer cannot subscribe. */
+  private static CompletableFuture<Void> requireSubscription(SubscribedTopic topic) {
+    boolean isKnown = topic.isSubscribed() || topic.problem() != null;
+    return (isKnown ? CompletableFuture.<Void>completedFuture(null) : topic.attempt())
+        .thenCompose(
+            nothing -> {
+              Throwable problem = topic.problem();
+              return problem == null
+                  ? CompletableFuture.completedFuture(null)
+                  : CompletableFuture.failedFuture(
+                      new CopyRefusal(Failures.describe(problem) + "; " + advice(problem)));
+            });
+  }
+
+  private CompletableFuture<Void> sendRetry(
+      String topic, ReceivedMessage original, CopyDetails copy) {
     long now = System.nanoTime();
     if (policies.deletesRetry(topic, copy.delay()) || deleted.threatens(topic, copy.delay(), now)) {
       return CompletableFuture.failedFuture(
@@ -231,13 +203,15 @@ public final class FailureTopics {
   public List<Health.Finding> findings() {
     List<Health.Finding> all = new ArrayList<>(policies.findings());
     all.addAll(deleted.findings(System.nanoTime()));
-    for (Map.Entry<String, String> unread : whyRetriesAreUnread.entrySet()) {
-      all.add(
-          new Health.Finding(
-              "retries-not-read",
-              unread.getKey(),
-              "the retry topic exists, but cannot be read: " + unread.getValue(),
-              "grant the permission consume, and close its consumers of another subscription type"));
+    for (SubscribedTopic each : retryTopics.values()) {
+      Throwable problem = each.problem();
+      if (problem != null) {
+        all.add(retriesNotRead(each.name(), problem));
+      }
+    }
+    Throwable notKept = whyDeadLettersAreNotKept;
+    if (notKept != null) {
+      all.add(deadLettersNotKept(notKept));
     }
     Refusal last = refusedDeadLetter;
     if (last != null && System.nanoTime() - last.nanos() < REFUSAL_NANOS) {
@@ -249,6 +223,38 @@ public final class FailureTopics {
               "remove the cause. Until then the message stays unacknowledged"));
     }
     return all;
+  }
+
+  private Health.Finding retriesNotRead(String topic, Throwable cause) {
+    boolean stores = subscription.isShared();
+    return new Health.Finding(
+        stores ? "restricted" : "retries-not-read",
+        topic,
+        (stores ? "failed messages wait in this process, because " : "")
+            + "the retry topic cannot be read: "
+            + Failures.describe(cause),
+        advice(cause));
+  }
+
+  private Health.Finding deadLettersNotKept(Throwable cause) {
+    return new Health.Finding(
+        "restricted",
+        subscription.deadLetterTopic(),
+        "the subscription that keeps the dead letters in "
+            + subscription.deadLetterTopic()
+            + " cannot be created or renewed: "
+            + Failures.describe(cause),
+        advice(cause));
+  }
+
+  private static String advice(Throwable cause) {
+    return switch (Failures.openFailureKind(cause)) {
+      case REFUSED ->
+          "check the credentials, and grant the permissions produce and consume on the topic";
+      case NOT_FOUND -> "create the topic with its subscription";
+      case CONFLICT -> "close the topic's consumers of another subscription type";
+      default -> "check the topic and the broker that owns it";
+    };
   }
 
   /** Closes the producers. Does not wait. */

@@ -1,0 +1,110 @@
+package io.floatvalve.pulsar.internal.consume;
+
+import io.floatvalve.Health;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.partition.Partitions;
+import io.floatvalve.pulsar.internal.partition.SubscribedTopic;
+import io.floatvalve.pulsar.internal.partition.Subscription;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+
+/** The topics that the application has named. A consumer works while one of them does. */
+final class SourceTopics {
+  private final List<SubscribedTopic> topics;
+
+  SourceTopics(Subscription subscription, Partitions partitions) {
+    topics =
+        subscription.topics().stream()
+            .distinct()
+            .map(each -> new SubscribedTopic(each, subscription, partitions))
+            .toList();
+  }
+
+  /** The result completes when the first partition is subscribed, or when all have failed. */
+  CompletableFuture<?> open() {
+    List<CompletableFuture<?>> ends = new ArrayList<>();
+    for (SubscribedTopic each : topics) {
+      var unused = each.open();
+      ends.add(each.firstConsumer());
+    }
+    ends.add(attempts());
+    return CompletableFuture.anyOf(ends.toArray(CompletableFuture[]::new))
+        .thenCompose(
+            nothing ->
+                hasConsumers()
+                    ? CompletableFuture.completedFuture(null)
+                    : CompletableFuture.failedFuture(whyNoneWorks()));
+  }
+
+  /** Returns a future that completes when each topic is subscribed or has failed. */
+  CompletableFuture<Void> attempts() {
+    return CompletableFuture.allOf(
+        topics.stream().map(SubscribedTopic::attempt).toArray(CompletableFuture[]::new));
+  }
+
+  /**
+   * Throws if the consumer's settings do not fit a topic, or if another consumer has it
+   * exclusively. Otherwise two exclusive consumers could divide the partitions between them.
+   */
+  void refuseConflicts() throws ExecutionException {
+    Optional<Throwable> conflict = problemOf(Kind.CONFLICT).or(() -> problemOf(Kind.INVALID));
+    if (conflict.isPresent()) {
+      throw new ExecutionException(conflict.get());
+    }
+  }
+
+  boolean hasConsumers() {
+    return topics.stream().anyMatch(SubscribedTopic::hasConsumers);
+  }
+
+  /** A refusal ends a start, so a topic that may still work takes precedence. */
+  Throwable whyNoneWorks() {
+    return problemOf(Kind.UNREACHABLE)
+        .or(() -> problems().stream().findFirst())
+        .orElseGet(() -> new TimeoutException("no topic is subscribed"));
+  }
+
+  private Optional<Throwable> problemOf(Kind kind) {
+    return problems().stream().filter(each -> Failures.openFailureKind(each) == kind).findFirst();
+  }
+
+  private List<Throwable> problems() {
+    return topics.stream().map(SubscribedTopic::problem).filter(Objects::nonNull).toList();
+  }
+
+  void check(long now) {
+    for (SubscribedTopic each : topics) {
+      each.check(now);
+    }
+  }
+
+  List<Health.Finding> findings() {
+    List<Health.Finding> all = new ArrayList<>();
+    for (SubscribedTopic each : topics) {
+      Throwable problem = each.problem();
+      if (problem != null) {
+        all.add(
+            new Health.Finding(
+                "partition-unavailable",
+                each.name(),
+                each.name() + " cannot be consumed: " + Failures.describe(problem),
+                advice(Failures.openFailureKind(problem)) + ". Floatvalve keeps trying"));
+      }
+    }
+    return all;
+  }
+
+  private static String advice(Kind kind) {
+    return switch (kind) {
+      case NOT_FOUND -> "create the topic, or remove it from the consumer's list";
+      case REFUSED -> "check the credentials, and grant the permission consume on the topic";
+      default -> "check the topic and the broker that owns it";
+    };
+  }
+}

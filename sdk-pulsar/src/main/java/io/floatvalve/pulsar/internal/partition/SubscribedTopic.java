@@ -1,0 +1,215 @@
+package io.floatvalve.pulsar.internal.partition;
+
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.util.Backoff;
+import io.floatvalve.pulsar.internal.client.Failures;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps all partitions of one topic subscribed, independently of other topics.
+ *
+ * <p>An attempt looks up the partitions, and subscribes to those that have no consumer. The same
+ * attempt serves the start, new partitions and the return after a failure. Only one runs at a time.
+ * One thread calls {@link #open}, and then one thread calls {@link #check}.
+ */
+public final class SubscribedTopic {
+  private static final Logger LOG = LoggerFactory.getLogger(SubscribedTopic.class);
+  private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  // Pulsar's client logs each failure, and an operator may withhold a retry topic for good.
+  private static final long LONGEST_RETRY_TOPIC_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(25);
+  // Pulsar's client does not report why it cannot reconnect, but a lookup does.
+  private static final long ASK_BROKER_AFTER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private final String name;
+  private final Subscription subscription;
+  private final Partitions partitions;
+  private final boolean isRetryTopic;
+  private final Map<String, PartitionConsumer> consumers = new ConcurrentHashMap<>();
+  private final CompletableFuture<Void> firstConsumer = new CompletableFuture<>();
+  private volatile CompletableFuture<Void> attempt = CompletableFuture.completedFuture(null);
+  private volatile @Nullable Throwable failure;
+
+  // The running attempt writes the following fields.
+  private volatile List<String> partitionNames = List.of();
+  private volatile @Nullable List<String> existedAtStart; // null until the broker has answered
+  private volatile int failuresInARow;
+  private volatile long endedNanos;
+  private volatile long pauseNanos; // before the next attempt, if a partition has no consumer
+
+  // Only `check` uses the following fields.
+  private long allUpNanos = System.nanoTime();
+  private boolean logged;
+
+  public SubscribedTopic(String name, Subscription subscription, Partitions partitions) {
+    this.name = name;
+    this.subscription = subscription;
+    this.partitions = partitions;
+    this.isRetryTopic = subscription.isRetryTopic(name);
+    this.existedAtStart = isRetryTopic ? List.of() : null;
+  }
+
+  public String name() {
+    return name;
+  }
+
+  /** Starts an attempt. The result never fails: see {@link #problem}. */
+  public CompletableFuture<Void> open() {
+    // Replayed dead letters return through the retry topic.
+    boolean create = isRequired() || subscription.hasDeadLetterTopic();
+    CompletableFuture<Void> started =
+        subscription
+            .partitions(name, create)
+            .thenCompose(this::subscribe)
+            .handle(
+                (nothing, error) -> {
+                  endAttempt(error == null ? null : Failures.cause(error));
+                  return null;
+                });
+    attempt = started;
+    return started;
+  }
+
+  /** Only a Shared subscription stores retries. Other types read those that they find. */
+  private boolean isRequired() {
+    return !isRetryTopic || subscription.isShared();
+  }
+
+  private CompletableFuture<Void> subscribe(List<String> found) {
+    List<String> old = existedAtStart == null ? found : existedAtStart;
+    existedAtStart = old;
+    partitionNames = found;
+    remove(each -> !each.isUp() && !found.contains(each.topic()));
+    int share = subscription.firstPrefetch() / subscription.topics().size() / found.size();
+    int prefetch = isRetryTopic ? 1 : Math.max(1, share);
+    return CompletableFuture.allOf(
+        found.stream()
+            .filter(each -> !consumers.containsKey(each))
+            .map(each -> partitions.add(each, old.contains(each), prefetch).thenAccept(this::add))
+            .toArray(CompletableFuture[]::new));
+  }
+
+  private void add(PartitionConsumer subscribed) {
+    consumers.put(subscribed.topic(), subscribed);
+    firstConsumer.complete(null);
+  }
+
+  private void remove(Predicate<PartitionConsumer> condition) {
+    for (PartitionConsumer each : List.copyOf(consumers.values())) {
+      if (condition.test(each) && consumers.remove(each.topic(), each)) {
+        partitions.remove(each);
+      }
+    }
+  }
+
+  private void endAttempt(@Nullable Throwable cause) {
+    Kind kind = cause == null ? null : Failures.openFailureKind(cause);
+    if (cause != null || isSubscribed()) {
+      failure = cause;
+    }
+    if (kind == Kind.NOT_FOUND) {
+      existedAtStart = List.of(); // whatever is published to it from now on is new
+    }
+    if (kind == Kind.NOT_FOUND || kind == Kind.REFUSED) {
+      remove(each -> !each.isUp());
+    }
+    failuresInARow = cause == null ? 0 : failuresInARow + 1;
+    pauseNanos = isUnused(kind) ? subscription.retryTopicSearchInterval().toNanos() : backoff();
+    endedNanos = System.nanoTime();
+  }
+
+  /** Returns whether a failure only means that there is no retry topic, and none is needed. */
+  private boolean isUnused(@Nullable Kind kind) {
+    return !isRequired()
+        && (kind == Kind.NOT_FOUND || (kind == Kind.REFUSED && partitionNames.isEmpty()));
+  }
+
+  private long backoff() {
+    return Backoff.nanos(
+        FIRST_PAUSE_NANOS,
+        isRetryTopic ? LONGEST_RETRY_TOPIC_PAUSE_NANOS : LONGEST_PAUSE_NANOS,
+        Math.max(1, failuresInARow),
+        ThreadLocalRandom.current().nextDouble());
+  }
+
+  /** Removes closed consumers, and starts an attempt if one is due. Does not wait. */
+  public void check(long now) {
+    boolean allUp = true;
+    for (PartitionConsumer each : consumers.values()) {
+      String reason = each.closeReason();
+      if (reason != null) {
+        failure = new BrokerException(Kind.CLOSED, reason, null);
+        remove(each::equals);
+      } else {
+        allUp &= each.isUp();
+      }
+    }
+    if (allUp) {
+      allUpNanos = now;
+    }
+    logNewProblem();
+    if (attempt.isDone() && now - endedNanos >= pauseBeforeAttempt(now)) {
+      var unused = open();
+    }
+  }
+
+  private long pauseBeforeAttempt(long now) {
+    if (!isSubscribed()) {
+      return pauseNanos;
+    }
+    return now - allUpNanos >= ASK_BROKER_AFTER_NANOS
+        ? ASK_BROKER_AFTER_NANOS
+        : subscription.partitionSearchInterval().toNanos();
+  }
+
+  private void logNewProblem() {
+    Throwable problem = problem();
+    if (problem != null && !logged) {
+      LOG.warn(
+          "Subscription '{}': {} cannot be consumed. Floatvalve keeps trying. Reason: {}",
+          subscription.name(),
+          name,
+          Failures.describe(problem));
+    }
+    logged = problem != null;
+  }
+
+  /** Returns whether each partition has a consumer. Some of them may be reconnecting. */
+  public boolean isSubscribed() {
+    List<String> all = partitionNames;
+    return !all.isEmpty() && consumers.keySet().containsAll(all);
+  }
+
+  public boolean hasConsumers() {
+    return !consumers.isEmpty();
+  }
+
+  /** Returns a future that completes when the first partition is subscribed. */
+  public CompletableFuture<Void> firstConsumer() {
+    return firstConsumer;
+  }
+
+  /** Returns a future that completes when the running attempt has ended. It never fails. */
+  public CompletableFuture<Void> attempt() {
+    return attempt;
+  }
+
+  /** Returns why a partition has no consumer, or null if nothing that is needed has failed. */
+  public @Nullable Throwable problem() {
+    Throwable cause = failure;
+    if (cause == null || isSubscribed() || isUnused(Failures.openFailureKind(cause))) {
+      return null;
+    }
+    return isRequired() || !partitionNames.isEmpty() ? cause : null;
+  }
+}
