@@ -108,13 +108,9 @@ final class PulsarBroker implements Broker {
 
   @Override
   public @Nullable InetSocketAddress server() {
-    int defaultPort = settings.isTls() ? 6651 : 6650;
     return settings.addresses().stream()
         .findFirst()
-        .map(
-            uri ->
-                InetSocketAddress.createUnresolved(
-                    uri.getHost(), uri.getPort() < 0 ? defaultPort : uri.getPort()))
+        .map(uri -> InetSocketAddress.createUnresolved(uri.getHost(), ClientSettings.port(uri)))
         .orElse(null);
   }
 

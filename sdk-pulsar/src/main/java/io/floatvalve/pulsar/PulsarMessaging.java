@@ -119,7 +119,8 @@ public interface PulsarMessaging extends Messaging {
   /** Settings of the connections. */
   interface Builder {
     /**
-     * Sets the address: {@code pulsar://host:port}, or {@code pulsar+ssl://host:port} for TLS.
+     * Sets the address: {@code pulsar://host:port}, or {@code pulsar+ssl://host:port} for TLS. With
+     * {@code http://} or {@code https://}, Pulsar's client looks up the brokers at that web port.
      * Required.
      */
     Builder serviceUrl(String url);

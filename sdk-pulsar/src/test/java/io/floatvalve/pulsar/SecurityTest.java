@@ -28,6 +28,7 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -210,6 +211,22 @@ final class SecurityTest {
   @Test
   void trustedClientCertificate_isAccepted() throws Exception {
     assertAccepted(tlsOfTheNode("client"));
+  }
+
+  @Test
+  void httpsServiceUrl_needsATrustedCertificate() throws Exception {
+    URI web = URI.create(node.adminUrl());
+    try (TlsProxy known = tlsProxy(TRUSTED_AUTHORITY.issue("localhost"));
+        TlsProxy unknown = tlsProxy(UNKNOWN_AUTHORITY.issue("localhost"))) {
+      known.setBrokerAddress(web.getHost(), web.getPort());
+      unknown.setBrokerAddress(web.getHost(), web.getPort());
+      Consumer<ClientBuilder> files = tlsOfTheNode("client").client();
+
+      assertAccepted(settingsWithRootToken("https://localhost:" + known.port(), files));
+      assertThat(invalid(settingsWithRootToken("https://localhost:" + unknown.port(), files)))
+          .hasMessageContaining("is not signed by a trusted authority");
+      assertThat(unknown.clientsThatSentData()).isZero();
+    }
   }
 
   @Test

@@ -47,8 +47,7 @@ public final class ClientSettings {
   /**
    * Creates the settings. Checks the address, and calls {@code settings} once to find errors early.
    *
-   * @param serviceUrl {@code pulsar://host:port} or {@code pulsar+ssl://host:port}, several hosts
-   *     separated by commas
+   * @param serviceUrl a scheme, and one or more hosts separated by commas
    * @param token returns a token for each new connection; null for none
    * @param settings changes the settings of each new Pulsar client
    */
@@ -114,7 +113,7 @@ public final class ClientSettings {
 
   /** Returns one address for each host. */
   public List<URI> addresses() {
-    String scheme = isTls() ? ServiceUrl.TLS : "pulsar://";
+    String scheme = ServiceUrl.schemeOf(serviceUrl);
     return Arrays.stream(hosts().split(","))
         .map(each -> URI.create(scheme + each.strip()))
         .filter(each -> each.getHost() != null)
@@ -122,7 +121,17 @@ public final class ClientSettings {
   }
 
   public boolean isTls() {
-    return serviceUrl.startsWith(ServiceUrl.TLS);
+    return serviceUrl.startsWith("pulsar+ssl://") || serviceUrl.startsWith("https://");
+  }
+
+  /** Returns whether the addresses are web ports, at which the client looks up the brokers. */
+  boolean isHttp() {
+    return serviceUrl.startsWith("http");
+  }
+
+  /** Returns the port of one of the {@link #addresses}, or the default of its scheme. */
+  public static int port(URI address) {
+    return ServiceUrl.port(address);
   }
 
   boolean verifiesHostNames() {

@@ -28,8 +28,6 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionCheck {
   private static final Duration USUAL_OPENING_TIME = Duration.ofSeconds(1);
   private static final Duration MAX_PROBE_TIME = Duration.ofSeconds(2);
-  private static final int PLAIN_PORT = 6650;
-  private static final int TLS_PORT = 6651;
 
   /*
    * The commands PING and PONG: see https://pulsar.apache.org/docs/developing-binary-protocol.
@@ -54,8 +52,8 @@ public final class ConnectionCheck {
   }
 
   /**
-   * Returns whether one of the addresses can be reached. With TLS, the broker only has to accept a
-   * connection. Without TLS, it has to answer a ping.
+   * Returns whether one of the addresses can be reached. With TLS or HTTP, the broker only has to
+   * accept a connection. Otherwise it has to answer a ping.
    *
    * @param patience how long a broker that has accepted the connection may take for its answer
    */
@@ -63,13 +61,17 @@ public final class ConnectionCheck {
     return settings.usesUnsupportedTransport()
         || settings.addresses().stream()
             .anyMatch(
-                each -> settings.isTls() ? acceptsConnections(each) : answersPing(each, patience));
+                each ->
+                    (settings.isTls() || settings.isHttp())
+                        ? acceptsConnections(each)
+                        : answersPing(each, patience));
   }
 
   private boolean acceptsConnections(URI address) {
     try (Socket socket = new Socket()) {
       socket.connect(
-          new InetSocketAddress(address.getHost(), port(address)), (int) probeTimeout().toMillis());
+          new InetSocketAddress(address.getHost(), ServiceUrl.port(address)),
+          (int) probeTimeout().toMillis());
       return true;
     } catch (IOException e) {
       return false;
@@ -119,15 +121,11 @@ public final class ConnectionCheck {
       }
       // If there is only one address, the caller adds it to the message of the exception.
       boolean onlyOne = settings.addresses().size() == 1;
-      refusals.add((onlyOne ? "" : each.getHost() + ":" + port(each) + ": ") + refusal);
+      refusals.add((onlyOne ? "" : each.getHost() + ":" + ServiceUrl.port(each) + ": ") + refusal);
     }
     var unused =
         opening.completeExceptionally(
             new BrokerException(Kind.INVALID, String.join("; ", refusals), null));
-  }
-
-  private int port(URI address) {
-    return address.getPort() >= 0 ? address.getPort() : settings.isTls() ? TLS_PORT : PLAIN_PORT;
   }
 
   /** Returns the time that is enough for a broker that is not slow. */
@@ -137,8 +135,8 @@ public final class ConnectionCheck {
   }
 
   private @Nullable String plainProblem(URI address) {
-    return TlsProbe.usesTls(address.getHost(), port(address), probeTimeout())
-        ? "this port uses TLS, use pulsar+ssl://"
+    return TlsProbe.usesTls(address.getHost(), ServiceUrl.port(address), probeTimeout())
+        ? "this port uses TLS, use " + (settings.isHttp() ? "https://" : "pulsar+ssl://")
         : null;
   }
 
@@ -159,7 +157,7 @@ public final class ConnectionCheck {
         TlsProbe.findFailure(
             context.getSocketFactory(),
             address.getHost(),
-            port(address),
+            ServiceUrl.port(address),
             settings.verifiesHostNames(),
             probeTimeout());
     return refusal == null && isStillOpening(opening) && answersPing(address, probeTimeout())
@@ -183,7 +181,7 @@ public final class ConnectionCheck {
   private boolean answersPing(URI address, Duration patience) {
     int millis = (int) Math.max(1, probeTimeout().toMillis());
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(address.getHost(), port(address)), millis);
+      socket.connect(new InetSocketAddress(address.getHost(), ServiceUrl.port(address)), millis);
       socket.setSoTimeout((int) Math.max(1, patience.toMillis()));
       socket.getOutputStream().write(PING);
       return Arrays.equals(socket.getInputStream().readNBytes(PONG.length), PONG);

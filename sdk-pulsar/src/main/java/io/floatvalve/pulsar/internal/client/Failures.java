@@ -6,12 +6,17 @@ import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import org.apache.pulsar.client.api.PulsarClientException;
 import org.jspecify.annotations.Nullable;
 
 /** Classifies the exceptions of Pulsar's client. */
 public final class Failures {
   private static final int MAX_LENGTH = 500;
+
+  /** For the statuses 401 and 403 of a lookup over HTTP, Pulsar's client has only a text. */
+  private static final Pattern HTTP_REFUSAL =
+      Pattern.compile("HTTP get request failed.{0,40}(?i:unauthorized|forbidden|authenticat)");
 
   /** The reasons why a message could not be sent. */
   public enum SendFailure {
@@ -93,7 +98,8 @@ public final class Failures {
     if (cause instanceof PulsarClientException.AuthenticationException
         || cause instanceof PulsarClientException.AuthorizationException
         || cause instanceof PulsarClientException.UnsupportedAuthenticationException
-        || cause instanceof PulsarClientException.GettingAuthenticationDataException) {
+        || cause instanceof PulsarClientException.GettingAuthenticationDataException
+        || HTTP_REFUSAL.matcher(String.valueOf(cause.getMessage())).find()) {
       return Kind.REFUSED;
     }
     if (cause instanceof PulsarClientException.IncompatibleSchemaException

@@ -3,19 +3,23 @@ package io.floatvalve.pulsar.internal.client;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.StringJoiner;
 
 /** Reads service URLs. No exception contains the URL, because a secret can be anywhere in it. */
 final class ServiceUrl {
-  static final String TLS = "pulsar+ssl://";
+  private static final Map<String, Integer> DEFAULT_PORTS =
+      Map.of("pulsar://", 6650, "pulsar+ssl://", 6651, "http://", 80, "https://", 443);
 
   private ServiceUrl() {}
 
   /** Returns the form {@code scheme://host:port,host:port} that Pulsar's client needs. */
   static String normalize(String serviceUrl) {
     String scheme = schemeOf(serviceUrl.strip());
-    if (!scheme.equals("pulsar://") && !scheme.equals(TLS)) {
-      throw new IllegalArgumentException("serviceUrl must begin with pulsar:// or pulsar+ssl://");
+    if (!DEFAULT_PORTS.containsKey(scheme)) {
+      throw new IllegalArgumentException(
+          "serviceUrl must begin with pulsar://, pulsar+ssl://, http:// or https://");
     }
     if (serviceUrl.contains("@")) {
       throw new IllegalArgumentException(
@@ -32,7 +36,13 @@ final class ServiceUrl {
     return url.toString();
   }
 
-  private static String schemeOf(String address) {
+  static int port(URI address) {
+    return address.getPort() >= 0
+        ? address.getPort()
+        : Objects.requireNonNull(DEFAULT_PORTS.get(address.getScheme() + "://"));
+  }
+
+  static String schemeOf(String address) {
     int end = address.indexOf("://");
     return end < 0 ? "" : address.substring(0, end + 3).toLowerCase(Locale.ROOT);
   }

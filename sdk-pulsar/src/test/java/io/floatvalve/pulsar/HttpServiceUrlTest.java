@@ -1,0 +1,45 @@
+package io.floatvalve.pulsar;
+
+import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Readings.findings;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.floatvalve.Delivery;
+import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarNode;
+import java.time.Duration;
+import org.apache.pulsar.client.api.Schema;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** With such an address, Pulsar's client looks up topics and schemas at the broker's web port. */
+@NeedsPulsar
+@Timeout(120)
+final class HttpServiceUrlTest {
+  @Test
+  void message_isPublishedRetriedAndDeadLettered(PulsarNode node) throws Exception {
+    String topic = topic("http");
+    node.rest().createPartitionedTopic(topic, 2);
+    try (PulsarMessaging messaging = BrokerFixture.builder(node.adminUrl()).build()) {
+      var consumer =
+          messaging
+              .consumer(topic, Schema.STRING)
+              .subscription("s")
+              .deadLetter(topic + "-dead")
+              .pull();
+      messaging.publisher(topic, Schema.STRING).open().publish("order");
+      requireNonNull(consumer.poll(TIMEOUT)).retryAfter(Duration.ofMillis(10));
+
+      Delivery<String> second = requireNonNull(consumer.poll(TIMEOUT));
+
+      assertThat(second.value()).isEqualTo("order");
+      second.deadLetter("bad");
+      await().atMost(TIMEOUT).until(() -> BrokerFixture.backlog(node, topic + "-dead") == 1);
+      assertThat(findings(messaging))
+          .doesNotContain("not-connected", "restricted", "retries-in-process");
+    }
+  }
+}
