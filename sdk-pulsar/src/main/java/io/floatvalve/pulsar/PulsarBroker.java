@@ -190,11 +190,7 @@ final class PulsarBroker implements Broker {
             Producer<byte[]> producer = connectionCheck.await(opening, wait);
             settings.producerOpened();
             return new TopicProducer(
-                producer,
-                configured,
-                () -> client.getPartitionsForTopic(topic, false),
-                listener,
-                scheduler);
+                producer, configured, () -> lookUp(client, topic, false), listener, scheduler);
           } catch (ExecutionException | TimeoutException | InterruptedException e) {
             // Closes the producer if Pulsar's client opens it later.
             var unused = opening.thenCompose(Producer::closeAsync);
@@ -219,9 +215,7 @@ final class PulsarBroker implements Broker {
           PulsarClient client = client(Purpose.CONSUME);
           Subscription.Lookup lookup =
               (topic, create) ->
-                  declarations
-                      .repeat(topic)
-                      .thenCompose(nothing -> client.getPartitionsForTopic(topic, create));
+                  declarations.repeat(topic).thenCompose(nothing -> lookUp(client, topic, create));
           Subscription subscription =
               new Subscription(client, lookup, scheduler, request, settings, resizable);
           SubscriptionConsumer consumer =
@@ -229,7 +223,11 @@ final class PulsarBroker implements Broker {
                   subscription,
                   listener,
                   scheduler,
-                  new CopySender(client(Purpose.COPY), subscription, request.timeout()),
+                  new CopySender(
+                      client(Purpose.COPY),
+                      this.settings.tokenSupplier(),
+                      subscription,
+                      request.timeout()),
                   new ExpiryPolicies(admin, subscription));
           try {
             AnswerWait wait = answerWait(client, subscription.topics().get(0), request.timeout());
@@ -243,6 +241,11 @@ final class PulsarBroker implements Broker {
             throw e;
           }
         });
+  }
+
+  private CompletableFuture<List<String>> lookUp(
+      PulsarClient client, String topic, boolean create) {
+    return settings.tokenSupplier().explain(client.getPartitionsForTopic(topic, create));
   }
 
   private static AnswerWait answerWait(PulsarClient client, String topic, Duration timeout) {
@@ -323,10 +326,11 @@ final class PulsarBroker implements Broker {
       unreachable = false;
       return result;
     } catch (Exception e) {
-      BrokerException failure =
-          Failures.toBrokerException("Cannot " + what + " (" + describe() + "): ", timeout, e);
+      String prefix = "Cannot " + what + " (" + describe() + "): ";
+      BrokerException failure = Failures.toBrokerException(prefix, timeout, e);
       unreachable = failure.kind() == Kind.UNREACHABLE;
-      throw failure;
+      BrokerException noToken = unreachable ? settings.tokenSupplier().checkAgain() : null;
+      throw noToken == null ? failure : Failures.toBrokerException(prefix, timeout, noToken);
     }
   }
 

@@ -16,8 +16,13 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
+import org.apache.pulsar.client.api.Authentication;
+import org.apache.pulsar.client.api.AuthenticationFactory;
+import org.apache.pulsar.client.api.PulsarClientException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What {@code explain()} says if the admin API refuses, redirects or has a private certificate. */
 @NeedsPulsar(ownProcess = true)
@@ -59,6 +64,32 @@ final class AdminAccessTest {
 
       awaitText(messaging, READ);
       assertThat(messaging.explain()).doesNotContain("status 401");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void tokenOfAPlugin_isSent(boolean byClassName, PulsarNode node) throws Exception {
+    Authentication plugin = AuthenticationFactory.token("s3cret");
+    try (AdminServer admin = AdminServer.start()) {
+      admin.answer(200, STATISTICS);
+      PulsarMessaging.Builder builder =
+          BrokerFixture.builder(node.serviceUrl())
+              .adminUrl(admin.url())
+              .client(
+                  client -> {
+                    try {
+                      var unused =
+                          byClassName
+                              ? client.authentication(plugin.getClass().getName(), "token:s3cret")
+                              : client.authentication(plugin);
+                    } catch (PulsarClientException e) {
+                      throw new IllegalStateException(e);
+                    }
+                  });
+
+      assertExplains(builder, READ);
+      assertThat(admin.authorizations()).containsOnly("Bearer s3cret");
     }
   }
 

@@ -1,17 +1,19 @@
 package io.floatvalve.pulsar.internal.client;
 
 import io.floatvalve.internal.spi.BrokerException;
-import io.floatvalve.internal.spi.BrokerException.Kind;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pulsar.client.api.Authentication;
+import org.apache.pulsar.client.api.AuthenticationDataProvider;
 import org.apache.pulsar.client.api.AuthenticationFactory;
 import org.apache.pulsar.client.api.ClientBuilder;
 import org.apache.pulsar.client.api.PulsarClient;
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The address of the broker, and the application's settings for Pulsar's client. Immutable. */
+/** The address of the broker, and the application's settings for Pulsar's client. Thread-safe. */
 public final class ClientSettings {
   /*
    * After a failed request, Pulsar's client tries again, and reports the reason only after the
@@ -43,6 +45,9 @@ public final class ClientSettings {
   private final @Nullable Supplier<String> token;
   private final NativeSettings<ClientBuilder> custom;
   private final NativeSettings.Values values;
+  private final TokenSupplier tokenSupplier;
+  // Only a client starts a plugin, and the application's function may create one for each client.
+  private volatile @Nullable Authentication startedPlugin;
 
   /**
    * Creates the settings. Checks the address, and calls {@code settings} once to find errors early.
@@ -55,6 +60,7 @@ public final class ClientSettings {
       String serviceUrl, @Nullable Supplier<String> token, Consumer<ClientBuilder> settings) {
     this.serviceUrl = ServiceUrl.normalize(serviceUrl);
     this.token = token;
+    this.tokenSupplier = new TokenSupplier(token);
     this.custom = new NativeSettings<>(ClientBuilder.class, RESERVED, settings);
     this.values = custom.applyTo(PulsarClient.builder());
     if (isTls() && !verifiesHostNames()) {
@@ -80,10 +86,12 @@ public final class ClientSettings {
             .ioThreads(1)
             .enableTlsHostnameVerification(true)
             .allowTlsInsecureConnection(false);
-    var unused = custom.applyTo(b, this::setToken);
+    NativeSettings.Values applied = custom.applyTo(b, this::setToken);
     enableStatistics(b);
     try {
-      return b.memoryLimit(0, SizeUnit.BYTES).build();
+      PulsarClient client = b.memoryLimit(0, SizeUnit.BYTES).build();
+      startedPlugin = applied.find("authentication") instanceof Authentication set ? set : null;
+      return client;
     } catch (IllegalStateException e) {
       // `build` fails, for example, if the process has no free file descriptors. A later attempt
       // can succeed.
@@ -93,7 +101,7 @@ public final class ClientSettings {
 
   private void setToken(ClientBuilder b) {
     if (token != null) {
-      b.authentication(AuthenticationFactory.token(token));
+      b.authentication(AuthenticationFactory.token(tokenSupplier::get));
     }
   }
 
@@ -173,7 +181,28 @@ public final class ClientSettings {
 
   /** Returns the {@code Authorization} header for the admin API, or an empty text. */
   public String authorization() {
-    return token == null ? "" : "Bearer " + token.get();
+    Authentication plugin = startedPlugin;
+    String header = plugin == null ? "" : authorizationOf(plugin);
+    return token == null || !header.isEmpty() ? header : "Bearer " + token.get();
+  }
+
+  private String authorizationOf(Authentication plugin) {
+    try {
+      AuthenticationDataProvider data = plugin.getAuthData(addresses().get(0).getHost());
+      Set<Map.Entry<String, String>> headers = data.hasDataForHttp() ? data.getHttpHeaders() : null;
+      return Stream.ofNullable(headers)
+          .flatMap(Set::stream)
+          .filter(each -> each.getKey().equalsIgnoreCase("Authorization"))
+          .map(Map.Entry::getValue)
+          .findFirst()
+          .orElse("");
+    } catch (Exception e) {
+      throw new IllegalStateException("the authentication plugin failed", e);
+    }
+  }
+
+  public TokenSupplier tokenSupplier() {
+    return tokenSupplier;
   }
 
   private @Nullable Path path(String setting) {
@@ -196,18 +225,9 @@ public final class ClientSettings {
    * @throws BrokerException with the reason, if the supplier fails or returns no token
    */
   void checkToken() {
-    if (token == null || values.has("authentication")) {
-      return;
-    }
-    String returned;
-    try {
-      returned = token.get();
-    } catch (RuntimeException e) {
-      throw new BrokerException(
-          Kind.REFUSED, "the token supplier failed: " + Failures.describe(e), e);
-    }
-    if (returned == null || returned.isBlank()) {
-      throw new BrokerException(Kind.REFUSED, "the token supplier returned no token", null);
+    BrokerException failure = values.has("authentication") ? null : tokenSupplier.check();
+    if (failure != null) {
+      throw failure;
     }
   }
 

@@ -110,6 +110,8 @@ public final class NativeSettings<B> {
       }
       if (name.equals("loadConf") && arguments != null && arguments[0] instanceof Map<?, ?> map) {
         load(method, map);
+      } else if (name.equals("authentication") && arguments != null && arguments.length == 2) {
+        setPlugin(String.valueOf(arguments[0]), arguments[1]);
       } else if (!isReserved(name)) {
         set(method, arguments);
       }
@@ -152,13 +154,19 @@ public final class NativeSettings<B> {
         return;
       }
       String text = Objects.toString(map.get("authParams"), "");
+      Object entries = map.get("authParamMap");
+      setPlugin(plugin, text.isBlank() && entries instanceof Map<?, ?> ? entries : text);
+    }
+
+    /** Creates the plugin here, because the builder would not show it. */
+    private void setPlugin(String plugin, @Nullable Object textOrMap) throws Throwable {
       Authentication authentication;
-      if (text.isBlank() && map.get("authParamMap") instanceof Map<?, ?> given) {
+      if (textOrMap instanceof Map<?, ?> given) {
         Map<String, String> parameters = new HashMap<>();
         given.forEach((key, value) -> parameters.put(String.valueOf(key), String.valueOf(value)));
         authentication = AuthenticationFactory.create(plugin, parameters);
       } else {
-        authentication = AuthenticationFactory.create(plugin, text);
+        authentication = AuthenticationFactory.create(plugin, Objects.toString(textOrMap, ""));
       }
       set(setter("authentication", authentication), new Object[] {authentication});
     }

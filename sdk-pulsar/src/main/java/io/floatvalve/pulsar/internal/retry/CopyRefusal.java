@@ -40,6 +40,7 @@ public final class CopyRefusal extends Exception {
     }
     return switch (Failures.openFailureKind(cause)) {
       case NOT_FOUND -> "Create the topic and its subscription";
+      case REFUSED -> "Correct the credentials";
       case CONFLICT -> "Let the topic accept another producer";
       default -> null;
     };

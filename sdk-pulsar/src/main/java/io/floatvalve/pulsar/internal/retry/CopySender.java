@@ -3,6 +3,7 @@ package io.floatvalve.pulsar.internal.retry;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
 import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.client.TokenSupplier;
 import io.floatvalve.pulsar.internal.message.CopyProperties;
 import io.floatvalve.pulsar.internal.message.EncodedSchema;
 import io.floatvalve.pulsar.internal.message.NativeFields;
@@ -60,6 +61,7 @@ public final class CopySender {
   static final Duration MAX_EARLY_DELIVERY = Duration.ofSeconds(1);
 
   private final PulsarClient client;
+  private final TokenSupplier token;
   private final Duration timeout;
   private final Map<Target, CompletableFuture<Producer<byte[]>>> producers =
       new ConcurrentHashMap<>();
@@ -82,7 +84,9 @@ public final class CopySender {
    *     delay them
    * @param timeout the time in which the broker must confirm a copy
    */
-  public CopySender(PulsarClient client, Subscription subscription, Duration timeout) {
+  public CopySender(
+      PulsarClient client, TokenSupplier token, Subscription subscription, Duration timeout) {
+    this.token = token;
     this.client = client;
     this.timeout = timeout;
     this.subscription = subscription;
@@ -95,7 +99,7 @@ public final class CopySender {
    * Without a subscription, the broker would delete the dead letters.
    */
   CompletableFuture<Void> keepDeadLetterSubscription() {
-    return deadLetterSubscription.createIfMissing();
+    return token.explain(deadLetterSubscription.createIfMissing());
   }
 
   String topicOf(ReceivedMessage original, ReceiveLink.CopyDetails copy) {
@@ -257,7 +261,7 @@ public final class CopySender {
       b.cryptoKeyReader(reader);
       target.keys().forEach(b::addEncryptionKey);
     }
-    return b.createAsync();
+    return token.explain(b.createAsync());
   }
 
   /** Returns the builder of a producer for copies of messages that have this schema, or none. */
