@@ -353,7 +353,7 @@ final class PulsarBroker implements Broker {
     throwIfClosed();
     PulsarClient known = clients.get(purpose);
     if (known == null) {
-      known = settings.newClient();
+      known = settings.newClient(purpose == Purpose.CONSUME);
       clients.put(purpose, known);
     }
     return known;

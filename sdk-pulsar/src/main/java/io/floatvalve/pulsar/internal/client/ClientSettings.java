@@ -74,8 +74,10 @@ public final class ClientSettings {
   /**
    * Creates a Pulsar client. It has no memory limit, because publishers and consumers have limits
    * of their own.
+   *
+   * @param statistics whether its consumers count the messages that they could not read
    */
-  public PulsarClient newClient() throws PulsarClientException {
+  public PulsarClient newClient(boolean statistics) throws PulsarClientException {
     ClientBuilder b =
         PulsarClient.builder()
             .serviceUrl(serviceUrl)
@@ -87,7 +89,7 @@ public final class ClientSettings {
             .enableTlsHostnameVerification(true)
             .allowTlsInsecureConnection(false);
     NativeSettings.Values applied = custom.applyTo(b, this::setToken);
-    enableStatistics(b);
+    setStatistics(b, statistics);
     try {
       PulsarClient client = b.memoryLimit(0, SizeUnit.BYTES).build();
       startedPlugin = applied.find("authentication") instanceof Authentication set ? set : null;
@@ -105,13 +107,10 @@ public final class ClientSettings {
     }
   }
 
-  /**
-   * Enables the statistics of Pulsar's client, because only they contain the number of messages
-   * that the client could not read.
-   */
+  /** With statistics, Pulsar's client logs all its settings for each new producer and consumer. */
   @SuppressWarnings("deprecation") // there is no replacement
-  private static void enableStatistics(ClientBuilder b) {
-    b.statsInterval(1, TimeUnit.DAYS);
+  private static void setStatistics(ClientBuilder b, boolean enabled) {
+    b.statsInterval(enabled ? 1 : 0, TimeUnit.DAYS);
   }
 
   /** Returns the hosts and ports of the address. They contain no secret. */

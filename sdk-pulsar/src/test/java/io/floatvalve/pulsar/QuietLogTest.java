@@ -1,0 +1,64 @@
+package io.floatvalve.pulsar;
+
+import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.Codec;
+import io.floatvalve.Message;
+import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarNode;
+import io.floatvalve.testkit.SecretSearch;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a healthy service logs, including the lines of Pulsar's client. */
+@NeedsPulsar
+@Tag("slow")
+final class QuietLogTest {
+  /** Longer than the interval in which a consumer renews its topics. */
+  private static final Duration IDLE = Duration.ofSeconds(28);
+
+  @Test
+  void healthyService_isQuiet(PulsarNode node, @TempDir Path folder) throws Exception {
+    String topic = BrokerFixture.topic("quiet");
+
+    String printed = SecretSearch.run(QuietLogTest.class, folder, node.serviceUrl(), topic);
+
+    List<String> lines = printed.lines().filter(line -> line.contains(topic)).toList();
+    assertThat(lines).contains("finished " + topic);
+    assertThat(lines)
+        .filteredOn(line -> line.matches(".* (WARN|ERROR) org\\.apache\\.pulsar.*"))
+        .as("one lookup of the only consumer that creates no retry topic")
+        .singleElement()
+        .asString()
+        .contains(topic + "-ordered-s-RETRY");
+    assertThat(lines)
+        .filteredOn(line -> line.contains(" INFO ") && line.contains(topic + "-dead"))
+        .isNotEmpty()
+        .allSatisfy(line -> assertThat(line).hasSizeLessThan(600));
+  }
+
+  /** Runs in a separate process. The arguments are the broker's address and a topic. */
+  public static void main(String[] arguments) throws Exception {
+    String topic = arguments[1];
+    try (PulsarMessaging messaging = BrokerFixture.builder(arguments[0]).build()) {
+      var idle = BrokerFixture.from(messaging, topic + "-shared").pull();
+      BrokerFixture.from(messaging, topic + "-ordered").ordered().start(delivery -> {});
+      var byKey =
+          BrokerFixture.from(messaging, topic)
+              .orderedBy(Message::key)
+              .deadLetter(topic + "-dead")
+              .pull();
+      messaging.publisher(topic, Codec.text()).open().publish("order");
+      requireNonNull(byKey.poll(TIMEOUT)).deadLetter("bad");
+
+      assertThat(idle.poll(IDLE)).isNull();
+      System.out.println("finished " + topic);
+    }
+  }
+}
