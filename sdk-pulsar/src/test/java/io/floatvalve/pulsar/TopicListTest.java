@@ -20,6 +20,8 @@ import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.apache.pulsar.client.api.MessageId;
+import org.apache.pulsar.client.api.Schema;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -93,6 +95,38 @@ final class TopicListTest {
               .start(delivery -> handled.add(delivery.value() + ":" + delivery.attempt()));
 
       await().atMost(TIMEOUT).untilAsserted(() -> assertThat(handled).containsOnly("0:2"));
+    }
+  }
+
+  @Test
+  void deadLettersOfUnrelatedSchemas_areStored(PulsarNode node) throws Exception {
+    String dead = topic("dead");
+    var plain = BrokerFixture.pulsarClient(node);
+    try (PulsarMessaging messaging = messaging(node);
+        var texts = plain.newProducer(Schema.STRING).topic(orders).create();
+        var numbers = plain.newProducer(Schema.INT32).topic(refunds).create()) {
+      var consumer =
+          messaging
+              .consumer(List.of(orders, refunds), Codec.bytes())
+              .subscription("s")
+              .deadLetter(dead)
+              .pull();
+      texts.send("text");
+      Objects.requireNonNull(consumer.poll(TIMEOUT)).deadLetter("bad");
+      await().atMost(TIMEOUT).until(() -> BrokerFixture.backlog(node, orders) == 0);
+      numbers.send(4711);
+
+      Objects.requireNonNull(consumer.poll(TIMEOUT)).deadLetter("bad");
+
+      await().atMost(TIMEOUT).until(() -> BrokerFixture.backlog(node, refunds) == 0);
+      try (var letters =
+          plain.newReader().topic(dead).startMessageId(MessageId.earliest).create()) {
+        assertThat(letters.readNext().getSchemaVersion()).isNotNull();
+        var second = letters.readNext();
+        assertThat(Schema.INT32.decode(second.getData())).isEqualTo(4711);
+        assertThat(second.getProperty("floatvalve-origin-schema-version"))
+            .isEqualTo("0000000000000000");
+      }
     }
   }
 

@@ -2,6 +2,7 @@ package io.floatvalve.pulsar.internal.message;
 
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -44,6 +45,9 @@ public final class CopyProperties {
    * topic.
    */
   private static final String SUBSCRIPTION = HeaderProperties.PREFIX + "origin-subscription";
+
+  /** A property of a copy without its schema: the version in the original topic, in hexadecimal. */
+  private static final String ORIGIN_SCHEMA = HeaderProperties.PREFIX + "origin-schema-version";
 
   // The properties that Pulsar's client writes for the same purposes.
   private static final String PLAIN_ATTEMPTS = "RECONSUMETIMES";
@@ -90,6 +94,14 @@ public final class CopyProperties {
       properties.put(SUBSCRIPTION, subscription);
     }
     return properties;
+  }
+
+  /** Returns the properties by which a reader finds the schema that a copy does not have. */
+  public static Map<String, String> ofOmittedSchema(Message<byte[]> original) {
+    byte[] version = original.getSchemaVersion();
+    return version == null || version.length == 0
+        ? Map.of()
+        : Map.of(ORIGIN_SCHEMA, HexFormat.of().formatHex(version));
   }
 
   /** Returns the properties with which a dead letter starts again in the retry topic. */

@@ -88,6 +88,12 @@ public final class EncodedSchema implements Schema<byte[]> {
         : from.getSchemaByVersion(version);
   }
 
+  /** Returns whether the consumer of a message has no schema. */
+  public static boolean isReadAsBytes(Message<byte[]> message) {
+    return message.getReaderSchema().orElse(null) instanceof EncodedSchema reader
+        && reader.values == null;
+  }
+
   @Override
   public byte[] encode(byte[] payload) {
     return payload;

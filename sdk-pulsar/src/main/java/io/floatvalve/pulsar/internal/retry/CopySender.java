@@ -37,9 +37,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends copies of failed messages to the retry topic and to the dead-letter topic. Thread-safe.
  *
- * <p>A copy has the schema and the encryption keys of the original, or it is not sent. It is
- * compressed and, if necessary, split into chunks, so that the broker does not refuse it as too
- * large.
+ * <p>A copy has the schema and the encryption keys of the original, or it is not sent. Only a dead
+ * letter of a list of topics can lose its schema. A copy is compressed and, if necessary, split
+ * into chunks, so that the broker does not refuse it as too large.
  */
 public final class CopySender {
   /**
@@ -75,7 +75,11 @@ public final class CopySender {
       List<Byte> schema,
       Set<String> keys,
       boolean maySubscribe,
-      boolean chunks) {}
+      boolean chunks) {
+    Target withoutSchema() {
+      return new Target(topic, source, List.of(), keys, maySubscribe, chunks);
+    }
+  }
 
   /**
    * Creates a sender.
@@ -114,8 +118,33 @@ public final class CopySender {
     CompletableFuture<Boolean> ready =
         copy.deadLetter() ? prepareDeadLetterTopic() : CompletableFuture.completedFuture(true);
     return ready
-        .thenCompose(maySubscribe -> sendWholeOrInChunks(original, copy, maySubscribe))
+        .thenCompose(maySubscribe -> sendWithOrWithoutSchema(original, copy, maySubscribe))
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /**
+   * A topic has one line of schemas, but the dead letters of several topics may have unrelated
+   * ones.
+   */
+  private CompletableFuture<MessageId> sendWithOrWithoutSchema(
+      ReceivedMessage original, ReceiveLink.CopyDetails copy, boolean maySubscribe) {
+    CompletableFuture<MessageId> sent = sendWholeOrInChunks(original, copy, maySubscribe);
+    boolean mayMixSchemas =
+        subscription.topics().size() > 1 && EncodedSchema.isReadAsBytes(original.nativeMessage());
+    if (!copy.deadLetter() || !mayMixSchemas) {
+      return sent;
+    }
+    return sent.exceptionallyCompose(
+        failure -> {
+          if (!(Failures.cause(failure)
+              instanceof PulsarClientException.IncompatibleSchemaException)) {
+            return sent;
+          }
+          Target target =
+              target(topicOf(original, copy), original, maySubscribe, true).withoutSchema();
+          return producer(target, original)
+              .thenCompose(producer -> send(producer, target, original, copy));
+        });
   }
 
   /** Only the producer knows whether a compressed copy exceeds the broker's limit. */
@@ -179,6 +208,9 @@ public final class CopySender {
             .properties(
                 CopyProperties.of(
                     original.nativeMessage(), fromRetryTopic, copy, subscription.name()));
+    if (target.schema().isEmpty()) {
+      message.properties(CopyProperties.ofOmittedSchema(original.nativeMessage()));
+    }
     // The broker delays each chunk by itself. If the delay ends while the chunks are being stored,
     // the last overtakes the first, and the client drops it. So such a retry waits in the consumer.
     if (copy.delay().compareTo(target.chunks() ? timeout : Duration.ZERO) > 0) {
@@ -216,7 +248,7 @@ public final class CopySender {
       return known;
     }
     EncodedSchema.writerOf(original.nativeMessage())
-        .thenCompose(info -> create(target, info))
+        .thenCompose(info -> create(target, target.schema().isEmpty() ? null : info))
         .whenComplete(
             (producer, failure) -> {
               if (failure != null) {
