@@ -20,6 +20,7 @@ import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.Schema;
 import org.junit.jupiter.api.Test;
@@ -95,6 +96,22 @@ final class TopicListTest {
               .start(delivery -> handled.add(delivery.value() + ":" + delivery.attempt()));
 
       await().atMost(TIMEOUT).untilAsserted(() -> assertThat(handled).containsOnly("0:2"));
+    }
+  }
+
+  @Test
+  void delivery_namesItsTopic_atEachAttempt(PulsarNode node) throws Exception {
+    node.rest().createPartitionedTopic(refunds, 2);
+    try (PulsarMessaging messaging = messaging(node)) {
+      var consumer = from(messaging, orders, refunds).pull();
+      BrokerFixture.send(node, refunds, 0, 1);
+      Delivery<String> first = Objects.requireNonNull(consumer.poll(TIMEOUT));
+      first.retryAfter(Duration.ofMillis(10));
+
+      Delivery<String> second = Objects.requireNonNull(consumer.poll(TIMEOUT));
+
+      assertThat(second.unwrap(Message.class).getTopicName()).endsWith("-RETRY");
+      assertThat(List.of(first.source(), second.source())).containsOnly(refunds);
     }
   }
 

@@ -180,6 +180,11 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   }
 
   @Override
+  public String source() {
+    return settler.settings().addresses().get(received.addressIndex()).name();
+  }
+
+  @Override
   public int attempt() {
     return Math.max(0, Math.min(received.attempts(), MAX_ATTEMPTS)) + localAttempts + 1;
   }
