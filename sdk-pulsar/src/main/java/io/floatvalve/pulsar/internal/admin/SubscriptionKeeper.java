@@ -28,6 +28,7 @@ public final class SubscriptionKeeper {
   private final String subscription;
   private boolean running; // guarded by this
   private @Nullable CompletableFuture<Void> next; // guarded by this
+  private volatile int allowedType; // an index of TYPES. Pulsar's client logs each refusal
 
   public SubscriptionKeeper(PulsarClient client, String topic, String subscription) {
     this.client = client;
@@ -57,7 +58,7 @@ public final class SubscriptionKeeper {
 
   @SuppressWarnings("FutureReturnValueIgnored") // `whenComplete` handles all failures
   private void sendRequest(CompletableFuture<Void> result) {
-    create(client, topic, subscription)
+    createWithAllowedType()
         .whenComplete(
             (nothing, failure) -> {
               CompletableFuture<Void> waiting;
@@ -80,16 +81,26 @@ public final class SubscriptionKeeper {
   /** Creates a subscription that begins at the earliest message, unless it exists. */
   public static CompletableFuture<Void> create(
       PulsarClient client, String topic, String subscription) {
-    CompletableFuture<Void> result = create(client, topic, subscription, TYPES.get(0));
-    for (SubscriptionType next : TYPES.subList(1, TYPES.size())) {
+    return new SubscriptionKeeper(client, topic, subscription).createWithAllowedType();
+  }
+
+  private CompletableFuture<Void> createWithAllowedType() {
+    int first = allowedType;
+    CompletableFuture<Void> result = createWithType(first);
+    for (int i = 1; i < TYPES.size(); i++) {
+      int type = (first + i) % TYPES.size();
       result =
           result.exceptionallyCompose(
               failure ->
                   Failures.cause(failure) instanceof PulsarClientException.NotAllowedException
-                      ? create(client, topic, subscription, next)
+                      ? createWithType(type)
                       : CompletableFuture.failedFuture(failure));
     }
     return result;
+  }
+
+  private CompletableFuture<Void> createWithType(int type) {
+    return create(client, topic, subscription, TYPES.get(type)).thenRun(() -> allowedType = type);
   }
 
   private static CompletableFuture<Void> create(
