@@ -227,6 +227,7 @@ class AcknowledgementTest {
               .consumer(queue)
               .concurrency(1)
               .prefetch(1)
+              .declareRetryQueues(false) // the check of their permission closes its connection
               .start(
                   delivery -> {
                     deliveries.incrementAndGet();
