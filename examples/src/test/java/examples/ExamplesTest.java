@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -79,6 +80,20 @@ final class ExamplesTest {
   void waitOutAnOutage_printsTheLimit(RabbitNode node) throws Exception {
     assertThat(run("WaitOutAnOutage", node))
         .containsSubsequence("Service down, limit 1,", "All parcels are shipped");
+  }
+
+  @Test
+  @Tag("slow")
+  @NeedsRabbit
+  void slowInstance_handlesFewerMessagesWithTheDefault(RabbitNode node) throws Exception {
+    List<Integer> handled =
+        Pattern.compile("the slow instance handled (\\d+) of 1000")
+            .matcher(run("SlowInstance", node))
+            .results()
+            .map(match -> Integer.valueOf(match.group(1)))
+            .toList();
+    assertThat(handled).hasSize(2);
+    assertThat(handled.get(0)).isLessThan(handled.get(1) * 3 / 4);
   }
 
   @Test
