@@ -9,7 +9,7 @@ final class Trickle {
   private static final double PERIOD_NANOS = 250_000_000;
 
   private final int minLimit;
-  private int limit = Integer.MAX_VALUE;
+  private int limit;
 
   // Since the last measurement.
   private long arrived;
@@ -17,6 +17,7 @@ final class Trickle {
 
   Trickle(int inHandlers) {
     minLimit = Math.max(MIN_LIMIT, 2 * inHandlers);
+    limit = minLimit; // a quorum queue can lower a prefetch only while it is used up
   }
 
   int limit() {

@@ -149,4 +149,33 @@ final class PrefetchRuleTest {
     rule.tick(now, new Sample(blocked, 0, 0, false, true));
     assertThat(blockAll(12)).isEqualTo(blocked / 4);
   }
+
+  @Test
+  void messagesThatComeOneByOne_needLittle_untilABacklogBegins() {
+    handlers = 4;
+    rule = new PrefetchRule(handlers, 1_000, 32 << 20, 0);
+    publishEvery = 20 * MS;
+    run(5, 20, 1);
+    assertThat(rule.ahead()).isEqualTo(16);
+
+    publishEvery = 0;
+    lastArrival = now;
+    arrivals.clear();
+
+    assertThat(run(2, 1, 20)).isGreaterThan(0.75);
+  }
+
+  @Test
+  void firstSlowCallAfterBeingStuck_decidesTheSpeed() {
+    run(2, 1, 1);
+    for (int i = 0; i < 100; i++) {
+      rule.handled(now, MS, handlers);
+    }
+    rule.tick(now + 300 * MS, new Sample(0, 0, 0, true, false));
+
+    rule.handled(now + 1_000 * MS, 1_000 * MS, handlers);
+    rule.tick(now + 1_050 * MS, new Sample(0, 0, 0, false, false));
+
+    assertThat(rule.ahead()).isEqualTo(handlers / 4);
+  }
 }
