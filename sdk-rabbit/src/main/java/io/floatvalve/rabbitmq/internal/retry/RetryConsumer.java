@@ -148,7 +148,8 @@ final class RetryConsumer implements RetryChannel.Listener {
     boolean full = from > 0 && current.usedPrefetch() >= from;
     int alone = prefetches.next(from, buffer.size(), buffer.bytes());
     boolean fullOfDue = full && alone > from && buffer.hasDue(from / 2, current.now());
-    int to = stopped ? 0 : share.prefetch(alone, from, fullOfDue);
+    // Only a consumer shows that a problem has ended, so even a pause needs one for a moment.
+    int to = stopped ? 0 : problem != null ? alone : share.prefetch(alone, from, fullOfDue);
     if (to > from && from > 0 && !full) {
       return; // the raise waits until the prefetch is used up
     }

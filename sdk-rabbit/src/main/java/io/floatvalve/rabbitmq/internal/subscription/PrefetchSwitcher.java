@@ -162,11 +162,12 @@ final class PrefetchSwitcher {
 
   /** Returns how many more messages the broker can send without receiving an acknowledgement. */
   int unusedPrefetch() {
-    return unused(old) + (old == null || isSideBySide() ? unusedByNewest() : 0);
+    return unused(old) + (old == null || isSideBySide() ? unused(current) : 0);
   }
 
-  int unusedByNewest() {
-    return unused(current);
+  /** Like {@link #unusedPrefetch}, without an old consumer whose end needs requeued messages. */
+  int unusedBeforeRequeue() {
+    return shared ? unusedPrefetch() : unused(current);
   }
 
   private static int unused(@Nullable ChannelConsumer consumer) {

@@ -480,10 +480,16 @@ public final class QueueSubscription
     if (waited.compareTo(consumerTimeout.dividedBy(2)) > 0 && !paused) {
       return true;
     }
+    if (others.exist() != Answer.YES) {
+      return false;
+    }
+    if (paused) {
+      return switcher.hasWithdrawn();
+    }
     // What is requeued before the prefetch has fallen comes back, and would then have to stay.
-    boolean comesBack =
-        paused ? !switcher.hasWithdrawn() : demand.isExcessive(switcher.unusedByNewest(), keep);
-    return others.exist() == Answer.YES && !comesBack;
+    int unused = switcher.cancelOldEarly();
+    acks.runAt(0);
+    return !demand.isExcessive(switcher.unusedBeforeRequeue(), keep);
   }
 
   /** Returns whether messages are requeued only when the channel is closed. */
@@ -556,7 +562,8 @@ public final class QueueSubscription
 
   /**
    * Waits until no message can be on its way from the broker, or until there was no delivery or
-   * acknowledgement for 200 ms.
+   * acknowledgement for 200 ms. Without an order, it does not wait for messages that trickle in,
+   * because other consumers could handle them meanwhile.
    *
    * @return whether the consumer may be cancelled before the channel is closed
    */
@@ -566,10 +573,14 @@ public final class QueueSubscription
         return false;
       }
       closing = true;
+      long receivedBefore = received;
+      long began = System.nanoTime();
       while (!closed && !switcher.isPrefetchExhausted()) {
         long now = System.nanoTime();
+        boolean trickles =
+            now - began > IDLE_NANOS && received - receivedBefore < switcher.unusedPrefetch();
         long nanos = Math.min(deadline - now, lastActivityNanos + IDLE_NANOS - now);
-        if (nanos <= 0) {
+        if (nanos <= 0 || (trickles && canRequeue)) {
           break;
         }
         try {

@@ -1,0 +1,143 @@
+package io.floatvalve.rabbitmq;
+
+import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import io.floatvalve.Delivery;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import io.floatvalve.testkit.Readings;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a consumer keeps and what it leaves to others, as a plain client sees it. */
+@NeedsRabbit
+class RetrySharingTest {
+  private final RabbitNode node = RabbitNode.shared();
+  private final ConsumerFixture fixture = new ConsumerFixture(node);
+  private final RabbitMessaging messaging = fixture.messaging;
+
+  @AfterEach
+  void closeConnections() {
+    fixture.close();
+  }
+
+  private double metric(String name) {
+    return Readings.metric(messaging, "consumer." + name);
+  }
+
+  @Test
+  void urgentRetry_runsBeforeThoseThatWereDueEarlier() throws Exception {
+    String queue = fixture.queue("classic", Map.of("x-max-priority", 9));
+    List<Integer> retried = new CopyOnWriteArrayList<>();
+    MessageConsumer consumer =
+        messaging
+            .consumer(queue)
+            .concurrency(1)
+            .retryDelays(Duration.ofSeconds(5))
+            .start(
+                d -> {
+                  if (d.attempt() == 1) {
+                    d.retry();
+                  } else {
+                    retried.add(ConsumerFixture.number(d));
+                  }
+                });
+    fixture.publish(queue, 1, 31);
+    await().atMost(TIMEOUT).until(() -> metric("retries.waiting") == 30);
+    fixture.publish(queue, new BasicProperties.Builder().priority(9).build(), new byte[] {'0'});
+    await().atMost(TIMEOUT).until(() -> metric("retries.waiting") == 31);
+    consumer.pause(TIMEOUT);
+    await().atMost(TIMEOUT).until(() -> metric("waiting") == 31);
+    assertThat(messaging.explain()).containsPattern("retries +31 in this process");
+
+    consumer.resume();
+
+    await().atMost(TIMEOUT).until(() -> retried.size() == 31);
+    assertThat(retried).isSorted();
+  }
+
+  @Test
+  void retriesBeyondTheMemoryLimit_areSearchedOnce_andDoNotCircle() throws Exception {
+    int size = 30_000;
+    String queue = fixture.queue("classic");
+    AtomicLong sent = new AtomicLong();
+    AtomicInteger failed = new AtomicInteger();
+    try (FaultProxy proxy = FaultProxy.to("127.0.0.1", node.port());
+        RabbitMessaging tapped = ConsumerFixture.through(node, proxy).build()) {
+      proxy.tap((connection, direction, bytes) -> sent.addAndGet(bytes.remaining()));
+      tapped
+          .consumer(queue)
+          .memoryLimit(200L * size)
+          .retryDelays(Duration.ofMinutes(5))
+          .start(
+              d -> {
+                d.retry();
+                failed.incrementAndGet();
+              });
+      for (int i = 0; i < 150; i++) {
+        fixture.publish(queue, null, new byte[size]);
+      }
+      await().atMost(TIMEOUT).until(() -> failed.get() == 150);
+
+      AtomicLong before = new AtomicLong();
+      await()
+          .atMost(TIMEOUT)
+          .pollInterval(Duration.ofSeconds(3))
+          .until(() -> sent.get() - before.getAndSet(sent.get()) < size);
+    }
+    await().atMost(TIMEOUT).until(() -> fixture.ready(queue + ".retry") == 150);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void pausedConsumer_leavesTheQueueToAnother_andReturnsWhenThatEnds(String type) throws Exception {
+    String queue = fixture.queue(type);
+    MessageConsumer paused = messaging.consumer(queue).start(Delivery::ack);
+    MessageConsumer other = messaging.consumer(queue).start(Delivery::ack);
+    awaitConsumers(queue, 2);
+
+    paused.pause(TIMEOUT);
+    awaitConsumers(queue, 1);
+    other.close();
+    fixture.publish(queue, 0, 1);
+
+    await().atMost(TIMEOUT).until(() -> metric("waiting") == 1);
+    awaitConsumers(queue, 1);
+  }
+
+  private void awaitConsumers(String queue, int count) {
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () ->
+                fixture.consumers(queue) == count && fixture.consumers(queue + ".retry") == count);
+  }
+
+  @Test
+  void pausedConsumer_staysWithAQueueThatItsEndWouldDelete() throws Exception {
+    String queue = ConsumerFixture.newName("auto-delete");
+    fixture.broker.withChannel(channel -> channel.queueDeclare(queue, true, false, true, null));
+    MessageConsumer paused = messaging.consumer(queue).start(Delivery::ack);
+    MessageConsumer other = messaging.consumer(queue).start(Delivery::ack);
+    await().atMost(TIMEOUT).until(() -> fixture.consumers(queue) == 2);
+
+    paused.pause(TIMEOUT);
+
+    await().during(Duration.ofSeconds(2)).until(() -> fixture.consumers(queue) == 2);
+    other.close();
+    assertThat(fixture.consumers(queue)).isOne();
+  }
+}
