@@ -52,6 +52,7 @@ final class PrefetchIncidentsTest {
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       MessageConsumer consumer =
           from(messaging, topic)
+              .ordered()
               .concurrency(1)
               .prefetch(101)
               .start(delivery -> handled.add(numberOf(delivery)));
@@ -76,6 +77,7 @@ final class PrefetchIncidentsTest {
         PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
       MessageConsumer consumer =
           from(messaging, topic)
+              .ordered()
               .concurrency(1)
               .prefetch(11)
               .start(delivery -> handled.add(numberOf(delivery)));

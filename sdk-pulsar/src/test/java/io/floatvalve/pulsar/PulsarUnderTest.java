@@ -122,6 +122,11 @@ final class PulsarUnderTest implements BrokerUnderTest {
   }
 
   @Override
+  public boolean countsConsumers() {
+    return false;
+  }
+
+  @Override
   public boolean refillsAtHalf() {
     return true;
   }

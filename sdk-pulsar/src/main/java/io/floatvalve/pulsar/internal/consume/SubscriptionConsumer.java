@@ -79,6 +79,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
   private final Object polling = new Object();
   private final Deque<ReceivedMessage> buffer = new ArrayDeque<>(); // guarded by polling
   private final ConsumerRenewal renewal = new ConsumerRenewal(); // guarded by polling
+  private final ReturnedEntries returned = new ReturnedEntries(); // guarded by polling
   private int nextPartition; // guarded by polling
   private boolean paused; // guarded by polling
   private long pausedNanos; // guarded by polling
@@ -448,6 +449,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
       arriving.forEach(message -> addToBuffer(partition, message));
       arriving.clear();
       requeued += redelivery.size();
+      redelivery.forEach(returned::add);
       partition.redeliver(redelivery);
     }
     return requeued;
@@ -466,7 +468,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
    * only a consumer that closes returns a message again.
    */
   private boolean wasReturnedBefore(Message<byte[]> message) {
-    return !stopped && message.getRedeliveryCount() > 0;
+    return !stopped && (message.getRedeliveryCount() > 0 || returned.contains(message));
   }
 
   /** Caller must hold the lock of `polling`. */
@@ -540,7 +542,9 @@ public final class SubscriptionConsumer implements ReceiveLink {
     stopped = true;
     partitions.stop();
     long deadline = System.nanoTime() + timeout.toNanos();
-    long[] seen = {observe().received(), System.nanoTime()};
+    long began = System.nanoTime();
+    long receivedBefore = observe().received();
+    long[] seen = {receivedBefore, began};
     await(
         deadline,
         () -> {
@@ -549,7 +553,10 @@ public final class SubscriptionConsumer implements ReceiveLink {
             seen[0] = now.received();
             seen[1] = System.nanoTime();
           }
-          return now.unusedPrefetch() <= 0 || System.nanoTime() - seen[1] >= NO_ARRIVAL_NANOS;
+          // Messages that trickle in would wait here, although other consumers are free.
+          boolean trickles = now.received() - receivedBefore < now.unusedPrefetch();
+          return now.unusedPrefetch() <= 0
+              || System.nanoTime() - (trickles ? began : seen[1]) >= NO_ARRIVAL_NANOS;
         });
   }
 

@@ -83,6 +83,14 @@ public interface BrokerUnderTest extends AutoCloseable {
     return false;
   }
 
+  /**
+   * Returns whether a consumer can learn that it is the only one. It then keeps messages in a
+   * pause.
+   */
+  default boolean countsConsumers() {
+    return true;
+  }
+
   /** Kills the broker, and waits until it has ended. */
   void kill();
 

@@ -1,12 +1,16 @@
 package io.floatvalve.testkit.contract;
 
 import static io.floatvalve.testkit.contract.Waits.LIMIT;
+import static io.floatvalve.testkit.contract.Waits.inBackground;
+import static io.floatvalve.testkit.contract.Waits.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.Publisher;
 import java.time.Duration;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,6 +123,28 @@ interface FleetContract {
     assertThat(slowCalls).hasValueLessThan(80);
     assertThat(handlers.started() + slowCalls.get()).isEqualTo(300);
     fixture.closeAndAssertAllAcknowledged(busy, other);
+  }
+
+  @Test
+  default void closingConsumer_doesNotCollectMessagesThatTrickleIn(Fixture fixture)
+      throws Exception {
+    MessageConsumer consumer = consumer(fixture, "closing").prefetch(1_000).start(delivery -> {});
+    int published = 0;
+    try (Publisher<byte[]> publisher = fixture.broker.publisher(fixture.destination)) {
+      Future<Boolean> closing =
+          inBackground(
+              () -> {
+                fixture.waitUntil(() -> fixture.consumerMetrics().acknowledged() >= 10);
+                consumer.close();
+                return true;
+              });
+      for (; !closing.isDone(); Thread.sleep(20)) {
+        publisher.publish(TestMessages.message("m", published++));
+      }
+      outcome(closing);
+    }
+
+    assertThat(published).isLessThan(300);
   }
 
   @Test

@@ -25,7 +25,8 @@ interface PauseContract {
     assertThat(consumer.pause(LIMIT)).isTrue();
     fixture.publish("m", 500);
 
-    fixture.waitUntil(() -> fixture.consumerMetrics().waiting() > 0);
+    fixture.waitUntil(
+        () -> (fixture.consumerMetrics().waiting() > 0) == fixture.broker.countsConsumers());
 
     ConsumerMetrics paused = fixture.consumerMetrics();
     assertThat(paused.waiting()).isLessThanOrEqualTo(36);
