@@ -132,10 +132,17 @@ final class PulsarEpisode {
             "no end, with a backlog in %s: %s"
                 .formatted(
                     namespace.topicsWithBacklog(),
-                    instances.stream().map(each -> each.messaging.health()).toList()));
+                    instances.stream().map(each -> each.messaging.explain()).toList()));
       }
-      return tap.frames();
+      // The frame does not name its consumer, so it counts only if the instance has closed all.
+      return tap.frames().stream()
+          .filter(frame -> !PulsarStored.closesAConsumer(frame) || !sender(frame).isRunning())
+          .toList();
     }
+  }
+
+  private PulsarConsumers sender(PulsarFrame frame) {
+    return instances.get(Fleet.instanceOf(frame.seen().connection()));
   }
 
   /** If it may return messages, the others must not have to wait for a paused instance. */

@@ -16,7 +16,7 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
   /** What Floatvalve has last done with a stored message. */
   enum Fate {
     NOT_DELIVERED,
-    /** It was delivered before a restart or a lost connection. */
+    /** It was delivered before a restart, the end of its instance or a lost connection. */
     INTERRUPTED,
     RETURNED,
     HELD,
@@ -55,6 +55,8 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
         holder = instance;
       } else if (fromHolder && isReturnedBy(frame, consumer)) {
         fate = Fate.RETURNED;
+      } else if (fromHolder && closesAConsumer(frame)) {
+        fate = Fate.INTERRUPTED;
       } else if (fromHolder
           && frame instanceof PulsarFrame.Subscribe again
           && again.topic().equals(topic)) {
@@ -62,6 +64,10 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
       }
     }
     return fate;
+  }
+
+  static boolean closesAConsumer(PulsarFrame frame) {
+    return frame instanceof PulsarFrame.Other other && other.name().equals("CLOSE_CONSUMER");
   }
 
   private boolean isReturnedBy(PulsarFrame frame, long consumer) {
