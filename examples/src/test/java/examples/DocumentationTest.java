@@ -54,6 +54,7 @@ class DocumentationTest {
   /** Declares the names that the code of the pages uses, but does not declare. */
   private static final String DECLARATIONS =
       """
+      import com.rabbitmq.client.impl.OAuth2ClientCredentialsGrantCredentialsProvider.*;
       import io.floatvalve.*;
       import io.floatvalve.jackson.JsonCodec;
       import io.floatvalve.micrometer.FloatvalveMetrics;
@@ -90,6 +91,7 @@ class DocumentationTest {
         }
 
         Logger log;
+        String secret;
         MeterRegistry registry;
         OpenTelemetry openTelemetry;
         Messaging messaging;
