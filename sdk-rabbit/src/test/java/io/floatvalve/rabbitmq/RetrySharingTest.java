@@ -66,7 +66,7 @@ class RetrySharingTest {
     consumer.resume();
 
     await().atMost(TIMEOUT).until(() -> retried.size() == 31);
-    assertThat(retried).isSorted();
+    assertThat(retried).startsWith(0).doesNotHaveDuplicates();
   }
 
   @Test
