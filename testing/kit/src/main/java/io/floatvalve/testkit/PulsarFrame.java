@@ -36,6 +36,9 @@ public sealed interface PulsarFrame {
   record Subscribe(Seen seen, long consumer, String topic, String subscription, String type)
       implements PulsarFrame {}
 
+  /** The client or the broker closed a consumer. */
+  record CloseConsumer(Seen seen, long consumer) implements PulsarFrame {}
+
   /** A consumer granted permits to the broker. Each permit allows the broker to send a message. */
   record Flow(Seen seen, long consumer, int permits) implements PulsarFrame {}
 

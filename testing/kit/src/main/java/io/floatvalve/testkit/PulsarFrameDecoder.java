@@ -88,6 +88,8 @@ final class PulsarFrameDecoder {
       case FLOW ->
           new PulsarFrame.Flow(
               seen, command.getFlow().getConsumerId(), command.getFlow().getMessagePermits());
+      case CLOSE_CONSUMER ->
+          new PulsarFrame.CloseConsumer(seen, command.getCloseConsumer().getConsumerId());
       case MESSAGE -> message(command.getMessage(), frame, seen);
       case ACK -> ack(command.getAck(), seen);
       case REDELIVER_UNACKNOWLEDGED_MESSAGES ->

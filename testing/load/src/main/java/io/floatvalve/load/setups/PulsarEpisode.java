@@ -134,15 +134,8 @@ final class PulsarEpisode {
                     namespace.topicsWithBacklog(),
                     instances.stream().map(each -> each.messaging.explain()).toList()));
       }
-      // The frame does not name its consumer, so it counts only if the instance has closed all.
-      return tap.frames().stream()
-          .filter(frame -> !PulsarStored.closesAConsumer(frame) || !sender(frame).isRunning())
-          .toList();
+      return tap.frames();
     }
-  }
-
-  private PulsarConsumers sender(PulsarFrame frame) {
-    return instances.get(Fleet.instanceOf(frame.seen().connection()));
   }
 
   /** If it may return messages, the others must not have to wait for a paused instance. */

@@ -1,8 +1,11 @@
 package io.floatvalve.load.setups;
 
+import io.floatvalve.testkit.FaultProxy.Direction;
 import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarFrame.Entry;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.MessageIdAdv;
 
@@ -19,9 +22,13 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
     /** It was delivered before a restart, the end of its instance or a lost connection. */
     INTERRUPTED,
     RETURNED,
+    /** It was on its way when its consumer closed. */
+    SENT_TO_A_CLOSED_CONSUMER,
     HELD,
     ACKNOWLEDGED
   }
+
+  private record ConsumerId(int connection, long id) {}
 
   static PulsarStored of(String topic, Message<?> message) {
     MessageIdAdv id = (MessageIdAdv) message.getMessageId();
@@ -42,32 +49,31 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
   /** Follows the message through the network traffic of Floatvalve. */
   Fate fateIn(List<PulsarFrame> frames) {
     Fate fate = Fate.NOT_DELIVERED;
-    long consumer = -1;
+    ConsumerId consumer = new ConsumerId(-1, -1);
     int holder = -1;
+    Set<ConsumerId> closed = new HashSet<>();
     for (PulsarFrame frame : frames) {
-      int instance = Fleet.instanceOf(frame.seen().connection());
-      boolean fromHolder = fate == Fate.HELD && instance == holder;
+      int connection = frame.seen().connection();
+      boolean fromHolder = fate == Fate.HELD && Fleet.instanceOf(connection) == holder;
       if (frame instanceof PulsarFrame.Ack ack && ack.includes(entry, index)) {
         return Fate.ACKNOWLEDGED;
       } else if (frame instanceof PulsarFrame.Message sent && sent.entry().equals(entry)) {
-        fate = Fate.HELD;
-        consumer = sent.consumer();
-        holder = instance;
-      } else if (fromHolder && isReturnedBy(frame, consumer)) {
+        consumer = new ConsumerId(connection, sent.consumer());
+        holder = Fleet.instanceOf(connection);
+        fate = closed.contains(consumer) ? Fate.SENT_TO_A_CLOSED_CONSUMER : Fate.HELD;
+      } else if (fromHolder && isReturnedBy(frame, consumer.id())) {
         fate = Fate.RETURNED;
-      } else if (fromHolder && closesAConsumer(frame)) {
-        fate = Fate.INTERRUPTED;
-      } else if (fromHolder
-          && frame instanceof PulsarFrame.Subscribe again
-          && again.topic().equals(topic)) {
-        fate = Fate.INTERRUPTED;
+      } else if (frame instanceof PulsarFrame.CloseConsumer close
+          && close.seen().direction() == Direction.TO_BROKER) {
+        ConsumerId ended = new ConsumerId(connection, close.consumer());
+        closed.add(ended);
+        fate = fromHolder && ended.equals(consumer) ? Fate.INTERRUPTED : fate;
+      } else if (frame instanceof PulsarFrame.Subscribe again) {
+        closed.remove(new ConsumerId(connection, again.consumer()));
+        fate = fromHolder && again.topic().equals(topic) ? Fate.INTERRUPTED : fate;
       }
     }
     return fate;
-  }
-
-  static boolean closesAConsumer(PulsarFrame frame) {
-    return frame instanceof PulsarFrame.Other other && other.name().equals("CLOSE_CONSUMER");
   }
 
   private boolean isReturnedBy(PulsarFrame frame, long consumer) {
