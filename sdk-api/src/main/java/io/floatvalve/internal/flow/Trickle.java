@@ -8,12 +8,17 @@ final class Trickle {
   private static final int MIN_LIMIT = 16;
   private static final double PERIOD_NANOS = 250_000_000;
 
+  private static final int BURST = 6;
+  private static final int MANY_BURSTS = 3;
+
   private final int minLimit;
   private int limit;
+  private boolean ranEmpty = true;
+  private int bursts; // since the last second without one
 
   // Since the last measurement.
   private long arrived;
-  private int mostWaiting;
+  private boolean hadBurst;
 
   Trickle(int inHandlers) {
     minLimit = Math.max(MIN_LIMIT, 2 * inHandlers);
@@ -24,22 +29,31 @@ final class Trickle {
     return limit;
   }
 
-  /** A burst, or twice the rate for which the limit was chosen, ends the limit at once. */
+  /**
+   * Twice the rate for which the limit was chosen ends it. So do repeated bursts, which show a
+   * distant broker. A single one may only follow a pause of the process.
+   */
   void received(int waiting) {
     arrived++;
-    mostWaiting = Math.max(mostWaiting, waiting);
-    if (waiting >= limit / 2 || arrived / 8 > limit) {
+    if (waiting == 0) {
+      ranEmpty = true;
+    } else if (ranEmpty && waiting >= BURST) {
+      ranEmpty = false;
+      hadBurst = true;
+      bursts = Math.min(MANY_BURSTS, bursts + 1);
+    }
+    if (bursts == MANY_BURSTS || arrived / 8 > limit) {
       limit = Integer.MAX_VALUE;
     }
   }
 
   /** Must be called about once a second, with the time since the last call. */
   void measure(long nanos) {
-    if (arrived > 0) {
-      double needed = Math.max(4.0 * mostWaiting, arrived * PERIOD_NANOS / nanos);
-      limit = (int) Math.max(minLimit, needed);
+    if (arrived > 0 && !hadBurst) {
+      bursts = 0;
+      limit = (int) Math.max(minLimit, arrived * PERIOD_NANOS / nanos);
     }
     arrived = 0;
-    mostWaiting = 0;
+    hadBurst = false;
   }
 }
