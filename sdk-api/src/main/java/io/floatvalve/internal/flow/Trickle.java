@@ -1,13 +1,16 @@
 package io.floatvalve.internal.flow;
 
 /**
- * Limits the prefetch while messages come one by one. More is of no use then, and the broker fills
- * it when the process freezes or is cut off. Not thread-safe.
+ * Limits the prefetch to what arrives in a quarter of a second. More is of no use with a broker
+ * nearby, which fills it when the process freezes or is cut off. Repeated bursts can show a distant
+ * broker, and double the period. A single one may only follow a pause of the process.
+ *
+ * <p>Not thread-safe.
  */
 final class Trickle {
   private static final int MIN_LIMIT = 16;
+  private static final int NO_LIMIT = Integer.MAX_VALUE;
   private static final double PERIOD_NANOS = 250_000_000;
-
   private static final int BURST = 6;
   private static final int MANY_BURSTS = 3;
 
@@ -15,6 +18,7 @@ final class Trickle {
   private int limit;
   private boolean ranEmpty = true;
   private int bursts; // since the last second without one
+  private long arrivedBefore;
 
   // Since the last measurement.
   private long arrived;
@@ -29,10 +33,7 @@ final class Trickle {
     return limit;
   }
 
-  /**
-   * Twice the rate for which the limit was chosen ends it. So do repeated bursts, which show a
-   * distant broker. A single one may only follow a pause of the process.
-   */
+  /** Twice the rate for which the limit was chosen ends it, until the rate stops growing. */
   void received(int waiting) {
     arrived++;
     if (waiting == 0) {
@@ -42,18 +43,24 @@ final class Trickle {
       hadBurst = true;
       bursts = Math.min(MANY_BURSTS, bursts + 1);
     }
-    if (bursts == MANY_BURSTS || arrived / 8 > limit) {
-      limit = Integer.MAX_VALUE;
+    if (arrived * periods() / 8 > limit) {
+      limit = NO_LIMIT;
     }
   }
 
   /** Must be called about once a second, with the time since the last call. */
   void measure(long nanos) {
-    if (arrived > 0 && !hadBurst) {
-      bursts = 0;
-      limit = (int) Math.max(minLimit, arrived * PERIOD_NANOS / nanos);
+    bursts = hadBurst ? bursts : 0;
+    boolean grows = limit == NO_LIMIT && arrived > 2 * arrivedBefore;
+    if (arrived > 0 && !grows) {
+      limit = (int) Math.max(minLimit, arrived * periods() * PERIOD_NANOS / nanos);
     }
+    arrivedBefore = arrived;
     arrived = 0;
     hadBurst = false;
+  }
+
+  private int periods() {
+    return bursts == MANY_BURSTS ? 2 : 1;
   }
 }
