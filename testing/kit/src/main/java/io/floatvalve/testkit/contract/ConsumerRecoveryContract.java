@@ -239,7 +239,7 @@ interface ConsumerRecoveryContract {
         () ->
             fixture.events(Event.Type.CONNECTED).size() >= 2
                 && !fixture.consumerMetrics().disconnected()
-                && (fixture.consumerMetrics().waiting() > 0) == fixture.broker.countsConsumers());
+                && fixture.keepsWhatItShouldInPause());
 
     assertThat(handlers.started()).isEqualTo(begun);
     consumer.resume();

@@ -189,6 +189,13 @@ final class Fixture {
     }
   }
 
+  /**
+   * Returns whether the only consumer, which is paused, has kept messages if its broker lets it.
+   */
+  boolean keepsWhatItShouldInPause() {
+    return (consumerMetrics().waiting() > 0) == broker.countsConsumers();
+  }
+
   void awaitAcknowledged(long count) {
     waitUntil(() -> consumerMetrics().acknowledged() == count);
   }

@@ -25,8 +25,7 @@ interface PauseContract {
     assertThat(consumer.pause(LIMIT)).isTrue();
     fixture.publish("m", 500);
 
-    fixture.waitUntil(
-        () -> (fixture.consumerMetrics().waiting() > 0) == fixture.broker.countsConsumers());
+    fixture.waitUntil(fixture::keepsWhatItShouldInPause);
 
     ConsumerMetrics paused = fixture.consumerMetrics();
     assertThat(paused.waiting()).isLessThanOrEqualTo(36);

@@ -145,7 +145,7 @@ interface PullContract {
 
     assertThat(first.ack()).isTrue();
     assertThat(second.ack()).isTrue();
-    fixture.waitUntil(() -> fixture.consumerMetrics().waiting() > 0);
+    fixture.waitUntil(fixture::keepsWhatItShouldInPause);
     assertThat(consumer.poll(Duration.ZERO)).isNull();
     consumer.close();
 
