@@ -405,7 +405,24 @@ public final class SubscriptionConsumer implements ReceiveLink {
       }
     }
     int renewed = Math.max(0, waiting - buffer.size() - partitions.depth());
-    return renewed + (System.nanoTime() - pausedNanos < REQUEUE_AFTER_NANOS ? 0 : redeliver(0));
+    boolean mayStillRenew = System.nanoTime() - pausedNanos < REQUEUE_AFTER_NANOS;
+    return renewed + (mayStillRenew ? 0 : redeliverBuffered() + redeliver(0));
+  }
+
+  /** The rest of a batch can be in the receive queue, and so that must be empty. */
+  private int redeliverBuffered() {
+    int before = buffer.size();
+    requeue(
+        buffer.stream()
+            .filter(
+                each -> each.partition().depth() == 0 && !wasReturnedBefore(each.nativeMessage()))
+            .map(Received.class::cast)
+            .toList());
+    buffer.stream()
+        .filter(ReceivedMessage::isSettled)
+        .forEach(each -> returned.add(each.nativeMessage()));
+    buffer.removeIf(ReceivedMessage::isSettled);
+    return before - buffer.size();
   }
 
   /** Gives back all messages and permits of a partition, unless the engine has one of them. */

@@ -10,6 +10,7 @@ import io.floatvalve.Delivery;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Publisher;
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -70,6 +71,30 @@ interface FleetContract {
 
     fixture.awaitAcknowledged(30);
     handlers.assertHandledOnce(TestMessages.messages("m", 30));
+    fixture.closeAndAssertAllAcknowledged(paused, other);
+  }
+
+  @Test
+  default void pausedConsumer_givesBackItsOpenBatch_besideARunningHandler(Fixture fixture)
+      throws Exception {
+    CountDownLatch release = fixture.latch();
+    MessageConsumer paused =
+        consumer(fixture, "paused")
+            .startBatch(20, Duration.ofMinutes(10), batch -> release.await());
+    for (int i = 0; i < 30; i++) {
+      fixture.publish("m" + i, 1); // one by one, so that Pulsar stores no batches
+    }
+    fixture.waitUntil(() -> fixture.consumerMetrics().received() == 30);
+    assertThat(paused.pause(Duration.ZERO)).isFalse();
+
+    HandlerRecorder handlers = new HandlerRecorder();
+    MessageConsumer other = consumer(fixture, "other").start(handlers.record(delivery -> {}));
+
+    // Pulsar sends some of them back to the paused consumer, which keeps its permits so long.
+    fixture.waitUntil(() -> handlers.returned() > 0);
+    release.countDown();
+    fixture.awaitAcknowledged(30);
+    assertThat(handlers.started()).isEqualTo(10);
     fixture.closeAndAssertAllAcknowledged(paused, other);
   }
 
