@@ -163,13 +163,28 @@ final class PulsarConsumers implements Fleet.Instance, AutoCloseable {
       return;
     }
     Thread.sleep(2L * WORK_MILLIS);
-    if (attempts.succeedsInPlainConsumer(message)) {
+    if (!canDecode(message)) {
+      consumer.negativeAcknowledge(message);
+    } else if (attempts.succeedsInPlainConsumer(message)) {
       // The broker delivers the message again if this fails for a lost connection.
       var unused = consumer.acknowledgeAsync(message);
     } else if (setup.neighbour == PulsarSetup.Neighbour.RETRIES) {
       reconsumeLater(consumer, message, setup.retryDelay);
     } else {
       consumer.negativeAcknowledge(message);
+    }
+  }
+
+  /**
+   * Decoding asks the broker for the schema, which fails while the broker closes the connection.
+   */
+  private boolean canDecode(Message<Object> message) {
+    try {
+      var unused = message.getValue();
+      return true;
+    } catch (RuntimeException e) {
+      ledger.count("not decoded by the plain consumer");
+      return false;
     }
   }
 

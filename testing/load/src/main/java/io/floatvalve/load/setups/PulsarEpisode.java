@@ -87,7 +87,7 @@ final class PulsarEpisode {
         }
       }
     }
-    judgeReturns(new PulsarReturns(frames));
+    judgeReturns(frames);
     for (String topic : namespace.topics(true)) {
       read(topic, attempts::recordDeadLetter);
     }
@@ -161,16 +161,23 @@ final class PulsarEpisode {
                 .filter(entry -> !instances.get(instance).hasFailed(entry))
                 .toList();
     if (!kept.isEmpty()) {
-      ledger.violation(kept.size() + " entries wait in a paused instance, first " + kept.get(0));
+      ledger.violation(
+          kept.size()
+              + " entries wait in a paused instance, first "
+              + PulsarHistory.of(kept.get(0), tap.frames()));
     }
   }
 
   /** After a reset of the cursor, the broker delivers each entry as a new one. */
-  private void judgeReturns(PulsarReturns returns) {
+  private void judgeReturns(List<PulsarFrame> frames) {
+    PulsarReturns returns = new PulsarReturns(frames);
     ledger.count("entries returned by a running instance", returns.returned());
     List<PulsarFrame.Entry> twice = returns.returnedTwice();
     if (!twice.isEmpty() && !setup.faults.contains(PulsarSetup.Fault.CURSOR_RESET)) {
-      ledger.violation(twice.size() + " returned twice by one instance, first " + twice.get(0));
+      ledger.violation(
+          twice.size()
+              + " returned twice by one instance, first "
+              + PulsarHistory.of(twice.get(0), frames));
     }
   }
 

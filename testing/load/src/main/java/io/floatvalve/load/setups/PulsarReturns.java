@@ -36,9 +36,13 @@ final class PulsarReturns {
         heldSinceFirstDelivery.remove(sent.entry());
       }
     } else if (frame instanceof PulsarFrame.Ack ack) {
-      ack.entries().stream()
-          .filter(entry -> ack.remaining().getOrDefault(entry, Set.of()).isEmpty())
-          .forEach(heldSinceFirstDelivery::remove);
+      for (Entry entry : ack.entries()) {
+        if (ack.remaining().getOrDefault(entry, Set.of()).isEmpty()) {
+          heldSinceFirstDelivery.remove(entry);
+          deliveredAgain.remove(
+              new Return(connection, ack.consumer(), entry)); // nothing is left to return
+        }
+      }
     } else if (frame instanceof PulsarFrame.RedeliverUnacknowledged request) {
       for (Entry entry : request.entries()) {
         heldSinceFirstDelivery.remove(entry);

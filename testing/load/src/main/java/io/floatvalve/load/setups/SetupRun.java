@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
@@ -17,6 +18,7 @@ final class SetupRun {
   private final Map<String, Integer> features = new TreeMap<>();
   private final Map<String, Integer> totals = new TreeMap<>();
   private final List<Integer> violated = new ArrayList<>();
+  private final Map<Integer, Integer> runs = new ConcurrentHashMap<>();
 
   SetupRun(SetupBroker broker, long seed, PrintStream out) {
     this.broker = broker;
@@ -49,7 +51,8 @@ final class SetupRun {
     Ledger ledger = new Ledger();
     long start = System.nanoTime();
     try {
-      broker.runEpisode("episode-" + number, draw, ledger);
+      broker.runEpisode(
+          "episode-" + number + "-" + runs.merge(number, 1, Integer::sum), draw, ledger);
     } catch (Throwable e) {
       ledger.violation("the episode failed: " + e);
       e.printStackTrace(out);

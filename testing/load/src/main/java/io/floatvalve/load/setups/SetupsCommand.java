@@ -2,6 +2,7 @@ package io.floatvalve.load.setups;
 
 import io.floatvalve.load.BrokerType;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -32,6 +33,11 @@ public final class SetupsCommand implements Callable<Integer> {
   private List<Integer> only = new ArrayList<>();
 
   @Option(
+      names = "--repeat",
+      description = "How often each episode runs, to find a rare violation.")
+  private int repeat = 1;
+
+  @Option(
       names = "--parallel",
       description = "The number of episodes that run at once. Default: 16, or 30 with --partial.")
   private @Nullable Integer chosenParallel;
@@ -47,16 +53,18 @@ public final class SetupsCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     int parallel = Objects.requireNonNullElse(chosenParallel, partial ? 30 : 16);
-    if (episodes < 1 || parallel < 1) {
-      System.err.println("--episodes and --parallel must be at least 1");
+    if (episodes < 1 || repeat < 1 || parallel < 1) {
+      System.err.println("--episodes, --repeat and --parallel must be at least 1");
       return 2;
     }
     List<Integer> numbers =
         only.isEmpty()
             ? IntStream.rangeClosed(1, episodes).boxed().toList()
             : only.stream().distinct().toList();
+    List<Integer> runs =
+        Collections.nCopies(repeat, numbers).stream().flatMap(List::stream).toList();
     try (SetupBroker started = startBroker(parallel)) {
-      return new SetupRun(started, seed, System.out).run(numbers, parallel) ? 0 : 1;
+      return new SetupRun(started, seed, System.out).run(runs, parallel) ? 0 : 1;
     }
   }
 

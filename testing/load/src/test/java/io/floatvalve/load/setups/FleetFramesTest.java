@@ -50,6 +50,17 @@ final class FleetFramesTest {
     assertThat(new PulsarReturns(pulsar).returnedTwice()).containsExactly(ENTRY);
   }
 
+  @Test
+  void requestForAnAcknowledgedEntry_isNoReturn() {
+    deliver(1);
+    returnMessage(1);
+    deliver(1);
+    pulsar.add(new PulsarFrame.Ack(seen(1, TO_BROKER), 0, false, List.of(ENTRY), Map.of()));
+    returnMessage(1);
+
+    assertThat(new PulsarReturns(pulsar).returnedTwice()).isEmpty();
+  }
+
   private RabbitDeliveries deliveries() {
     return new RabbitDeliveries(amqp, List.of(new Interruptions(), new Interruptions()));
   }
