@@ -1,14 +1,14 @@
 package io.floatvalve.pulsar.internal.message;
 
+import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.util.Backoff;
-import java.net.SocketException;
+import io.floatvalve.pulsar.internal.client.Failures;
+import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.pulsar.client.api.PulsarClientException;
 import org.apache.pulsar.client.api.schema.SchemaInfoProvider;
 import org.apache.pulsar.common.schema.SchemaInfo;
 
@@ -66,13 +66,12 @@ final class SchemaLookup implements SchemaInfoProvider {
         });
   }
 
+  /** Pulsar's client has no class for a connection that is lost while it is being opened. */
   private static boolean isConnectionFailure(Throwable failure) {
     Throwable cause = failure.getCause();
-    return failure instanceof PulsarClientException.ConnectException
-        || failure instanceof PulsarClientException.TimeoutException
-        || failure instanceof SocketException
-        || failure instanceof ClosedChannelException
-        || (cause != null && isConnectionFailure(cause));
+    return failure instanceof IOException
+        ? Failures.openFailureKind(failure) == BrokerException.Kind.UNREACHABLE
+        : cause != null && isConnectionFailure(cause);
   }
 
   @Override

@@ -76,7 +76,7 @@ final class SchemaLookupTest {
     sendOrder(node);
     byte[] first = new byte[Long.BYTES];
     CompletableFuture<SchemaInfo> cached =
-        CompletableFuture.failedFuture(new PulsarClientException.ConnectException("disconnected"));
+        CompletableFuture.failedFuture(new PulsarClientException("Connection already closed"));
     LookupSource source = new LookupSource();
     BrokerFixture.pulsarClient(node)
         .newConsumer(source)
