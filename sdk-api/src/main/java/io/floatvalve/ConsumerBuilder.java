@@ -70,9 +70,10 @@ public interface ConsumerBuilder<T> {
 
   /**
    * Names the exceptions which mean that a database or service is down or overloaded. Subclasses
-   * and causes match too. After such an exception, the message waits without using an attempt, and
-   * fewer handlers run until calls succeed again. If a message keeps failing while others succeed,
-   * its attempts count. Each call adds to the earlier ones. Not for {@link #pull}.
+   * and causes match too. After such an exception, the message comes again without using an
+   * attempt, and fewer handlers run until calls succeed again. If a message keeps failing while
+   * nine of ten others succeed, its attempts count. {@code Outages} has tests for databases and
+   * networks. Each call adds to the earlier ones. Not for {@link #pull}.
    */
   default ConsumerBuilder<T> backOffOn(Class<?>... exceptions) {
     throw new UnsupportedOperationException("backOffOn");
@@ -99,6 +100,17 @@ public interface ConsumerBuilder<T> {
    */
   default ConsumerBuilder<T> noRetryOn(Predicate<Throwable> test) {
     throw new UnsupportedOperationException("noRetryOn");
+  }
+
+  /**
+   * Limits the time of a call of the handler, to between 1 ms and 1 day. After that time, the
+   * handler is interrupted, and the attempt fails with a {@link
+   * java.util.concurrent.TimeoutException}. What the handler does afterwards has no effect on the
+   * message. A handler that does not end keeps its thread and its key, and is reported. The
+   * messages of a batch are first tried again one by one. Not for {@link #pull}. Default: no limit.
+   */
+  default ConsumerBuilder<T> handlerTimeout(Duration timeout) {
+    throw new UnsupportedOperationException("handlerTimeout");
   }
 
   /**

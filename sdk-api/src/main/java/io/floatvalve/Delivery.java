@@ -42,6 +42,11 @@ public interface Delivery<T> {
    */
   boolean retry();
 
+  /**
+   * Like {@link #retry}, with a delay from 0 to 1 day. If the handler then throws an exception of
+   * {@code backOffOn}, the attempt does not count, and the consumer starts no call for this time.
+   * That passes on the {@code Retry-After} of a service.
+   */
   boolean retryAfter(Duration delay);
 
   /**

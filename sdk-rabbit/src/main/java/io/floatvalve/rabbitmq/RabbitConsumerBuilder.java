@@ -103,6 +103,11 @@ public interface RabbitConsumerBuilder<T> extends ConsumerBuilder<T> {
   RabbitConsumerBuilder<T> maxAttempts(int attempts);
 
   @Override
+  default RabbitConsumerBuilder<T> handlerTimeout(Duration timeout) {
+    throw new UnsupportedOperationException("handlerTimeout");
+  }
+
+  @Override
   default RabbitConsumerBuilder<T> backOffOn(Class<?>... exceptions) {
     throw new UnsupportedOperationException("backOffOn");
   }

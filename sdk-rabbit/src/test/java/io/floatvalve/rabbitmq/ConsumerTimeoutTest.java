@@ -20,6 +20,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -149,6 +151,53 @@ class ConsumerTimeoutTest {
       assertThat(sequence).isEqualTo(ALL);
     }
     assertThat(findings(fixture.messaging)).doesNotContain("delivery-limit-near");
+  }
+
+  @Test
+  void hangingMessageWithoutAnId_takesOneHandler() throws Exception {
+    String queue = fixture.queue("quorum");
+    fixture.publish(queue, 0, 1);
+    AtomicInteger calls = new AtomicInteger();
+    CountDownLatch release = new CountDownLatch(1);
+    fixture
+        .messaging
+        .consumer(queue)
+        .concurrency(4)
+        .start(
+            delivery -> {
+              assertThat(delivery.message().messageId()).isNull();
+              calls.incrementAndGet();
+              release.await();
+            });
+
+    await().atMost(TIMEOUT).until(() -> reconnects() >= 3);
+
+    int started = calls.get();
+    release.countDown();
+    assertThat(started).isOne();
+  }
+
+  @Test
+  void outage_meetsNoConsumerTimeout() throws Exception {
+    String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 2));
+    fixture.publish(queue, 0, 1);
+    AtomicInteger calls = new AtomicInteger();
+
+    fixture
+        .messaging
+        .consumer(queue)
+        .backOffOn(IllegalStateException.class)
+        .start(
+            delivery -> {
+              if (calls.incrementAndGet() < 6) {
+                throw new IllegalStateException("down");
+              }
+              handled.add(delivery.attempt());
+            });
+
+    await().atMost(TIMEOUT).until(() -> !handled.isEmpty());
+    assertThat(handled).containsOnly(1);
+    assertThat(reconnects()).isZero();
   }
 
   @Test

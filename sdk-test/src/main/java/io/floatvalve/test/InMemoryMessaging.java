@@ -26,7 +26,9 @@ public interface InMemoryMessaging extends Messaging {
 
   /**
    * Waits until consumers have handled all messages. Messages with a retry delay or with {@code
-   * deliverAfter} are delivered at once. Does not wait for pull consumers and paused consumers.
+   * deliverAfter} are delivered at once. Open batches start at once too. Does not wait for pull
+   * consumers and paused consumers. Messages that only meet an outage of {@code backOffOn} stay in
+   * their queue.
    *
    * @throws IllegalStateException if consumers are still busy after 10 seconds. The message
    *     contains their state

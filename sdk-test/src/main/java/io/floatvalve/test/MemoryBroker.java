@@ -86,12 +86,20 @@ class MemoryBroker implements Broker {
   /**
    * Adds a message to a queue.
    *
-   * @param attempts how often a handler has already received the message
    * @param delay how long to wait before the message is delivered
    */
-  synchronized void store(String name, Message message, int attempts, Duration delay) {
-    MemoryQueue queue = queue(name);
-    StoredMessage stored = new StoredMessage(++lastId, message, message, attempts);
+  synchronized void store(String name, Message message, Duration delay) {
+    add(queue(name), new StoredMessage(++lastId, message, message, 0, null), delay);
+  }
+
+  synchronized void storeRetry(String name, Message message, ReceiveLink.CopyDetails copy) {
+    add(
+        queue(name),
+        new StoredMessage(++lastId, message, message, copy.attempts(), copy.refusal()),
+        copy.delay());
+  }
+
+  private synchronized void add(MemoryQueue queue, StoredMessage stored, Duration delay) {
     if (delay.isZero()) {
       queue.add(stored);
     } else {
@@ -105,7 +113,7 @@ class MemoryBroker implements Broker {
   }
 
   synchronized void storeDeadLetter(String name, Message letter, Message original) {
-    queue(name).add(new StoredMessage(++lastId, letter, original, 0));
+    queue(name).add(new StoredMessage(++lastId, letter, original, 0, null));
   }
 
   synchronized List<StoredMessage> ready(String name) {
@@ -116,7 +124,7 @@ class MemoryBroker implements Broker {
   synchronized boolean replay(String name, StoredMessage letter, String origin) {
     boolean removed = queue(name).removeIfReady(letter);
     if (removed) {
-      store(origin, letter.original, 0, Duration.ZERO);
+      store(origin, letter.original, Duration.ZERO);
     }
     return removed;
   }
@@ -126,12 +134,17 @@ class MemoryBroker implements Broker {
   }
 
   /**
-   * Delivers all delayed messages now. Returns how many messages were delivered since this broker
-   * was created.
+   * Delivers delayed messages now, and those that were refused only if asked to. Returns how many
+   * messages were delivered since this broker was created.
    */
-  synchronized long skipDelays() {
-    queues.values().forEach(MemoryQueue::endDelays);
+  synchronized long skipDelays(boolean alsoOfRefused) {
+    queues.values().forEach(each -> each.endDelays(alsoOfRefused));
     return delivered;
+  }
+
+  /** Returns how many messages all queues have. */
+  synchronized int size() {
+    return queues.values().stream().mapToInt(MemoryQueue::size).sum();
   }
 
   /** Caller must hold the monitor of this object. */

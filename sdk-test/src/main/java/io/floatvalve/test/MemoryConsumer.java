@@ -161,6 +161,13 @@ final class MemoryConsumer implements ReceiveLink {
     }
   }
 
+  @Override
+  public boolean hasWithdrawn() {
+    synchronized (broker) {
+      return leavesAllToOthers();
+    }
+  }
+
   private void requeue(ReceivedMessage message) {
     StoredMessage stored = unacknowledged.remove(message.id());
     if (stored != null) {
@@ -175,7 +182,7 @@ final class MemoryConsumer implements ReceiveLink {
       String name = Objects.requireNonNull(deadLetter).name();
       broker.storeDeadLetter(name, withReason(message, copy), message);
     } else {
-      broker.store(queue.name, message, copy.attempts(), copy.delay());
+      broker.storeRetry(queue.name, message, copy);
     }
     done.done(null);
   }

@@ -13,12 +13,10 @@ import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /** Creates publishers and consumers for queues in memory. */
 final class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging {
-  private static final long FIRST_PAUSE_NANOS = 100_000;
 
   private final MemoryBroker broker;
   private final Duration timeout;
@@ -81,33 +79,11 @@ final class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging
     outcomes.choose(outcome);
   }
 
-  /**
-   * Ends all retry delays before each check. The pauses between checks grow, so that a message that
-   * always fails does not fill the log.
-   */
   @Override
   public void awaitIdle() {
-    long deadline = System.nanoTime() + timeout.toNanos();
-    for (int round = 1; !isIdle(); round++) {
-      if (Thread.currentThread().isInterrupted()) {
-        throw new IllegalStateException("interrupted while consumers were busy");
-      }
-      if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException(
-            "consumers are still busy after " + timeout.toSeconds() + " s\n" + explain());
-      }
-      LockSupport.parkNanos(round * FIRST_PAUSE_NANOS);
+    if (!new IdleWait(broker, consumers(), publishers()).await(timeout)) {
+      throw new IllegalStateException(
+          "consumers are still busy after " + timeout.toSeconds() + " s\n" + explain());
     }
-  }
-
-  /**
-   * Compares two counts of deliveries, because a handler can publish a message during the check.
-   */
-  private boolean isIdle() {
-    consumers().skipRetryDelays();
-    long delivered = broker.skipDelays();
-    return consumers().isIdle()
-        && publishers().drain(Duration.ZERO) == 0
-        && broker.skipDelays() == delivered;
   }
 }

@@ -33,7 +33,7 @@ final class MemoryPublisher implements PublishLink {
   @Override
   public void send(long sequence, Message message) {
     Duration delay = Objects.requireNonNullElse(message.deliverAfter(), Duration.ZERO);
-    broker.store(queue, message, 0, delay);
+    broker.store(queue, message, delay);
     listener.confirmed(sequence, false, null);
   }
 

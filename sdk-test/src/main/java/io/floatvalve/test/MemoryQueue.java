@@ -41,10 +41,17 @@ final class MemoryQueue {
     }
   }
 
-  void endDelays() {
-    ready.putAll(delayed);
-    delayed.clear();
+  void endDelays(boolean alsoOfRefused) {
+    for (StoredMessage each : List.copyOf(delayed.values())) {
+      if (alsoOfRefused || each.refusal == null) {
+        ready.put(each.id, delayed.remove(each.id));
+      }
+    }
     deliver();
+  }
+
+  int size() {
+    return messages.size();
   }
 
   /** Puts a message back to its old position, so that any consumer can receive it. */

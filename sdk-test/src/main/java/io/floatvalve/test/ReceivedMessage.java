@@ -2,6 +2,7 @@ package io.floatvalve.test;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.ReceiveLink;
+import org.jspecify.annotations.Nullable;
 
 /** A message that was delivered to a consumer. */
 final class ReceivedMessage implements ReceiveLink.Received {
@@ -44,6 +45,11 @@ final class ReceivedMessage implements ReceiveLink.Received {
   @Override
   public int attempts() {
     return stored.attempts;
+  }
+
+  @Override
+  public @Nullable String refusal() {
+    return stored.refusal;
   }
 
   @Override

@@ -2,11 +2,24 @@ package io.floatvalve.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.Codec;
+import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.Message;
 import java.net.ConnectException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 
 final class AwaitIdleInOutageTest {
+  private volatile boolean down;
+
   @Test
   void awaitIdle_skipsThePausesOfAnOutage() throws Exception {
     try (InMemoryMessaging messaging = InMemoryMessaging.create()) {
@@ -26,6 +39,84 @@ final class AwaitIdleInOutageTest {
 
       assertThat(calls).hasValue(20);
       assertThat(messaging.messages("orders")).isEmpty();
+    }
+  }
+
+  private static String text(Message message) {
+    return new String(message.payload(), StandardCharsets.UTF_8);
+  }
+
+  private static void publish(InMemoryMessaging messaging, String... values) {
+    messaging.publisher("orders", Codec.text()).open().publishAll(List.of(values));
+  }
+
+  private void start(ConsumerBuilder<String> builder) {
+    builder
+        .backOffOn(ConnectException.class)
+        .deadLetter("dead")
+        .start(
+            delivery -> {
+              if (down || delivery.value().equals("bad")) {
+                throw new ConnectException();
+              }
+            });
+  }
+
+  @RepeatedTest(20)
+  void badMessageAmongGoodOnes_isAlwaysADeadLetter(RepetitionInfo run) {
+    try (InMemoryMessaging messaging = InMemoryMessaging.create()) {
+      ConsumerBuilder<String> builder = messaging.consumer("orders", Codec.text());
+      start(
+          run.getCurrentRepetition() % 2 == 0
+              ? builder
+              : builder.orderedBy(AwaitIdleInOutageTest::text));
+      List<String> values = new ArrayList<>(List.of("a", "b", "c", "d", "e"));
+      values.add(run.getCurrentRepetition() % 6, "bad");
+      publish(messaging, values.toArray(String[]::new));
+
+      messaging.awaitIdle();
+
+      assertThat(messaging.messages("orders")).isEmpty();
+      assertThat(messaging.messages("dead"))
+          .map(AwaitIdleInOutageTest::text)
+          .containsExactly("bad");
+    }
+  }
+
+  @RepeatedTest(10)
+  void messageInAnOutage_staysInItsQueue_untilTheServiceReturns(RepetitionInfo run) {
+    try (InMemoryMessaging messaging = InMemoryMessaging.create()) {
+      ConsumerBuilder<String> builder = messaging.consumer("orders", Codec.text());
+      start(run.getCurrentRepetition() % 2 == 0 ? builder : builder.ordered());
+      publish(messaging, "before");
+      messaging.awaitIdle();
+      down = true;
+      publish(messaging, "waiting");
+
+      messaging.awaitIdle();
+
+      assertThat(messaging.messages("orders"))
+          .map(AwaitIdleInOutageTest::text)
+          .containsExactly("waiting");
+      down = false;
+      messaging.awaitIdle();
+      assertThat(messaging.messages("orders")).isEmpty();
+      assertThat(messaging.messages("dead")).isEmpty();
+    }
+  }
+
+  @RepeatedTest(10)
+  void openBatch_startsWithAllItsMessages() {
+    try (InMemoryMessaging messaging = InMemoryMessaging.create()) {
+      List<Integer> sizes = new CopyOnWriteArrayList<>();
+      messaging
+          .consumer("orders")
+          .startBatch(100, Duration.ofMinutes(1), batch -> sizes.add(batch.size()));
+      publish(messaging, Collections.nCopies(30, "a").toArray(String[]::new));
+
+      messaging.awaitIdle();
+
+      assertThat(sizes).containsExactly(30);
     }
   }
 }

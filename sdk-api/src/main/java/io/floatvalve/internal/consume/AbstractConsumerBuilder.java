@@ -58,6 +58,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   private @Nullable Address deadLetter;
   private List<RateLimit> rateLimits = List.of();
   private @Nullable Executor executor;
+  private @Nullable Duration handlerTimeout;
   private boolean ordered;
   private boolean discardFailed;
   private int maxAttempts; // 0 if not set
@@ -223,6 +224,12 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   }
 
   @Override
+  public B handlerTimeout(Duration timeout) {
+    handlerTimeout = within("handlerTimeout", timeout, Duration.ofMillis(1), Duration.ofDays(1));
+    return self();
+  }
+
+  @Override
   public B rateLimit(RateLimit... limits) {
     rateLimits = listOf("limits", limits);
     return self();
@@ -291,6 +298,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
         hasLastAttempt() ? attempts : Integer.MAX_VALUE,
         retryDelays,
         new ExceptionRules(List.copyOf(backOff), List.copyOf(noRetry)),
+        handlerTimeout,
         deadLetter,
         rateLimits,
         consumers.timeouts(),
@@ -345,6 +353,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   public PullConsumer<T> pull() {
     consumers.applyOverrides(name, this);
     refuseIf(!backOff.isEmpty(), "backOffOn needs a handler, and pull() has none");
+    refuseIf(handlerTimeout != null, "handlerTimeout needs a handler, and pull() has none");
     PullQueue queue =
         consumers.startPull(settings(prefetch == 0 ? DEFAULT_PULLED : prefetch, 1, Duration.ZERO));
     return new RunningPullConsumer<>(

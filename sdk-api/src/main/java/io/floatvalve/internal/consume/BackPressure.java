@@ -5,45 +5,33 @@ import static io.floatvalve.internal.health.TextFormat.time;
 
 import io.floatvalve.Event;
 import io.floatvalve.internal.event.Events;
-import io.floatvalve.internal.flow.HandlerLimit;
+import io.floatvalve.internal.flow.BackOffRule;
 import io.floatvalve.internal.health.Finding;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out {@code backOffOn}: feeds the {@link HandlerLimit}, and keeps the refused messages
- * until their turn. Guarded by the engine's lock.
- *
- * <p>A refused message waits until a later call has succeeded. If it then fails again, twice, the
- * message is to blame, and its attempts count. An overloaded dependency also refuses good messages
- * repeatedly, so more failures are needed while other refused messages succeed.
+ * Carries out {@code backOffOn}: feeds the {@link BackOffRule}, reports what it decides, and keeps
+ * the refused messages that cannot leave the process. Guarded by the engine's lock.
  */
 final class BackPressure {
-  private static final int STRIKES = 2;
-  private static final int STRIKES_IF_UNRELIABLE = 10;
-  private static final int RELIABLE_AFTER_CALLS = 100;
-
   /** If no other message is there to try, a refused one is tried again after this time. */
   static final long ALONE_NANOS = 100_000_000L;
 
   private static final long REPORT_AFTER_NANOS = 1_000_000_000L;
   private static final long QUIET_NANOS = 10_000_000_000L;
 
-  private record Refused(InboundDelivery delivery, long nanos) {}
-
   private final int concurrency;
   private final boolean enabled;
-  private final HandlerLimit limit;
-  private final ArrayDeque<Refused> refused = new ArrayDeque<>(0);
-  private final BadMessages bad = new BadMessages();
-  private long workedNanos; // the start of the latest call that succeeded
+  private final BackOffRule rule;
+  private final ArrayDeque<InboundDelivery> refused = new ArrayDeque<>(0);
   private long failedNanos;
   private long skippedNanos;
-  private int callsUntilReliable;
   private long normalNanos; // when the limit was last seen at its maximum
   private @Nullable Throwable lastFailure;
   private boolean reported;
@@ -51,98 +39,54 @@ final class BackPressure {
   BackPressure(ConsumerSettings settings, long now) {
     concurrency = settings.concurrency();
     enabled = !settings.exceptions().backOff().isEmpty();
-    limit = new HandlerLimit(concurrency, now);
-    workedNanos = now;
+    rule = new BackOffRule(concurrency, new SplittableRandom(), now);
     failedNanos = now;
     skippedNanos = now;
     normalNanos = now;
   }
 
+  BackOffRule rule() {
+    return rule;
+  }
+
   int limit() {
-    return limit.limit();
+    return rule.limit();
   }
 
-  long pauseLeft(long now) {
-    return limit.pauseLeft(now);
+  void callStarted(long now) {
+    if (enabled) {
+      rule.callStarted(now);
+    }
   }
 
-  boolean isOutage() {
-    return limit.isOutage();
-  }
-
-  boolean isReduced() {
-    return limit.isReduced();
-  }
-
-  /**
-   * Judges a call that has ended. Turns a failure into an ordinary one if the message is to blame.
-   */
   void callEnded(List<InboundDelivery> messages, long now) {
-    if (!enabled) {
-      return;
-    }
-    boolean worked = false;
-    boolean failed = false;
-    boolean recovered = false;
-    for (InboundDelivery d : messages) {
-      Decision decision = d.decision;
-      if (decision == null && !d.channel.isLost()) {
-        worked = true;
-        recovered |= d.wasRefused;
-      }
-      if (decision != null
-          && decision.kind() == Decision.Kind.BACK_OFF
-          && decision.cause() != null) {
-        failed |= blamesDependency(d, decision);
-      }
-    }
-    long started = messages.get(0).startedNanos();
-    if (worked) {
-      limit.succeeded();
-      // A batch that has failed in part shows a bad message, and not an unreliable dependency.
-      callsUntilReliable =
-          recovered && messages.stream().allMatch(each -> each.decision == null)
-              ? RELIABLE_AFTER_CALLS
-              : Math.max(0, callsUntilReliable - 1);
-      workedNanos = started - workedNanos > 0 ? started : workedNanos;
-    } else if (failed) {
-      failedNanos = now;
-      limit.failed(started, now, ThreadLocalRandom.current().nextDouble());
+    if (enabled) {
+      rule.callEnded(messages.get(0).startedNanos(), now);
+      judge(messages, messages.get(0).startedNanos(), now);
     }
   }
 
-  private boolean blamesDependency(InboundDelivery d, Decision decision) {
-    lastFailure = decision.cause();
-    if (d.attempt() == 1 || !bad.contains(d.message())) {
-      if (limit.isOutage() || !d.suspect) {
-        return true;
+  /** Turns a refusal into an ordinary failure if the message is to blame. */
+  void judge(List<InboundDelivery> messages, long startedNanos, long now) {
+    for (int i = 0; i < messages.size(); i++) {
+      Decision decision = messages.get(i).decision;
+      if (decision != null && decision.kind() == Decision.Kind.BACK_OFF) {
+        lastFailure = decision.cause();
+        failedNanos = now;
+        rule.pause(Objects.requireNonNullElse(decision.delay(), Duration.ZERO).toNanos(), now);
       }
-      boolean unreliable = callsUntilReliable > 0;
-      if (++d.strikes < (unreliable ? STRIKES_IF_UNRELIABLE : STRIKES)) {
-        return unreliable && d.strikes <= STRIKES;
-      }
-      bad.add(d.message());
-      limit.excuse();
     }
-    d.decision = decision.as(Decision.Kind.RETRY);
-    return false;
+    rule.judge(messages, startedNanos, now);
   }
 
-  /** The untried rest of a batch goes first, so that bad messages at its start cannot block it. */
-  void add(InboundDelivery d, boolean tried, long now) {
-    d.wasRefused = true;
-    if (tried) {
-      refused.addLast(new Refused(d, now));
-    } else {
-      refused.addFirst(new Refused(d, now));
-    }
+  void add(InboundDelivery d) {
+    refused.add(d);
   }
 
-  /** Ends the current waits. Returns whether a message may start because of that. */
-  boolean skipDelays(long now) {
+  /** See {@link BackOffRule#skipTime}. */
+  void skipWaits(boolean othersWork, long now) {
     skippedNanos = now;
-    limit.endPause(now);
-    return hasRefused() || isReduced();
+    rule.skipTime(othersWork, now);
   }
 
   boolean hasRefused() {
@@ -150,20 +94,22 @@ final class BackPressure {
   }
 
   /**
-   * Returns a refused message whose turn it is. {@code alone} says that no other message may start.
+   * Returns whether a refused message may start. Other messages go first, because refused ones may
+   * be bad. {@code alone} says that there is no other.
    */
-  @Nullable InboundDelivery poll(long now, boolean alone) {
-    Refused first = refused.peek();
+  boolean isDue(long now, boolean alone) {
+    InboundDelivery first = refused.peek();
     if (first == null) {
-      return null;
+      return false;
     }
-    boolean othersWorked = workedNanos - first.nanos > 0 && !limit.isOutage();
-    boolean waited = now - first.nanos >= ALONE_NANOS || skippedNanos - first.nanos > 0;
-    if (!othersWorked && !(alone && waited)) {
-      return null;
-    }
-    first.delivery.suspect = othersWorked;
-    return refused.remove().delivery;
+    long refusedNanos = Objects.requireNonNull(first.refusal()).nanos();
+    return rule.othersWorkedSince(first.refusal())
+        || (alone && (now - refusedNanos >= ALONE_NANOS || skippedNanos - refusedNanos > 0));
+  }
+
+  /** Returns the refused message that {@link #isDue}, or null. */
+  @Nullable InboundDelivery poll(long now, boolean alone) {
+    return isDue(now, alone) ? refused.remove() : null;
   }
 
   void clear() {
@@ -172,7 +118,8 @@ final class BackPressure {
 
   /** Returns an event if backing off has begun or ended. Called by the timer. */
   @Nullable Event change(String source, long now) {
-    if (!limit.isReduced() || (!hasRefused() && now - failedNanos > QUIET_NANOS)) {
+    boolean waits = hasRefused() || rule.wantsNothing(now);
+    if (!rule.isReduced(now) || (!waits && now - failedNanos > QUIET_NANOS)) {
       normalNanos = now;
     }
     boolean before = reported;
@@ -184,17 +131,22 @@ final class BackPressure {
         ? Events.of(
             Event.Type.BACKING_OFF,
             source,
-            describe() + ". Messages wait, and use no attempts",
+            describe(now) + ". Messages wait, and use no attempts",
             lastFailure)
         : Events.of(
             Event.Type.BACK_OFF_ENDED,
             source,
-            "the handler succeeds again, and the consumer no longer backs off");
+            "calls are no longer refused, and the consumer no longer backs off");
   }
 
-  private String describe() {
+  private String describe(long now) {
+    long pause = rule.pauseLeft(now);
+    if (pause > 0 && !rule.isOutage()) {
+      return "what the handler calls has asked for a pause, which ends in "
+          + time(Duration.ofNanos(pause));
+    }
     return "what the handler calls is "
-        + (limit.isOutage() ? "down" : "overloaded")
+        + (rule.isOutage() ? "down" : "overloaded")
         + ", so "
         + limit()
         + " of "
@@ -210,7 +162,7 @@ final class BackPressure {
     return Optional.of(
         new Finding(
             "backing-off",
-            describe(),
+            describe(now),
             List.of(
                 "the last error: " + failure.getClass().getName(),
                 count(refused.size(), "refused message") + " in this process",

@@ -167,13 +167,23 @@ final class BatchCall<T> {
         batch = gathered;
         gathered = new ArrayList<>();
       }
-      Throwable failure = call(batch);
-      if (failure == null || batch.size() == 1 || isRefusedAsAWhole(batch, failure)) {
-        batch.forEach(each -> complete(each, failure));
-      } else {
+      if (batch.stream().anyMatch(each -> each.received.needsOwnCall) || !handleTogether(batch)) {
         handleOneByOne(batch);
       }
     }
+  }
+
+  /** Returns false if single calls must show which message has failed. */
+  private boolean handleTogether(List<Member<T>> batch) {
+    Throwable failure = call(batch);
+    if (failure != null && batch.size() > 1 && !isRefusedAsAWhole(batch, failure)) {
+      return false;
+    }
+    for (Member<T> each : batch) {
+      each.received.refusedWithOthers = batch.size() > 1;
+      complete(each, failure);
+    }
+    return true;
   }
 
   /** Each message is decoded again, because the failed call may have changed its value. */
@@ -183,11 +193,12 @@ final class BatchCall<T> {
     for (Member<T> each : batch) {
       InboundDelivery d = each.received;
       Throwable failure = null;
-      if (refusedInARow >= MAX_REFUSED_IN_A_ROW && d.decide(Decision.NOT_TRIED)) {
+      if (refusedInARow >= MAX_REFUSED_IN_A_ROW && d.decide(Decision.POSTPONED)) {
         failure = new NotHandled();
       } else if (d.isUndecided()) {
         failure = decodeInOrder(d, stopped) != null ? call(List.of(each)) : new NotHandled();
-        refusedInARow = backsOff(each, failure) ? refusedInARow + 1 : 0;
+        int weight = d.hasRequestedDelay() ? MAX_REFUSED_IN_A_ROW : 1;
+        refusedInARow = backsOff(each, failure) ? refusedInARow + weight : 0;
       }
       if (failure != null || d.comesAgain()) {
         stop(d, stopped);
@@ -197,12 +208,13 @@ final class BatchCall<T> {
   }
 
   /**
-   * Single calls add load, so they are made only if a bad message may be the cause: the dependency
-   * has worked for others meanwhile, or no batch succeeds at all.
+   * Single calls add load. So they are made only if a message was refused before, and may be bad,
+   * and if the dependency has not asked for a pause.
    */
   private boolean isRefusedAsAWhole(List<Member<T>> batch, Throwable failure) {
     return backsOff(batch.get(0), failure)
-        && batch.stream().noneMatch(each -> each.received.suspect || each.received.startedInOutage);
+        && (batch.stream().allMatch(each -> each.received.refusal() == null)
+            || batch.stream().anyMatch(each -> each.received.hasRequestedDelay()));
   }
 
   private boolean backsOff(Member<T> member, @Nullable Throwable failure) {
@@ -210,14 +222,21 @@ final class BatchCall<T> {
   }
 
   private @Nullable Throwable call(List<Member<T>> batch) {
+    TimedCall timed = batch.get(0).received.call;
+    if (timed != null) {
+      timed.beginPart(batch.stream().map(Member::received).toList());
+    }
+    Throwable failure = null;
     try {
       handler.handle(batch.stream().map(Member::decoded).toList());
-      return null;
     } catch (Throwable e) { // the code of the application can throw anything
-      return e;
-    } finally {
-      boolean unused = Thread.interrupted(); // the next call must not be interrupted
+      failure = e;
     }
+    if (timed != null) {
+      timed.endPart(failure == null);
+    }
+    boolean unused = Thread.interrupted(); // the next call must not be interrupted
+    return failure;
   }
 
   private void complete(Member<T> member, @Nullable Throwable failure) {

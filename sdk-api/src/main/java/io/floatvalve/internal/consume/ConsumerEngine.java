@@ -96,6 +96,8 @@ final class ConsumerEngine {
   private final ChannelRecovery recovery;
   private final ConsumerCloser closer;
   private final Suspension suspension;
+  private final HandlerTimeout handlerTimeout;
+  private final FastForward fastForward = new FastForward(this);
   private volatile @Nullable Receiver receiver;
   private volatile boolean active; // whether the next timer task has something to measure
   private int idleTicks; // used by the timer only
@@ -130,6 +132,7 @@ final class ConsumerEngine {
     this.report = new ConsumerReport(this, broker, timer, slowHandlers, now);
     this.recovery = new ChannelRecovery(this, broker, settings, timer, recoveryThreads, startup);
     this.closer = new ConsumerCloser(this, unsettled);
+    this.handlerTimeout = new HandlerTimeout(this, recoveryThreads);
   }
 
   ConsumerSettings settings() {
@@ -297,25 +300,12 @@ final class ConsumerEngine {
     }
   }
 
-  /**
-   * Returns true if no handler is running and no message is waiting. Always true for a pull
-   * consumer.
-   */
-  boolean isIdle() {
-    lock.lock();
-    try {
-      Receiver current = receiver;
-      ConsumerChannel channel = channel();
-      boolean hasMessage =
-          selector.waitingCount() > 0
-              || unsettled.unacknowledged() > 0
-              || (channel != null && channel.link().waiting() > 0);
-      return pulls
-          || current == null
-          || (current.runningHandlers() == 0 && (isStopped() || !hasMessage));
-    } finally {
-      lock.unlock();
-    }
+  FastForward fastForward() {
+    return fastForward;
+  }
+
+  HandlerTimeout handlerTimeout() {
+    return handlerTimeout;
   }
 
   UnsettledDeliveries unsettled() {
@@ -418,6 +408,7 @@ final class ConsumerEngine {
     ConsumerChannel channel = channel();
     statistics.detectThrottling(now, channel);
     failures.startDueAttempts(now);
+    handlerTimeout.check(now);
     Receiver current = receiver;
     if (current != null) {
       current.replaceBusyPoller(now);
@@ -428,7 +419,7 @@ final class ConsumerEngine {
     active = false;
     idleTicks = 0;
     slowHandlers.warnings(now).forEach(text -> report(Event.Type.HANDLER_SLOW, text, null));
-    reportBackingOff(now);
+    followBackOff(now);
     Observation observation = observe(channel);
     sampleIdleHandlers(now, current, observation);
     report.detectStall(now, channel, observation);
@@ -442,13 +433,18 @@ final class ConsumerEngine {
     }
   }
 
-  private void reportBackingOff(long now) {
+  private void followBackOff(long now) {
     Event change;
+    boolean oneMore;
     lock.lock();
     try {
+      oneMore = backPressure.rule().tick(now);
       change = backPressure.change(name(), now);
     } finally {
       lock.unlock();
+    }
+    if (oneMore) {
+      wake();
     }
     if (change != null) {
       report(change.type(), change.text(), change.cause());
@@ -463,7 +459,7 @@ final class ConsumerEngine {
           || observation == null
           || pulls
           || isStopped()
-          || backPressure.isReduced()) {
+          || backPressure.rule().isReduced(now)) {
         idleHandlers.sample(now, 0, 0);
       } else {
         idleHandlers.sample(
@@ -479,6 +475,7 @@ final class ConsumerEngine {
     List<Finding> all = new ArrayList<>();
     recovery.finding().ifPresent(all::add);
     all.addAll(failures.findings(now));
+    handlerTimeout.finding().ifPresent(all::add);
     ConsumerChannel channel = channel();
     if (channel != null && !channel.isLost()) {
       channel

@@ -45,6 +45,7 @@ record ConsumerSettings(
     int maxAttempts,
     List<Duration> retryDelays,
     ExceptionRules exceptions,
+    @Nullable Duration handlerTimeout,
     @Nullable Address deadLetter,
     List<RateLimit> rateLimits,
     Timeouts timeouts,

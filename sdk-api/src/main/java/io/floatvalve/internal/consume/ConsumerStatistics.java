@@ -67,7 +67,7 @@ final class ConsumerStatistics {
       int deliveries = message.deliveryCount();
       // After Pulsar's client has reconnected, redelivered() is also true for new messages. Do not
       // count new messages.
-      if (deliveries > 1 || message.attempts() > 0 || (deliveries == 0 && !wasLost)) {
+      if (deliveries > 1 || message.isRetryCopy() || (deliveries == 0 && !wasLost)) {
         repeated++;
       }
     }

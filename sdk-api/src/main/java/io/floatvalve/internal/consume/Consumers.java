@@ -83,7 +83,10 @@ public final class Consumers {
     ConsumerEngine engine = open(settings, false);
     engine.start(
         new Dispatcher(
-            engine, new HandlerThreads(handlerThreads, settings.executor()), timer, handler));
+            engine,
+            new HandlerThreads(handlerThreads, settings.executor()),
+            timer,
+            engine.handlerTimeout().around(handler)));
     return new RunningConsumer(engine);
   }
 
@@ -167,20 +170,9 @@ public final class Consumers {
     consumers.forEach(each -> each.suspension().await(deadline));
   }
 
-  /**
-   * Returns true if no handler is running and no message is waiting. Ignores pull consumers. For
-   * tests without a broker.
-   */
-  public boolean isIdle() {
-    return consumers.stream().allMatch(ConsumerEngine::isIdle);
-  }
-
-  /**
-   * Retries all waiting messages immediately, instead of after their delays. For tests without a
-   * broker.
-   */
-  public void skipRetryDelays() {
-    consumers.forEach(each -> each.failures().skipDelays());
+  /** For tests without a broker. */
+  public List<FastForward> fastForward() {
+    return consumers.stream().map(ConsumerEngine::fastForward).toList();
   }
 
   /** Continues to handle messages after {@link #pause}. */

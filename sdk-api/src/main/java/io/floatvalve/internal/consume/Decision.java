@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What must happen to a message that was not processed successfully.
  *
- * @param delay the delay before the next attempt; null for the configured retry delay
+ * @param delay the delay before the next attempt; null for the configured retry delay. After a
+ *     refusal, all calls wait so long
  * @param reason why the message failed, for the log and for a header of the retry or dead letter;
  *     contains no secrets
  * @param cause the exception of the handler or codec, or null
@@ -24,7 +25,9 @@ record Decision(Kind kind, @Nullable Duration delay, String reason, @Nullable Th
      * The message cannot be decoded. Dead-letter it, or retry it if there is no dead letter queue.
      */
     UNREADABLE,
-    /** Let the message wait behind an earlier one of its key. The attempt does not count. */
+    /**
+     * Let the message wait for another call, in the order of its key. The attempt does not count.
+     */
     POSTPONE,
     /**
      * Let the message wait, because the handler's dependency is down. The attempt does not count.
@@ -36,15 +39,17 @@ record Decision(Kind kind, @Nullable Duration delay, String reason, @Nullable Th
     GIVE_UP
   }
 
-  static final Decision NOT_TRIED =
-      new Decision(Kind.BACK_OFF, null, "other messages of its batch were refused", null);
-
   static final Decision POSTPONED =
-      new Decision(Kind.POSTPONE, null, "an earlier message with its key failed", null);
+      new Decision(Kind.POSTPONE, null, "another message of its batch failed", null);
 
   /** Returns whether the handler may receive the message again. */
   boolean comesAgain() {
     return kind != Kind.DEAD_LETTER && kind != Kind.DISCARD && kind != Kind.GIVE_UP;
+  }
+
+  /** Returns whether the handler has asked for a retry after a certain time. */
+  boolean hasRequestedDelay() {
+    return kind == Kind.RETRY && delay != null;
   }
 
   Decision as(Kind other) {
@@ -53,6 +58,10 @@ record Decision(Kind kind, @Nullable Duration delay, String reason, @Nullable Th
 
   static Decision failed(Throwable cause) {
     return new Decision(Kind.RETRY, null, Printable.describeRaw(cause), cause);
+  }
+
+  static Decision refused(Throwable cause, @Nullable Duration retryAfter) {
+    return new Decision(Kind.BACK_OFF, retryAfter, Printable.describeRaw(cause), cause);
   }
 
   static Decision unreadable(Throwable cause) {

@@ -3,8 +3,10 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Outcome;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -223,12 +225,10 @@ final class DeliverySettler implements InboundDelivery.Settler {
         InboundDelivery next = new InboundDelivery(d, why == Decision.Kind.RETRY);
         unsettled.replace(d, next, Stage.DELAYED);
         if (why == Decision.Kind.BACK_OFF) {
-          engine
-              .backPressure()
-              .add(next, !Decision.NOT_TRIED.equals(d.decision), System.nanoTime());
+          engine.backPressure().add(next);
         } else if (why == Decision.Kind.RETRY || why == Decision.Kind.REPLY_LATER) {
           keys.markKeyAsFailing(next, unsettled);
-        } else if (keys.putBack(next) != null) {
+        } else if (next.key == null || keys.putBack(next) != null) {
           unsettled.addReady(next);
         }
         return next;
@@ -240,6 +240,40 @@ final class DeliverySettler implements InboundDelivery.Settler {
     }
     d.channel.link().requeue(List.of(d.received));
     return null;
+  }
+
+  /**
+   * Stops waiting for a handler that does not end, and executes the decisions about its messages.
+   * Only for a consumer without an order, because a handler keeps its key.
+   */
+  void abandon(List<InboundDelivery> messages) {
+    List<InboundDelivery> twins = new ArrayList<>();
+    engine.lock.lock();
+    try {
+      for (InboundDelivery d : messages) {
+        if (d.inHandler() && !d.abandoned) {
+          d.abandoned = true;
+          d.removeRedeliveries().forEach(unsettled::addReady);
+          if (d.stage() == Stage.HANDLING && d.decision != null) {
+            twins.add(passToTwin(d));
+          }
+        }
+      }
+      engine.backPressure().judge(twins, messages.get(0).startedNanos(), System.nanoTime());
+    } finally {
+      engine.lock.unlock();
+    }
+    twins.forEach(each -> engine.failures().execute(each, Objects.requireNonNull(each.decision)));
+    engine.wake();
+  }
+
+  private InboundDelivery passToTwin(InboundDelivery d) {
+    InboundDelivery twin = new InboundDelivery(d, false);
+    boolean unused = twin.tryDecide();
+    twin.decision = d.decision;
+    d.decision = null;
+    unsettled.passOn(d, twin);
+    return twin;
   }
 
   /**

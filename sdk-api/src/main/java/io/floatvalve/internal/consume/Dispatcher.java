@@ -223,6 +223,7 @@ final class Dispatcher implements ConsumerEngine.Receiver {
         runningHandlers--;
       } else {
         inHandlers += next.size();
+        engine.backPressure().callStarted(now);
       }
     }
     return next;

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -32,11 +33,14 @@ import org.jspecify.annotations.Nullable;
  *       has confirmed the copy.
  *   <li>If the order must be kept, or if the copy cannot be stored, the original waits in this
  *       process and stays unacknowledged.
+ *   <li>A message that the handler's dependency has refused takes the same ways, without using an
+ *       attempt. So a healthy instance can get it.
  * </ol>
  */
 final class FailureHandler {
   private static final int LASTING_FAILURE_TRIES = 5;
   private static final long REPORT_EVERY_NANOS = 10_000_000_000L;
+  private static final Duration MAX_REFUSED_DELAY = Duration.ofSeconds(1);
   private static final long RETRY_NANOS = 1_000_000_000L;
 
   /**
@@ -95,7 +99,7 @@ final class FailureHandler {
       case POSTPONE -> engine.settler().prepareRetry(d, decision.kind());
       case BACK_OFF -> {
         reportFailure(d, decision, "it does not count, and the consumer backs off");
-        engine.settler().prepareRetry(d, decision.kind());
+        retryRefused(d, Objects.requireNonNullElse(decision.delay(), Duration.ZERO));
       }
       case REPLY_LATER -> replyLater(d, decision);
       case GIVE_UP -> giveUp(d, decision, "not retried: " + decision.reason());
@@ -164,14 +168,51 @@ final class FailureHandler {
   }
 
   private void retryAfter(InboundDelivery d, Duration delay, String reason) {
-    ReceiveLink link = d.channel.link();
-    if (settings.ordering() != Ordering.NONE
-        || !link.traits().copies()
-        || delay.compareTo(link.longestDelay()) > 0) {
-      retryLocally(d, delay.toNanos());
+    if (mayCopy(d.channel.link(), delay)) {
+      publishRetry(d, d.attempt(), delay, reason);
     } else {
-      publishCopy(d, new CopyDetails(false, d.attempt(), delay, reason, Instant.now()), 1);
+      retryLocally(d, delay.toNanos());
     }
+  }
+
+  /** Lets a message come again without using an attempt, at the earliest after {@code wait}. */
+  void retryRefused(InboundDelivery d, Duration wait) {
+    Duration usual = Collections.min(List.of(settings.delayAfter(1), MAX_REFUSED_DELAY));
+    Duration delay = Collections.max(List.of(usual, wait));
+    ReceiveLink link = d.channel.link();
+    if (mayCopy(link, delay) && !link.mayDeleteRetries()) {
+      publishRetry(d, d.attempt() - 1, delay, "refused");
+    } else {
+      keepRefused(d);
+    }
+  }
+
+  private void keepRefused(InboundDelivery d) {
+    engine.settler().prepareRetry(d, Decision.Kind.BACK_OFF);
+    engine.wake();
+  }
+
+  /** Returns whether refused messages leave this process. */
+  boolean storesRefused(ReceiveLink link, long now) {
+    return mayCopy(link, MAX_REFUSED_DELAY)
+        && !link.mayDeleteRetries()
+        && ofRetries.reason(now).isEmpty();
+  }
+
+  private boolean mayCopy(ReceiveLink link, Duration delay) {
+    return settings.ordering() == Ordering.NONE
+        && link.traits().copies()
+        && delay.compareTo(link.longestDelay()) <= 0;
+  }
+
+  private void publishRetry(InboundDelivery d, int attempts, Duration delay, String reason) {
+    String refusal = RefusalHeader.write(d.refusal());
+    publishCopy(
+        d, new CopyDetails(false, attempts, delay, reason, Instant.now(), true, refusal), 1);
+  }
+
+  private static boolean usesAnAttempt(InboundDelivery d, CopyDetails copy) {
+    return copy.attempts() == d.attempt();
   }
 
   private void deadLetter(InboundDelivery d, Decision decision, String reason) {
@@ -223,14 +264,18 @@ final class FailureHandler {
                 ofRetries.clear();
               }
 
-              engine
-                  .settler()
-                  .acknowledgeFailed(
-                      delivery, copy.deadLetter() ? Outcome.DEAD_LETTERED : Outcome.RETRIED);
+              engine.settler().acknowledgeFailed(delivery, outcome());
             } else {
               publishCopyLater(delivery, copy, tries, failure);
             }
           });
+    }
+
+    private Outcome outcome() {
+      if (copy.deadLetter()) {
+        return Outcome.DEAD_LETTERED;
+      }
+      return usesAnAttempt(delivery, copy) ? Outcome.RETRIED : Outcome.REQUEUED;
     }
 
     @Override
@@ -280,7 +325,8 @@ final class FailureHandler {
     if (copy.deadLetter() && copy.headers()) {
       publishCopy(
           d,
-          new CopyDetails(true, copy.attempts(), Duration.ZERO, copy.reason(), copy.at(), false),
+          new CopyDetails(
+              true, copy.attempts(), Duration.ZERO, copy.reason(), copy.at(), false, null),
           1);
     } else if (copy.deadLetter()) {
       engine.statistics().countFailedCopy();
@@ -292,7 +338,7 @@ final class FailureHandler {
           null);
       retryLocally(d, settings.delayAfter(Integer.MAX_VALUE).toNanos());
     } else {
-      retryLocally(d, copy.delay().toNanos());
+      keepInsteadOf(copy, d);
     }
   }
 
@@ -300,8 +346,16 @@ final class FailureHandler {
     if (!copy.deadLetter() && !d.channel.isLost()) {
       ofRetries.record(reason, copy.delay());
     }
-    long waited = Math.max(0, Duration.between(copy.at(), Instant.now()).toNanos());
-    retryLocally(d, copy.delay().toNanos() - waited);
+    keepInsteadOf(copy, d);
+  }
+
+  private void keepInsteadOf(CopyDetails copy, InboundDelivery d) {
+    if (usesAnAttempt(d, copy)) {
+      long waited = Math.max(0, Duration.between(copy.at(), Instant.now()).toNanos());
+      retryLocally(d, copy.delay().toNanos() - waited);
+    } else {
+      keepRefused(d);
+    }
   }
 
   private void retryLocally(InboundDelivery d, long delayNanos) {
@@ -358,16 +412,6 @@ final class FailureHandler {
   /** Retries all waiting messages immediately, instead of after their delays. */
   void skipDelays() {
     startDueAttempts(System.nanoTime() + Long.MAX_VALUE / 2);
-    boolean skipped;
-    engine.lock.lock();
-    try {
-      skipped = engine.backPressure().skipDelays(System.nanoTime());
-    } finally {
-      engine.lock.unlock();
-    }
-    if (skipped) {
-      engine.wake();
-    }
   }
 
   /**

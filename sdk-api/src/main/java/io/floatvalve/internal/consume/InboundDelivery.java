@@ -2,6 +2,9 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
+import io.floatvalve.internal.flow.BackOffRule;
+import io.floatvalve.internal.flow.BackOffRule.Refusal;
+import io.floatvalve.internal.flow.BackOffRule.Result;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import io.floatvalve.internal.spi.ReplyingDelivery;
 import io.floatvalve.internal.spi.TracedDelivery;
@@ -18,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One attempt to handle a received message. The next attempt is another object. */
 final class InboundDelivery extends UnsettledDeliveries.Entry
-    implements Delivery<Object>, TracedDelivery, ReplyingDelivery {
+    implements Delivery<Object>, TracedDelivery, ReplyingDelivery, BackOffRule.Member {
   /** Executes what the application decides about a delivery. */
   interface Settler {
     ConsumerSettings settings();
@@ -73,15 +76,21 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
 
   // Written by MessageSelector, under the engine's lock.
   boolean orderChecked;
-  boolean startedInOutage;
+  @Nullable Object fingerprint; // null until it is needed
   @Nullable Throwable keyFailure; // the exception of the key function
 
   boolean inBatch; // written by OpenBatch, under the engine's lock
 
-  // Written by BackPressure, under the engine's lock.
-  boolean wasRefused;
-  boolean suspect; // whether another message has succeeded since this one was refused
-  int strikes; // how often it has failed as a suspect
+  private @Nullable Refusal refusal; // written under the engine's lock
+  boolean refusedWithOthers; // written by BatchCall
+
+  // Written by TimedCall.
+  @Nullable TimedCall call;
+  volatile boolean timedOut;
+  volatile boolean needsOwnCall; // it was in a batch that has timed out
+
+  /** Whether another delivery stands for this one, whose handler does not end. */
+  boolean abandoned; // written by DeliverySettler, under the engine's lock
 
   /** Other deliveries of the same message, which wait until this delivery was handled. */
   private @Nullable List<InboundDelivery> redeliveries;
@@ -103,6 +112,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     this.size = size;
     this.receivedNanos = now;
     this.localAttempts = localAttempts;
+    this.refusal = RefusalHeader.read(received.refusal());
   }
 
   /** Creates the delivery for the next attempt of the same message. Caller must hold the lock. */
@@ -116,8 +126,8 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     this.size = last.size + (unsentReply != null && failedReplies == 1 ? unsentReply.size() : 0);
     this.receivedNanos = last.receivedNanos;
     this.localAttempts = last.localAttempts + (attemptCounts ? 1 : 0);
-    this.wasRefused = last.wasRefused;
-    this.strikes = last.strikes;
+    this.refusal = last.refusal;
+    this.needsOwnCall = last.needsOwnCall;
     this.key = last.key;
     this.ownsKey = last.ownsKey;
     last.ownsKey = false;
@@ -150,8 +160,46 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   void fail(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : null;
     Throwable original = cause == null ? failure : cause;
-    if (!decide(Decision.failed(original))) {
+    if (timedOut || decide(Decision.failed(original))) {
+      return;
+    }
+    Decision made = decision;
+    if (made != null
+        && made.hasRequestedDelay()
+        && settler.settings().exceptions().backsOff(original)) {
+      decision = Decision.refused(original, made.delay());
+    } else {
       settler.reportFailureOfSettledMessage(this, original);
+    }
+  }
+
+  boolean hasRequestedDelay() {
+    Decision made = decision;
+    return made != null && made.hasRequestedDelay();
+  }
+
+  @Override
+  public Result result() {
+    Decision made = decision;
+    if (made == null) {
+      return abandoned || channel.isLost() ? Result.OTHER : Result.SUCCEEDED;
+    }
+    if (made.kind() != Decision.Kind.BACK_OFF) {
+      return Result.OTHER;
+    }
+    return refusedWithOthers ? Result.REFUSED_WITH_OTHERS : Result.REFUSED;
+  }
+
+  @Override
+  public @Nullable Refusal refusal() {
+    return refusal;
+  }
+
+  @Override
+  public void refused(Refusal latest, boolean blamed) {
+    refusal = latest;
+    if (blamed) {
+      decision = Objects.requireNonNull(decision).as(Decision.Kind.RETRY);
     }
   }
 
@@ -191,7 +239,11 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
 
   @Override
   public boolean redelivered() {
-    return wasRefused || localAttempts > 0 || received.attempts() > 0 || received.redelivered();
+    return refusal != null
+        || needsOwnCall
+        || localAttempts > 0
+        || received.isRetryCopy()
+        || received.redelivered();
   }
 
   @Override

@@ -114,6 +114,54 @@ final class MessageSelector {
     }
   }
 
+  /**
+   * Removes the messages that could start, and marks them as refused. Unlike a requeue, a copy is
+   * possible for any message, also for the rest of a batch and for a redelivered one.
+   */
+  List<InboundDelivery> refuseUnstarted(ReceiveLink link, long now) {
+    List<InboundDelivery> all = batch.removeAll();
+    for (InboundDelivery d = unsettled.pollReady(); d != null; d = unsettled.pollReady()) {
+      all.add(d);
+    }
+    all.removeIf(each -> !refuse(each, now));
+    while (link.waiting() > 0) {
+      InboundDelivery next = receive(now);
+      if (next == null) {
+        break;
+      }
+      if (refuse(next, now)) {
+        all.add(next);
+      }
+    }
+    return all;
+  }
+
+  private boolean refuse(InboundDelivery d, long now) {
+    if (d.unsentReply != null || !d.tryDecide()) {
+      unsettled.addReady(d);
+      return false;
+    }
+    if (d.refusal() == null) {
+      d.refused(engine.backPressure().rule().refusalAt(now, null), false);
+    }
+    unsettled.changeStage(d, Stage.FAILED);
+    return true;
+  }
+
+  /** Returns whether a free handler would find nothing until a pause, a delay or a batch ends. */
+  boolean waitsOnlyForTime(ReceiveLink link, long now) {
+    boolean blocked = atLimit || (settings.ordering() == Ordering.TOTAL && keys.isAnyBusy());
+    return engine.backPressure().rule().pauseLeft(now) > 0
+        || (!hasReady()
+            && !engine.backPressure().isDue(now, true)
+            && !batch.isDue(now)
+            && (link.waiting() == 0 || blocked));
+  }
+
+  void skipBatchWait() {
+    batch.skipWait();
+  }
+
   private boolean giveBack(InboundDelivery d) {
     boolean taken = d.localAttempts == 0 && d.channel.link().takeBackInPause(d.received);
     if (taken) {
@@ -128,7 +176,7 @@ final class MessageSelector {
    */
   @Nullable List<InboundDelivery> next(long now) {
     assert engine.lock.isHeldByCurrentThread();
-    long pause = engine.backPressure().pauseLeft(now);
+    long pause = engine.backPressure().rule().pauseLeft(now);
     if (pause > 0) {
       wakeAt(now + pause, now);
       return null;
@@ -145,7 +193,7 @@ final class MessageSelector {
   }
 
   private void start(InboundDelivery d, long now) {
-    d.startedInOutage = engine.backPressure().isOutage();
+
     unsettled.start(d, engine.isPullConsumer() ? null : Thread.currentThread(), now);
     engine.latencyRecorder().recordStart(d.received, now);
   }
@@ -158,7 +206,7 @@ final class MessageSelector {
     if (batch.messages().isEmpty() || engine.isStopped()) {
       return null;
     }
-    if (!batch.isFull() && now - batch.dueNanos() < 0 && canMoreJoin()) {
+    if (!batch.isDue(now) && canMoreJoin()) {
       wakeAt(batch.dueNanos(), now);
       return null;
     }
@@ -414,23 +462,28 @@ final class MessageSelector {
    * may be lost.
    */
   private boolean waitsForOtherDelivery(InboundDelivery d) {
-    Object id = null;
     for (InboundDelivery each = unsettled.oldest(); each != null; each = each.next()) {
-      if (each == d || !(each.inHandler() || each.inBatch)) {
-        continue;
-      }
-      if (id == null) {
-        id = identity(d);
-        if (id == null) {
-          return false;
-        }
-      }
-      if (id.equals(identity(each))) {
+      if (each != d && (each.inHandler() || each.inBatch) && !each.abandoned && isSame(d, each)) {
         each.addRedelivery(d);
         return true;
       }
     }
     return false;
+  }
+
+  /** Without an ID, equal content has to do. One channel does not have a message twice. */
+  private static boolean isSame(InboundDelivery d, InboundDelivery other) {
+    Object id = identity(d);
+    return id != null
+        ? id.equals(identity(other))
+        : d.channel != other.channel && fingerprint(d).equals(fingerprint(other));
+  }
+
+  private static Object fingerprint(InboundDelivery d) {
+    if (d.fingerprint == null) {
+      d.fingerprint = Objects.requireNonNullElse(d.received.fingerprint(), d);
+    }
+    return d.fingerprint;
   }
 
   private static @Nullable Object identity(InboundDelivery d) {

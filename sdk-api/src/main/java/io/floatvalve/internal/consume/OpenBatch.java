@@ -16,6 +16,8 @@ final class OpenBatch {
   private final Set<KeyOrder.Key> keys = new HashSet<>();
   private List<InboundDelivery> messages = new ArrayList<>();
 
+  private boolean waitSkipped;
+
   OpenBatch(int maxMessages, Duration maxWait) {
     this.maxMessages = maxMessages;
     this.maxWaitNanos = maxWait.toNanos();
@@ -46,7 +48,16 @@ final class OpenBatch {
     return messages.get(0).receivedNanos + maxWaitNanos;
   }
 
+  boolean isDue(long now) {
+    return !messages.isEmpty() && (isFull() || waitSkipped || now - dueNanos() >= 0);
+  }
+
+  void skipWait() {
+    waitSkipped = !messages.isEmpty();
+  }
+
   List<InboundDelivery> removeAll() {
+    waitSkipped = false;
     List<InboundDelivery> all = messages;
     messages = new ArrayList<>();
     keys.clear();

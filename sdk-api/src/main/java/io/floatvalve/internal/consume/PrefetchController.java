@@ -8,10 +8,12 @@ import io.floatvalve.internal.flow.Progress;
 import io.floatvalve.internal.flow.RedeliveryLimit;
 import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Observation;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -99,10 +101,22 @@ final class PrefetchController {
   }
 
   private int wanted() {
-    int allowed = allowedInHalfASecond();
+    int allowed = isProbing() ? 1 : allowedInHalfASecond();
     return isFixed()
         ? rule.fitting(settings.memoryLimit(), allowed) + unsettled.failed()
         : rule.wanted(allowed);
+  }
+
+  private boolean isProbing() {
+    return engine.backPressure().rule().isOutage()
+        && engine.mayRequeue()
+        && engine.backPressure().rule().isProbing(System.nanoTime());
+  }
+
+  /** Returns whether the consumer leaves all messages to others, as in a pause. */
+  private boolean wantsNothing(long now) {
+    return engine.isPaused()
+        || (engine.mayRequeue() && engine.backPressure().rule().wantsNothing(now));
   }
 
   private int allowedInHalfASecond() {
@@ -125,7 +139,7 @@ final class PrefetchController {
       return channel == null
           ? null
           : new PrefetchUpdater.Wanted(
-              channel, lastWanted, polled, unacknowledgedLimit(), engine.isPaused());
+              channel, lastWanted, polled, unacknowledgedLimit(), wantsNothing(System.nanoTime()));
     } finally {
       engine.lock.unlock();
     }
@@ -137,6 +151,10 @@ final class PrefetchController {
   private int unacknowledgedLimit() {
     if (carefulStart.isActive()) {
       return 1;
+    }
+    ConsumerChannel channel = engine.channel();
+    if (isProbing() && !isFixed() && channel != null && channel.link().traits().resizable()) {
+      return engine.backPressure().limit() + unsettled.count(Stage.DELAYED);
     }
     return isFixed()
         ? settings.prefetch() + unsettled.count(Stage.DELAYED)
@@ -169,14 +187,14 @@ final class PrefetchController {
     assert engine.lock.isHeldByCurrentThread();
     progress.made(now);
     rule.received(now, size, buffered);
-    if (carefulStart.isActive() && message.attempts() == 0) {
+    if (carefulStart.isActive() && !message.isRetryCopy()) {
       carefulStart.received(message.deliveryCount());
       if (carefulStart.isActive()) {
         limitRedeliveries(); // outlasts the careful start
       }
       changed = true;
     }
-    if (redeliveries.isActive() && message.attempts() == 0 && !message.redelivered()) {
+    if (redeliveries.isActive() && !message.isRetryCopy() && !message.redelivered()) {
       redeliveries.end(); // the queue sends requeued messages first
       changed = true;
     }
@@ -255,36 +273,60 @@ final class PrefetchController {
       ConsumerChannel channel,
       Observation observation,
       ConsumerEngine.Receiver receiver) {
+    ReceiveLink link = channel.link();
     int keep;
     boolean hasSurplus;
     boolean handling;
+    boolean copies;
     engine.lock.lock();
     try {
       measure(now, channel, observation, receiver.runningHandlers());
       handling = receiver.runningHandlers() > 0;
-      keep = engine.isPaused() ? 0 : rule.ahead();
+      keep = wantsNothing(now) ? 0 : rule.ahead();
       hasSurplus =
           engine.mayRequeue()
-              && channel.link().traits().requeues()
-              && (engine.isPaused()
+              && link.traits().requeues()
+              && (keep == 0
                   || (!isFixed()
                       && !engine.isPullConsumer()
                       && rule.isTooMany(observation.waiting())));
-      if (hasSurplus && keep == 0) {
+      copies =
+          hasSurplus
+              && keep == 0
+              && !engine.isPaused()
+              && engine.failures().storesRefused(link, now);
+      if (hasSurplus && keep == 0 && !copies) {
         engine.selector().giveBackUnstarted();
       }
     } finally {
       engine.lock.unlock();
     }
     updateChannel();
+    if (copies && link.hasWithdrawn()) {
+      refuseUnstarted(channel, now);
+    }
     if (hasSurplus && now - requeuedNanos >= REQUEUE_EVERY_NANOS) {
-      int requeued = channel.link().requeueWaiting(keep);
+      int requeued = link.requeueWaiting(keep);
       if (requeued > 0) { // if 0, the next call tries again
         requeuedNanos = now;
         engine.statistics().countRequeued(requeued);
       }
     }
     return hasSurplus || handling;
+  }
+
+  private void refuseUnstarted(ConsumerChannel channel, long now) {
+    List<InboundDelivery> refused;
+    engine.lock.lock();
+    try {
+      refused =
+          engine.receivingChannel() == channel
+              ? engine.selector().refuseUnstarted(channel.link(), now)
+              : List.of();
+    } finally {
+      engine.lock.unlock();
+    }
+    refused.forEach(each -> engine.failures().retryRefused(each, Duration.ZERO));
   }
 
   private void measure(long now, ConsumerChannel channel, Observation observation, int running) {
@@ -296,7 +338,7 @@ final class PrefetchController {
             engine.selector().blocked(),
             unsettled.waitingBytes(),
             observation.waitingBytes(),
-            stuck || backPressure.isOutage(),
+            stuck || backPressure.rule().isOutage(),
             isOverdue(channel, now)));
     boolean hangs =
         running > 0 && progress.nanosWithout(now) > settings.timeouts().handlerWarning().toNanos();

@@ -136,6 +136,15 @@ final class UnsettledDeliveries {
     retriedLocally += replacement.attempt() - d.attempt();
   }
 
+  /** Lets another delivery count instead of one whose handler is still running. */
+  void passOn(InboundDelivery d, InboundDelivery twin) {
+    changeStage(d, Stage.SETTLED_IN_HANDLER);
+    entry(twin).stage = Stage.FAILED;
+    adjustCounts(twin, Stage.FAILED, 1);
+    link(twin, entry(d).next);
+    link(d, twin);
+  }
+
   /**
    * Counts the outcome of a delivery whose handler is still running. The delivery stays in the
    * list.

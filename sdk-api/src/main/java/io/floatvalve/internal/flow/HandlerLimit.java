@@ -8,91 +8,138 @@ package io.floatvalve.internal.flow;
  *   <li>Rare failures change nothing: twelve successes make up for one, and six are tolerated.
  *   <li>A further failure cuts the limit by 15 %, once for all calls that were running. Thirty-two
  *       successes raise it by one.
+ *   <li>When cuts have halved the limit, it stays for a sample of calls. If failures are still not
+ *       rare, the load does not cause them. The limit then returns, and for a while two successes
+ *       make up for a failure.
  *   <li>Cuts without a success between them mean an outage, and are deep. At a limit of one, they
  *       pause all calls for a time that doubles. Afterwards, the limit returns quickly.
  * </ol>
  */
-public final class HandlerLimit {
-  private static final double TOLERATED_FAILURES = 6;
-  private static final double FORGIVEN_PER_SUCCESS = 1 / 12.0;
+final class HandlerLimit {
   private static final double RISE_PER_SUCCESS = 1 / 32.0;
   private static final double CUT = 0.85;
   private static final double DEEP_CUT = 0.25;
+
+  private static final int SAMPLE_CALLS = 64;
+  private static final int MIN_STEADY_FAILURES = 5; // in a sample
+  private static final int MAX_STEADY_FAILURES = 24;
+  private static final int STEADY_CALLS = 2_000;
   private static final long FIRST_PAUSE_NANOS = 50_000_000L;
+  private static final long LASTING_PAUSE_NANOS = 200_000_000L;
   private static final long MAX_PAUSE_NANOS = 5_000_000_000L;
-  private static final double JITTER = 0.3;
 
   private final int max;
+  private final Tolerance rare = new Tolerance(1 / 12.0);
+  private final Tolerance steady = new Tolerance(1 / 2.0);
   private double limit;
-  private double beforeOutage; // up to here, each success raises the limit by one
-  private double failures;
+  private double quickUpTo; // up to here, each success raises the limit by one
+
   private boolean succeededSinceCut = true;
   private long cutNanos;
   private long pauseNanos;
-  private long pausedUntilNanos;
 
-  public HandlerLimit(int max, long now) {
+  private double beforeCuts;
+  private int sampleCallsLeft;
+  private int sampleFailures;
+  private int steadyCallsLeft;
+
+  HandlerLimit(int max, long now) {
     this.max = max;
     limit = max;
+    beforeCuts = max;
     cutNanos = now;
-    pausedUntilNanos = now;
   }
 
-  public int limit() {
+  int limit() {
     return (int) limit;
   }
 
-  /** Returns how long no call may start. */
-  public long pauseLeft(long now) {
-    return Math.max(0, pausedUntilNanos - now);
-  }
-
-  public void endPause(long now) {
-    if (pauseLeft(now) > 0) {
-      pausedUntilNanos = now;
-    }
-  }
-
   /** Returns whether single calls have failed since the last success. */
-  public boolean isOutage() {
+  boolean isOutage() {
     return pauseNanos > 0;
   }
 
-  public boolean isReduced() {
-    return limit < max || isOutage();
-  }
+  void succeeded() {
+    rare.succeeded();
+    steady.succeeded();
+    if (sampleCallsLeft == 0) {
+      limit = Math.min(max, limit + (limit + 1 <= quickUpTo ? 1 : RISE_PER_SUCCESS));
+      beforeCuts = Math.max(beforeCuts, limit);
+    }
+    countCall();
 
-  public void succeeded() {
-    failures = Math.max(0, failures - FORGIVEN_PER_SUCCESS);
-    limit = Math.min(max, limit + (limit + 1 <= beforeOutage ? 1 : RISE_PER_SUCCESS));
     succeededSinceCut = true;
     pauseNanos = 0;
   }
 
-  /**
-   * Records a refused call. {@code random}, from 0 to 1, keeps processes from returning together.
-   */
-  public void failed(long startedNanos, long now, double random) {
-    boolean tolerated = failures + 1 <= TOLERATED_FAILURES;
-    failures = Math.min(TOLERATED_FAILURES, failures + 1);
-    if (tolerated || startedNanos - cutNanos < 0) {
-      return;
+  /** Records a refused call. Returns how long no call should start. */
+  long failed(long startedNanos, long now) {
+    boolean beyondRare = rare.failed(6);
+    // Refusals are quick, so those of all running calls can come before the successes.
+    boolean beyondSteady = steady.failed(6 + limit / 2);
+    sampleFailures++;
+    countCall();
+    boolean tolerated = !beyondRare || sampleCallsLeft > 0 || steadyCallsLeft > 0;
+    if ((tolerated && !beyondSteady) || startedNanos - cutNanos < 0) {
+      return 0;
     }
     if (limit < 2) {
       pauseNanos = Math.min(MAX_PAUSE_NANOS, Math.max(FIRST_PAUSE_NANOS, 2 * pauseNanos));
-      pausedUntilNanos = now + (long) (pauseNanos * (1 - JITTER * random));
     }
+    cut(now);
+    if (beyondSteady) {
+      sampleCallsLeft = 0;
+      steadyCallsLeft = 0;
+    } else if (limit() <= Math.max(1, beforeCuts / 2)) {
+      sampleCallsLeft = SAMPLE_CALLS;
+      sampleFailures = 0;
+    }
+    return pauseNanos;
+  }
+
+  private void cut(long now) {
     limit = Math.max(1, limit * (succeededSinceCut ? CUT : DEEP_CUT));
     if (succeededSinceCut) {
-      beforeOutage = limit;
+      quickUpTo = limit;
+    } else if (pauseNanos >= LASTING_PAUSE_NANOS) {
+      quickUpTo = beforeCuts; // the load has not caused those cuts
     }
     succeededSinceCut = false;
     cutNanos = now;
   }
 
-  /** Takes back a failure for which the message was to blame, and not the dependency. */
-  public void excuse() {
-    failures = Math.max(0, failures - 1);
-    limit = Math.min(max, limit / CUT);
+  private void countCall() {
+    steadyCallsLeft = Math.max(0, steadyCallsLeft - 1);
+    if (sampleCallsLeft == 0 || --sampleCallsLeft > 0) {
+      return;
+    }
+    if (sampleFailures >= MIN_STEADY_FAILURES && sampleFailures <= MAX_STEADY_FAILURES) {
+      steadyCallsLeft = STEADY_CALLS;
+      quickUpTo = beforeCuts;
+    } else {
+      beforeCuts = limit;
+    }
+  }
+
+  /** Counts the failures that successes have not made up for. */
+  private static final class Tolerance {
+
+    private final double perSuccess;
+    private double failures;
+
+    Tolerance(double perSuccess) {
+      this.perSuccess = perSuccess;
+    }
+
+    void succeeded() {
+      failures = Math.max(0, failures - perSuccess);
+    }
+
+    /** Returns whether this failure is one too many. */
+    boolean failed(double tolerated) {
+      boolean tooMany = failures + 1 > tolerated;
+      failures = Math.min(tolerated, failures + 1);
+      return tooMany;
+    }
   }
 }

@@ -156,6 +156,19 @@ public interface ReceiveLink {
     return false;
   }
 
+  /**
+   * Returns whether the pause has ended the deliveries, also those of retries, and other consumers
+   * may take over. Polling then brings no new messages.
+   */
+  default boolean hasWithdrawn() {
+    return false;
+  }
+
+  /** Returns whether a known policy of the broker can delete a stored retry. */
+  default boolean mayDeleteRetries() {
+    return false;
+  }
+
   /** Returns how many retries are in this process and were not polled, due or not. */
   default int heldRetries() {
     return 0;
@@ -289,7 +302,7 @@ public interface ReceiveLink {
    * its headers.
    *
    * @param deadLetter true for a dead letter, false for a retry
-   * @param attempts how often the message has been handled, at least 1
+   * @param attempts how many attempts have failed; 0 only with a {@code refusal}
    * @param delay the delay before the retry, at most {@link #longestDelay}; zero for a dead letter.
    *     If the broker supports only certain delays, the adapter uses the next longer one of {@code
    *     retryDelays}
@@ -297,6 +310,7 @@ public interface ReceiveLink {
    * @param at the time at which the last attempt failed
    * @param headers whether the adapter adds its headers. False if a dead letter was too large with
    *     them
+   * @param refusal a text that a retry keeps for {@link Received#refusal}, or null
    */
   record CopyDetails(
       boolean deadLetter,
@@ -304,11 +318,12 @@ public interface ReceiveLink {
       Duration delay,
       String reason,
       Instant at,
-      boolean headers) {
+      boolean headers,
+      @Nullable String refusal) {
     /** Creates the details of a copy to which the adapter adds headers. */
     public CopyDetails(
         boolean deadLetter, int attempts, Duration delay, String reason, Instant at) {
-      this(deadLetter, attempts, delay, reason, at, true);
+      this(deadLetter, attempts, delay, reason, at, true, null);
     }
   }
 
@@ -391,6 +406,16 @@ public interface ReceiveLink {
      * adapter adds to a retry. 0 for the first attempt.
      */
     int attempts();
+
+    /** Returns the {@link CopyDetails#refusal} of a retry, or null. */
+    default @Nullable String refusal() {
+      return null;
+    }
+
+    /** Returns whether this is the copy of a message that has failed or was refused. */
+    default boolean isRetryCopy() {
+      return attempts() > 0 || refusal() != null;
+    }
 
     /** Returns how long a retry must still wait, if the broker has delivered it early; else 0. */
     default long nanosUntilDue() {

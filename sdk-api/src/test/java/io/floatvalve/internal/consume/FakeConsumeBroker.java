@@ -236,6 +236,7 @@ public final class FakeConsumeBroker implements Broker {
     private boolean wasDisconnected;
     private boolean closed;
     private boolean stopped;
+    private boolean paused;
     private long waitingBytes;
     private long received;
     int maxWaiting;
@@ -390,10 +391,18 @@ public final class FakeConsumeBroker implements Broker {
     }
 
     @Override
+    public void setPaused(boolean pause) {
+      synchronized (FakeConsumeBroker.this) {
+        paused = pause;
+      }
+    }
+
+    /** Like RabbitMQ's adapter for the only consumer, this one keeps its messages in a pause. */
+    @Override
     public int requeueWaiting(int keep) {
       int count = 0;
       synchronized (FakeConsumeBroker.this) {
-        while (waiting.size() > keep) {
+        while (waiting.size() > keep && (stopped || !paused)) {
           FakeReceived last = waiting.removeLast();
           waitingBytes -= last.size();
           requeue(last.stored);

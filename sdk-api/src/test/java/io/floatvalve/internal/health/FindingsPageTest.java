@@ -31,6 +31,7 @@ final class FindingsPageTest {
           "delivery-limit-near",
           "delivery-throttled",
           "failed-messages-stuck",
+          "handler-not-ending",
           "handler-slow",
           "handlers-busy",
           "handlers-failing",

@@ -206,7 +206,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
   /** Called when a handler is free. */
   private void requestAgainIfNeeded() {
     assert Thread.holdsLock(polling);
-    if (buffer.size() <= requestAgainAt) {
+    if (buffer.size() <= requestAgainAt && !paused) {
       requestAgainAt = -1;
       partitions.setHandlersBusy(false);
     }
@@ -348,7 +348,24 @@ public final class SubscriptionConsumer implements ReceiveLink {
     synchronized (polling) {
       paused = pause;
       pausedNanos = System.nanoTime();
+      if (hasWithdrawn()) {
+        requestAgainAt = 0;
+        partitions.setHandlersBusy(true);
+      }
+      requestAgainIfNeeded();
     }
+  }
+
+  @Override
+  public boolean hasWithdrawn() {
+    synchronized (polling) {
+      return paused && mayRenew() && !policies.deletesReturned();
+    }
+  }
+
+  @Override
+  public boolean mayDeleteRetries() {
+    return policies.deletesReturned();
   }
 
   @Override
@@ -377,7 +394,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
       partitions.setHandlersBusy(true);
       int requeued = !mayRenew() ? redeliver(keep) : paused ? giveBackAll() : giveBack(keep);
       bufferedCount = buffer.size();
-      if (notification.get() != NOT_NEEDED && !paused) {
+      if (notification.get() != NOT_NEEDED) {
         requestAgainIfNeeded(); // a handler waits already, and polls only after a notification
       }
       return requeued;

@@ -40,6 +40,9 @@ public final class CopyProperties {
   /** A property of messages in the retry topic: the delay in milliseconds from the publish time. */
   private static final String RETRY_DELAY = HeaderProperties.PREFIX + "retry-delay";
 
+  /** A property of messages in the retry topic: when the handler's dependency last refused it. */
+  private static final String REFUSAL = HeaderProperties.PREFIX + "refusal";
+
   /**
    * A property of dead letters: the subscription that failed. Several can share a dead-letter
    * topic.
@@ -85,6 +88,9 @@ public final class CopyProperties {
       properties.put(RETRY_DELAY, Long.toString(copy.delay().toMillis()));
       properties.put(RETRY_ORIGIN_TOPIC, originTopic);
       properties.put(RETRY_ORIGIN_ID, originId);
+      if (copy.refusal() != null) {
+        properties.put(REFUSAL, copy.refusal());
+      }
     } else if (copy.headers()) {
       HeaderProperties.put(properties, REASON, shorten(copy.reason()));
       HeaderProperties.put(properties, ATTEMPTS, copy.attempts());
@@ -126,6 +132,7 @@ public final class CopyProperties {
                 RETRY_ORIGIN_TOPIC,
                 RETRY_ORIGIN_ID,
                 RETRY_DELAY,
+                REFUSAL,
                 SUBSCRIPTION));
     // A dead letter that was moved back to its topic still has these headers.
     for (String name : List.of(REASON, ATTEMPTS, FAILED_AT, ORIGIN_TOPIC, ORIGIN_ID)) {
@@ -160,6 +167,10 @@ public final class CopyProperties {
   public static int attempts(Message<byte[]> retry) {
     return MessageMapper.number(
         retry.getProperty(isOurs(retry) ? MessageMapper.ATTEMPTS : PLAIN_ATTEMPTS));
+  }
+
+  public static @Nullable String refusal(Message<byte[]> retry) {
+    return retry.getProperty(REFUSAL);
   }
 
   /** Returns the rest of a retry's delay. It is at most the delay, because clocks can differ. */

@@ -183,7 +183,7 @@ public final class Partitions {
   /** Sets the limit of unacknowledged messages. At this limit, no more messages are requested. */
   public void limitUnacknowledged(int messages) {
     maxUnacknowledged = messages;
-    pauseIfLimitReached(0);
+    applyLimit(0);
   }
 
   /**
@@ -194,20 +194,21 @@ public final class Partitions {
    * @param next how many messages the caller is about to receive
    */
   public void pauseIfLimitReached(int next) {
-    if (maxUnacknowledged == Integer.MAX_VALUE) {
-      return;
+    if (maxUnacknowledged != Integer.MAX_VALUE) {
+      applyLimit(next);
     }
-    synchronized (this) {
-      long unacknowledged = next;
-      for (PartitionConsumer each : all) {
-        unacknowledged += each.unacknowledged();
-      }
-      boolean reached = unacknowledged >= maxUnacknowledged;
-      if (reached != paused) {
-        paused = reached;
-        pausedNanos = System.nanoTime();
-        applyPause();
-      }
+  }
+
+  private synchronized void applyLimit(int next) {
+    long unacknowledged = next;
+    for (PartitionConsumer each : all) {
+      unacknowledged += each.unacknowledged();
+    }
+    boolean reached = unacknowledged >= maxUnacknowledged;
+    if (reached != paused) {
+      paused = reached;
+      pausedNanos = System.nanoTime();
+      applyPause();
     }
   }
 

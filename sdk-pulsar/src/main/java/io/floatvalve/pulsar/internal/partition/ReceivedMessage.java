@@ -145,6 +145,11 @@ public final class ReceivedMessage implements ReceiveLink.Received {
   }
 
   @Override
+  public @Nullable String refusal() {
+    return partition.isRetryTopic() ? CopyProperties.refusal(message) : null;
+  }
+
+  @Override
   public long nanosUntilDue() {
     return partition.isRetryTopic()
         ? TimeUnit.MILLISECONDS.toNanos(

@@ -93,7 +93,7 @@ public final class ReceiveChannel implements ReceiveLink {
             "");
     this.handlers = request.handlers();
     if (retries != null) {
-      retries.keepAllWhile(() -> !policyFindings(retries.queue()).isEmpty());
+      retries.keepAllWhile(this::mayDeleteRetries);
     }
     source.onClosed(this::handleSourceClosed);
   }
@@ -252,6 +252,16 @@ public final class ReceiveChannel implements ReceiveLink {
     return message instanceof RetryMessage retry
         ? Objects.requireNonNull(retries).takeBackInPause(retry)
         : source.takeBackInPause((ReceivedMessage) message);
+  }
+
+  @Override
+  public boolean hasWithdrawn() {
+    return source.hasWithdrawn() && (retries == null || retries.isShared());
+  }
+
+  @Override
+  public boolean mayDeleteRetries() {
+    return retries != null && !policyFindings(retries.queue()).isEmpty();
   }
 
   @Override

@@ -26,6 +26,9 @@ public final class CopyProperties {
     headers.put(StoredHeaders.RETRY_ATTEMPTS, copy.attempts());
     headers.put(StoredHeaders.RETRY_AT, copy.at().plusNanos(999_999).toEpochMilli() + delay);
     headers.put(StoredHeaders.DELAY, delay);
+    if (copy.refusal() != null) {
+      headers.put(StoredHeaders.REFUSAL, copy.refusal());
+    }
     headers.put(StoredHeaders.ORIGIN_KEY, original.routingKey());
     return withHeaders(original, headers);
   }
@@ -41,6 +44,7 @@ public final class CopyProperties {
           StoredHeaders.RETRY_ATTEMPTS,
           StoredHeaders.RETRY_AT,
           StoredHeaders.DELAY,
+          StoredHeaders.REFUSAL,
           StoredHeaders.ORIGIN_KEY
         }) {
       Object value = original.header(name);

@@ -150,9 +150,17 @@ public class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLin
 
   @Override
   public int attempts() {
-    return isRetry()
-        ? (int) Math.max(1, Math.min(numberIn(StoredHeaders.RETRY_ATTEMPTS), MAX_ATTEMPTS))
-        : 0;
+    if (!isRetry()) {
+      return 0;
+    }
+    int least = refusal() == null ? 1 : 0;
+    return (int) Math.max(least, Math.min(numberIn(StoredHeaders.RETRY_ATTEMPTS), MAX_ATTEMPTS));
+  }
+
+  @Override
+  public @Nullable String refusal() {
+    Object value = isRetry() ? header(StoredHeaders.REFUSAL) : null;
+    return value == null ? null : MessageMapper.text(value);
   }
 
   @Override

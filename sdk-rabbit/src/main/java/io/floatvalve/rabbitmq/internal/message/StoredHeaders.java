@@ -51,6 +51,9 @@ public final class StoredHeaders {
    */
   static final String DELAY = PREFIX + "delay";
 
+  /** A header of messages in the retry queue: when the handler's dependency last refused it. */
+  static final String REFUSAL = PREFIX + "refusal";
+
   /** A header of a retry that an earlier release has stored in the consumed queue: its name. */
   static final String RETURNED_TO = PREFIX + "returned-to";
 

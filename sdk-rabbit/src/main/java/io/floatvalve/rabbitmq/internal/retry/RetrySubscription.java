@@ -138,6 +138,12 @@ public final class RetrySubscription implements ConnectionTimer.Task {
     }
   }
 
+  public boolean isShared() {
+    synchronized (buffer) {
+      return share.isShared();
+    }
+  }
+
   /** Accepts a polled message if the retries are left to other consumers, and returns true. */
   public boolean takeBackInPause(RetryMessage message) {
     synchronized (buffer) {

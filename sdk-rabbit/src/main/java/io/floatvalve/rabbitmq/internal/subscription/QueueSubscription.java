@@ -445,6 +445,12 @@ public final class QueueSubscription
     }
   }
 
+  public boolean hasWithdrawn() {
+    synchronized (lock) {
+      return switcher.hasWithdrawn() && !closed;
+    }
+  }
+
   /** Requeues a polled message if the consumer has left the queue to others, and returns true. */
   public boolean takeBackInPause(ReceivedMessage message) {
     synchronized (lock) {

@@ -2,6 +2,7 @@ package io.floatvalve.testkit.contract;
 
 import static io.floatvalve.testkit.Readings.findings;
 import static io.floatvalve.testkit.contract.Waits.eventually;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Event;
@@ -9,9 +10,19 @@ import io.floatvalve.Health;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -144,42 +155,164 @@ interface BackOffContract {
   }
 
   @Test
-  default void refusedTypeOfMessage_leavesAllHandlersToOthers(Fixture fixture) throws Exception {
+  default void manyBadMessages_reachTheDeadLetters_whileOthersKeepComing(Fixture fixture)
+      throws Exception {
     List<Message> messages = new ArrayList<>();
     for (int i = 0; i < 600; i++) {
       messages.add(TestMessages.message(i < 400 && i % 5 == 0 ? "bad" : "a", i));
     }
     fixture.publish(messages);
     Database database = new Database();
-
     MessageConsumer consumer =
-        HandlerKind.PLAIN.start(
-            Database.consumer(fixture),
-            batch -> {
-              database.insert(batch);
-              Thread.sleep(4);
-            });
-
+        HandlerKind.PLAIN.start(Database.consumer(fixture), database::insert);
     fixture.awaitAcknowledged(520);
-    fixture.awaitDeadLettered(80);
-    assertThat(database.refusals).hasValueLessThan(5 * 80);
-    assertThat(fixture.consumerMetrics().handlerLimit()).isEqualTo(4);
+
+    fixture.waitUntil(
+        () -> {
+          fixture.publish("later", 100);
+          return fixture.consumerMetrics().deadLettered() == 80;
+        });
+
+    assertThat(fixture.deadLetters())
+        .allMatch(each -> TestMessages.text(each.message()).startsWith("bad"));
     fixture.closeAndAssertAllAcknowledged(consumer);
   }
 
   @Test
-  default void refusedLastMessage_keepsNoBadOneFromDeadLetters(Fixture fixture) throws Exception {
+  default void refusal_countsOnlyIfAnotherMessageHasSucceededSinceTheLast(Fixture fixture)
+      throws Exception {
     fixture.publish("bad", 1);
     fixture.publish("a", 20);
+    Database database = new Database();
+    HandlerKind.PLAIN.start(Database.consumer(fixture).concurrency(1), database::insert);
+    fixture.awaitAcknowledged(20);
+    fixture.awaitDeadLettered(1);
+
+    int before = database.refusals.get();
     fixture.publish("badLast", 1);
 
-    HandlerKind.PLAIN.start(
-        Database.consumer(fixture).concurrency(1).maxAttempts(2).retryDelays(Duration.ofSeconds(1)),
-        new Database()::insert);
-
-    fixture.awaitDeadLettered(1);
+    fixture.waitUntil(() -> database.refusals.get() >= before + 3);
     assertThat(fixture.deadLetters())
         .extracting(each -> TestMessages.text(each.message()))
         .containsExactly("bad-0");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "BY_KEY"})
+  default void messagesThatNeedNoCall_putNoBlameOnOthers(HandlerKind kind, Fixture fixture)
+      throws Exception {
+    fixture.publish(
+        IntStream.range(0, 10)
+            .mapToObj(i -> TestMessages.message(i == 6 || i == 9 ? "skip" : "key" + i, i))
+            .toList());
+    Database database = new Database();
+    database.down = true;
+    MessageConsumer consumer =
+        kind.start(
+            Database.consumer(fixture).concurrency(1).retryDelays(Duration.ofMillis(50)),
+            batch -> {
+              if (!batch.get(0).value().startsWith("skip")) {
+                database.insert(batch);
+              }
+            });
+
+    fixture.awaitAcknowledged(2);
+    int before = database.refusals.get();
+    fixture.waitUntil(() -> database.refusals.get() >= before + 2);
+    database.down = false;
+
+    fixture.awaitAcknowledged(10);
+    assertThat(fixture.deadLetters()).isEmpty();
+    fixture.closeAndAssertAllAcknowledged(consumer);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "BATCH"})
+  default void brokenConsumer_leavesAllToAHealthyOne_andWorksAgainLater(
+      HandlerKind kind, Fixture fixture) throws Exception {
+    fixture.publish("a", 300);
+    Database unreachable = new Database();
+    unreachable.down = true;
+    MessageConsumer broken =
+        kind.start(Database.consumer(fixture).name("broken"), unreachable::insert);
+    fixture.waitUntil(() -> findings(fixture.messaging()).contains("backing-off"));
+
+    Database database = new Database();
+    Set<Integer> attempts = ConcurrentHashMap.newKeySet();
+    MessageConsumer healthy =
+        kind.start(
+            Database.consumer(fixture).name("healthy"),
+            batch -> {
+              batch.forEach(each -> attempts.add(each.attempt()));
+              database.insert(batch);
+            });
+
+    fixture.awaitAcknowledged(300);
+    database.assertStoredOnce(TestMessages.messages("a", 300));
+    assertThat(attempts).containsExactly(1);
+    assertThat(unreachable.refusals).as("one probe for each pause").hasValueLessThan(60);
+    healthy.close();
+    unreachable.down = false;
+    fixture.publish("later", 100);
+    fixture.waitUntil(() -> unreachable.rows.size() == 100);
+    unreachable.assertStoredOnce(TestMessages.messages("later", 100));
+    fixture.closeAndAssertAllAcknowledged(broken);
+  }
+
+  @Test
+  default void callThatHangsInAnOutage_doesNotHoldTheOnlyPermit(Fixture fixture) throws Exception {
+    fixture.publish("a", 50);
+    Database database = new Database();
+    database.down = true;
+    CountDownLatch release = fixture.latch();
+    AtomicBoolean hangNext = new AtomicBoolean();
+    MessageConsumer consumer =
+        HandlerKind.PLAIN.start(
+            Database.consumer(fixture),
+            batch -> {
+              if (hangNext.getAndSet(false)) {
+                database.down = false;
+                release.await();
+              }
+              database.insert(batch);
+            });
+    fixture.waitUntil(() -> fixture.consumerMetrics().handlerLimit() == 1);
+
+    hangNext.set(true);
+
+    fixture.awaitAcknowledged(49);
+    release.countDown();
+    fixture.awaitAcknowledged(50);
+    fixture.closeAndAssertAllAcknowledged(consumer);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  default void retryAfterOfARefusal_pausesAllCalls_andUsesNoAttempt(
+      HandlerKind kind, Fixture fixture) throws Exception {
+    Duration wait = Duration.ofMillis(1_500);
+    fixture.publish("a", 30);
+    Database database = new Database();
+    AtomicReference<@Nullable Instant> refusedAt = new AtomicReference<>();
+    Queue<Instant> laterCalls = new ConcurrentLinkedQueue<>();
+    MessageConsumer consumer =
+        kind.start(
+            Database.consumer(fixture).concurrency(1),
+            batch -> {
+              if (refusedAt.compareAndSet(null, Instant.now())) {
+                batch.get(0).retryAfter(wait);
+                throw database.refuse();
+              }
+              laterCalls.add(Instant.now());
+              database.insert(batch);
+            });
+
+    fixture.awaitAcknowledged(30);
+    assertThat(laterCalls.element()).isAfterOrEqualTo(requireNonNull(refusedAt.get()).plus(wait));
+    database.assertStoredOnce(TestMessages.messages("a", 30));
+    if (kind.keepsOrder()) {
+      database.assertKeyOrder();
+    }
+    fixture.closeAndAssertAllAcknowledged(consumer);
   }
 }

@@ -1,0 +1,116 @@
+package io.floatvalve.internal.consume;
+
+import static io.floatvalve.internal.health.TextFormat.count;
+
+import io.floatvalve.Event;
+import io.floatvalve.internal.health.Finding;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/** Watches the {@linkplain TimedCall calls} of a consumer with a {@code handlerTimeout}. */
+final class HandlerTimeout {
+  private static final String ADVICE =
+      "a thread dump shows what it waits for. Set a timeout there, such as the socket timeout of a"
+          + " JDBC driver. Until it ends, it keeps its thread and its key";
+
+  private final ConsumerEngine engine;
+  private final @Nullable Duration limit;
+  private final Executor threads;
+  private final Set<TimedCall> calls = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean expiring = new AtomicBoolean();
+
+  HandlerTimeout(ConsumerEngine engine, Executor threads) {
+    this.engine = engine;
+    this.limit = engine.settings().handlerTimeout();
+    this.threads = threads;
+  }
+
+  Dispatcher.Handler around(Dispatcher.Handler handler) {
+    Duration time = limit;
+    return time == null ? handler : messages -> call(handler, messages, time);
+  }
+
+  private CompletionStage<?> call(
+      Dispatcher.Handler handler, List<InboundDelivery> messages, Duration time) throws Exception {
+    TimedCall call = new TimedCall(engine.settler(), time, messages);
+    messages.forEach(each -> each.call = call);
+    calls.add(call);
+    CompletionStage<?> stage = Dispatcher.DONE;
+    try {
+      stage = handler.handle(messages);
+    } finally {
+      if (stage == Dispatcher.DONE) {
+        end(call);
+      }
+    }
+    return stage == Dispatcher.DONE ? stage : follow(stage, call);
+  }
+
+  private CompletionStage<?> follow(CompletionStage<?> stage, TimedCall call) {
+    call.leaveThread();
+    var unused =
+        stage.handle(
+            (value, failure) -> {
+              end(call);
+              return failure == null
+                  ? call.done.complete(null)
+                  : call.done.completeExceptionally(failure);
+            });
+    var alsoUnused = call.done.thenRun(() -> end(call));
+    return call.done;
+  }
+
+  private void end(TimedCall call) {
+    call.end();
+    calls.remove(call);
+  }
+
+  /** Called by the timer, which must not run the application's tests of exceptions. */
+  void check(long now) {
+    if (!calls.isEmpty()
+        && calls.stream().anyMatch(each -> each.isDue(now))
+        && expiring.compareAndSet(false, true)) {
+      try {
+        threads.execute(this::expire);
+      } catch (Throwable e) { // such as an OutOfMemoryError: the next check tries again
+        expiring.set(false);
+      }
+    }
+  }
+
+  private void expire() {
+    try {
+      for (TimedCall each : calls) {
+        if (each.isDue(System.nanoTime()) && each.expire()) {
+          engine.report(
+              Event.Type.HANDLER_SLOW,
+              "the handler does not end after its timeout, for " + each.describe() + "; " + ADVICE,
+              null);
+        }
+      }
+    } finally {
+      expiring.set(false);
+    }
+  }
+
+  /** Caller must not hold the engine's lock. */
+  Optional<Finding> finding() {
+    List<TimedCall> stuck = calls.stream().filter(TimedCall::isNotEnding).toList();
+    return stuck.stream()
+        .findFirst()
+        .map(
+            first ->
+                new Finding(
+                    "handler-not-ending",
+                    count(stuck.size(), "handler") + " did not end after handlerTimeout",
+                    List.of(first.describe()),
+                    ADVICE));
+  }
+}

@@ -1,0 +1,149 @@
+package io.floatvalve.internal.consume;
+
+import io.floatvalve.internal.health.TextFormat;
+import io.floatvalve.internal.spi.Ordering;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A call of the handler under {@code handlerTimeout}. A batch can need several calls, which are the
+ * parts of this one. Each part has the whole time.
+ *
+ * <p>The lock of this object makes sure that an interrupt and its decision hit the part that has
+ * timed out. It is taken before the engine's lock.
+ */
+final class TimedCall {
+  /** So long may a handler take to react to the interrupt. */
+  private static final long GRACE_NANOS = 1_000_000_000L;
+
+  private enum State {
+    RUNNING,
+    TIMED_OUT,
+    NOT_ENDING
+  }
+
+  /** Completes when the consumer need not wait for the stage of a non-blocking handler. */
+  final CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+
+  private final DeliverySettler settler;
+  private final Duration limit;
+  private final List<InboundDelivery> messages;
+  private volatile State state = State.RUNNING;
+  private volatile long sinceNanos = System.nanoTime();
+
+  // Guarded by the lock of this object.
+  private final Set<InboundDelivery> handled = new HashSet<>(0);
+  private List<InboundDelivery> part;
+  private @Nullable Thread worker = Thread.currentThread();
+  private @Nullable Thread thread = Thread.currentThread();
+  private boolean ended;
+
+  TimedCall(DeliverySettler settler, Duration limit, List<InboundDelivery> messages) {
+    this.settler = settler;
+    this.limit = limit;
+    this.messages = messages;
+    this.part = messages;
+  }
+
+  synchronized void beginPart(List<InboundDelivery> ofPart) {
+    restart(ofPart, Thread.currentThread());
+  }
+
+  synchronized void endPart(boolean succeeded) {
+    if (succeeded) {
+      handled.addAll(part);
+    }
+    restart(messages, worker);
+  }
+
+  private synchronized void restart(List<InboundDelivery> next, @Nullable Thread runner) {
+    part = next;
+    thread = runner;
+    sinceNanos = System.nanoTime();
+    state = State.RUNNING;
+  }
+
+  /** Must be called when the handler has returned a stage that completes later. */
+  synchronized void leaveThread() {
+    thread = Thread.currentThread().equals(thread) ? null : thread;
+    worker = null;
+  }
+
+  synchronized void end() {
+    ended = true;
+  }
+
+  /** Returns whether {@link #expire} has something to do. */
+  boolean isDue(long now) {
+    return state != State.NOT_ENDING
+        && now - sinceNanos >= (state == State.RUNNING ? limit.toNanos() : GRACE_NANOS);
+  }
+
+  boolean isNotEnding() {
+    return state == State.NOT_ENDING;
+  }
+
+  /** Takes the next step against a slow call. Returns whether it has turned out not to end. */
+  boolean expire() {
+    TimeoutException timeout =
+        new TimeoutException("the handler did not end within " + TextFormat.time(limit));
+    Decision failure = settler.settings().exceptions().apply(Decision.failed(timeout));
+    boolean ordered = settler.settings().ordering() != Ordering.NONE;
+    boolean onlyStage;
+    synchronized (this) {
+      if (ended || !isDue(System.nanoTime())) {
+        return false;
+      }
+      onlyStage = thread == null;
+      if (state == State.RUNNING) {
+        timeOut(timeout, failure);
+      } else {
+        giveUp(ordered);
+      }
+    }
+    if (!ordered && onlyStage) {
+      done.complete(null);
+    } else if (!ordered && isNotEnding()) {
+      settler.abandon(messages);
+    }
+    return isNotEnding() && !done.isDone();
+  }
+
+  /** Single calls show which message of a batch is slow, so that the others use no attempt. */
+  private synchronized void timeOut(TimeoutException timeout, Decision failure) {
+    if (thread != null) {
+      timeout.setStackTrace(thread.getStackTrace());
+    }
+    for (InboundDelivery d : part) {
+      d.timedOut = true;
+      d.needsOwnCall = true;
+      boolean unused =
+          d.tryDecide() && settler.decide(d, part.size() == 1 ? failure : Decision.POSTPONED);
+    }
+    state = State.TIMED_OUT;
+    sinceNanos = System.nanoTime();
+    if (thread != null) {
+      thread.interrupt();
+    }
+  }
+
+  private synchronized void giveUp(boolean ordered) {
+    state = State.NOT_ENDING;
+    for (InboundDelivery d : ordered ? List.<InboundDelivery>of() : messages) {
+      boolean unused = handled.contains(d) ? d.ack() : d.decide(Decision.POSTPONED);
+    }
+  }
+
+  /** Names the message and what it waits for. */
+  synchronized String describe() {
+    return part.get(0).describe()
+        + (thread == null
+            ? ", whose CompletionStage is not complete"
+            : ", in thread " + thread.getName());
+  }
+}

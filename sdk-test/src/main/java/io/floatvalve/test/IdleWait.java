@@ -1,0 +1,77 @@
+package io.floatvalve.test;
+
+import io.floatvalve.internal.consume.Consumers;
+import io.floatvalve.internal.consume.FastForward;
+import io.floatvalve.internal.publish.Publishers;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+
+/**
+ * One call of {@code awaitIdle}. Retry delays end at once. Open batches and refused messages wait
+ * until nothing else happens, so that the result does not depend on the order of threads.
+ */
+final class IdleWait {
+  private static final long FIRST_PAUSE_NANOS = 100_000;
+
+  /** After each message has had its turn, so many further rounds of refusals mean an outage. */
+  private static final int OUTAGE_ROUNDS = 100;
+
+  private final MemoryBroker broker;
+  private final Consumers consumers;
+  private final Publishers publishers;
+  private long attempts = -1;
+  private int roundsWithoutAttempt;
+
+  IdleWait(MemoryBroker broker, Consumers consumers, Publishers publishers) {
+    this.broker = broker;
+    this.consumers = consumers;
+    this.publishers = publishers;
+  }
+
+  /**
+   * Returns false after the timeout. The pauses between checks grow, so that a message that always
+   * fails does not fill the log.
+   */
+  boolean await(Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    for (int checks = 1; !isOver(); checks = roundsWithoutAttempt > 0 ? 1 : checks + 1) {
+      if (Thread.currentThread().isInterrupted()) {
+        throw new IllegalStateException("interrupted while consumers were busy");
+      }
+      if (System.nanoTime() - deadline > 0) {
+        return false;
+      }
+      LockSupport.parkNanos(checks * FIRST_PAUSE_NANOS);
+    }
+    consumers.fastForward().forEach(FastForward::forgetSuccesses);
+    return true;
+  }
+
+  private boolean isOver() {
+    consumers.fastForward().forEach(FastForward::skipRetryDelays);
+    long before = countAttempts();
+    if (!holdsForAll(FastForward::isQuiet, false) || countAttempts() != before) {
+      return false;
+    }
+    roundsWithoutAttempt = before == attempts ? roundsWithoutAttempt + 1 : 0;
+    attempts = before;
+    if (roundsWithoutAttempt > OUTAGE_ROUNDS + broker.size()) {
+      return true;
+    }
+    consumers.fastForward().forEach(FastForward::skipWaits);
+    return holdsForAll(FastForward::isIdle, true);
+  }
+
+  /** Compares two counts of deliveries, because a handler can publish a message meanwhile. */
+  private boolean holdsForAll(Predicate<FastForward> condition, boolean deliverRefused) {
+    long delivered = broker.skipDelays(deliverRefused);
+    return consumers.fastForward().stream().allMatch(condition)
+        && publishers.drain(Duration.ZERO) == 0
+        && broker.skipDelays(deliverRefused) == delivered;
+  }
+
+  private long countAttempts() {
+    return consumers.fastForward().stream().mapToLong(FastForward::attempts).sum();
+  }
+}
