@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks.fleet;
 
+import io.floatvalve.benchmarks.ResultsSection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,8 +9,7 @@ import java.util.List;
 
 /** Writes the results of a whole run into the README and the manual. */
 final class FleetPages {
-  private static final String BEGIN = "<!-- written by testing/benchmarks/run fleet --write -->\n";
-  private static final String END = "<!-- end of the results -->\n";
+  private static final ResultsSection SECTION = new ResultsSection("fleet");
 
   private FleetPages() {}
 
@@ -24,20 +24,9 @@ final class FleetPages {
     String title = "One of four instances turns slow: 99 % of the messages are handled within";
     Files.writeString(
         root.resolve("docs/images/fleet.svg"), FleetChart.toSvg(title, slowInstance, shown));
-    replace(root.resolve("README.md"), new FleetTables(rows, shown).worstCases());
-    replace(
+    SECTION.replace(root.resolve("README.md"), new FleetTables(rows, shown).worstCases());
+    SECTION.replace(
         root.resolve("docs/benchmarks.md"),
         FleetTables.descriptions() + "\n" + new FleetTables(rows, all).summary());
-  }
-
-  private static void replace(Path page, String tables) throws IOException {
-    String text = Files.readString(page);
-    int begin = text.indexOf(BEGIN);
-    int end = text.indexOf(END, begin);
-    if (begin < 0 || end < 0) {
-      throw new IOException(page + " has no place for the results. Add the lines\n" + BEGIN + END);
-    }
-    Files.writeString(
-        page, text.substring(0, begin) + BEGIN + "\n" + tables + "\n" + text.substring(end));
   }
 }
