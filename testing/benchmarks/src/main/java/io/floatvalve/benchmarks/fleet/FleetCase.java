@@ -10,6 +10,7 @@ final class FleetCase {
   static final int HANDLERS = 4;
   static final Duration RETRY_DELAY = Duration.ofSeconds(1);
   static final Duration BATCH_WAIT = Duration.ofMillis(200);
+  static final int BROKEN_SECONDS = 25;
 
   /** Says how long a call of a handler takes. */
   interface Work {
@@ -43,6 +44,10 @@ final class FleetCase {
 
   int batch = 1;
   boolean failsOnce;
+
+  /** The second from which all calls of the first instance are refused. */
+  private double brokenFrom = Double.POSITIVE_INFINITY;
+
   Duration roundTrip = Duration.ZERO;
   Work work = (message, instance, second) -> 20;
   int limitSeconds = 35;
@@ -92,6 +97,11 @@ final class FleetCase {
     return this;
   }
 
+  FleetCase brokenFrom(int second) {
+    brokenFrom = second;
+    return this;
+  }
+
   FleetCase roundTripMillis(int millis) {
     roundTrip = Duration.ofMillis(millis);
     return this;
@@ -119,9 +129,16 @@ final class FleetCase {
     return this;
   }
 
-  /** A backlog is judged by the time until it is done, and a steady load by its p99. */
   boolean isBacklog() {
     return rate == 0;
+  }
+
+  boolean hasBrokenInstance() {
+    return Double.isFinite(brokenFrom);
+  }
+
+  boolean refuses(int instance, double second) {
+    return instance == 0 && second >= brokenFrom && second < brokenFrom + BROKEN_SECONDS;
   }
 
   double plannedSecond(int message) {

@@ -39,6 +39,11 @@ final class FleetCases {
               .steady(200, 20)
               .at(2, CUT_OFF, 0)
               .at(17, RECONNECT, 0),
+          new FleetCase("broken-instance", "the same load; all calls of one are refused for 25 s")
+              .steady(200, 22)
+              .brokenFrom(2)
+              .quietAfter(23)
+              .cutOffAfter(40),
           new FleetCase(
                   "signals", "the same load; SIGSTOP for one for 10 s, then SIGKILL for another")
               .steady(200, 18)
@@ -95,6 +100,15 @@ final class FleetCases {
               .inBatchesOf(50)
               .millis(1_000)
               .cutOffAfter(22)
+              .quietAfter(8),
+          new FleetCase(
+                  "broken-batches",
+                  "5,000 wait; a batch of up to 100 takes 1 s; all calls of one are refused")
+              .backlog(5_000)
+              .inBatchesOf(100)
+              .millis(1_000)
+              .brokenFrom(0)
+              .cutOffAfter(FleetCase.BROKEN_SECONDS)
               .quietAfter(8));
 
   /** Loads the classes of the brokers and the clients. Its results are not shown. */

@@ -88,6 +88,9 @@ final class FleetRun implements Closeable {
     if (first >= plan.unmeasured) {
       clock.start();
     }
+    if (plan.refuses(instance, clock.now())) {
+      throw new Instance.Refusal();
+    }
     if (plan.failsOnce && tally.attempt(first)) {
       throw new IllegalStateException("The first attempt fails");
     }

@@ -32,7 +32,8 @@ final class FloatvalveInstance implements Instance {
             .consumer(queue)
             .subscription(SUBSCRIPTION)
             .concurrency(FleetCase.HANDLERS)
-            .retryDelays(FleetCase.RETRY_DELAY);
+            .retryDelays(FleetCase.RETRY_DELAY)
+            .backOffOn(Refusal.class);
     if (prefetch > 0) {
       builder.prefetch(prefetch);
     }

@@ -13,6 +13,11 @@ interface Instance extends Closeable {
     void handle(List<byte[]> payloads);
   }
 
+  /** Means that the instance cannot reach the service that its handler calls. */
+  final class Refusal extends RuntimeException {
+    private static final long serialVersionUID = 1;
+  }
+
   /** Creates the client, which does not consume yet. */
   static Instance connect(Setting setting, Address address) throws IOException {
     if (setting != Setting.PEER) {

@@ -16,28 +16,45 @@ record Row(FleetCase plan, Broker.Kind broker, Map<Setting, Result> results, dou
   /** Differences between shorter times are mostly noise, and would decide the worst cases. */
   private static final double SHORT_SECONDS = 0.5;
 
+  /** How long a message may take beside a broken instance. */
+  private static final double TOLERATED_DELAY_SECONDS = 10;
+
   Result result(Setting setting) {
     return Objects.requireNonNull(results.get(setting));
   }
 
   String figureName() {
+    if (plan.hasBrokenInstance()) {
+      return "max";
+    }
     return plan.isBacklog() ? "done" : "p99";
   }
 
   /** Returns the figure that decides this case. */
   Seconds figure(Setting setting) {
+    if (plan.hasBrokenInstance()) {
+      return result(setting).max();
+    }
     return plan.isBacklog() ? result(setting).done() : result(setting).p99();
   }
 
-  /** Says whether the default takes at most 1.25 times the best fixed prefetch, plus 0.5 s. */
+  /** Says whether the default meets the goal. */
   String verdict() {
-    OptionalDouble bestFixed = best(each -> each.prefetch > 0);
-    if (bestFixed.isEmpty() || !results.containsKey(Setting.DEFAULT)) {
+    OptionalDouble goal = goal();
+    if (goal.isEmpty() || !results.containsKey(Setting.DEFAULT)) {
       return "–";
     }
     Seconds own = figure(Setting.DEFAULT);
-    double goal = TOLERATED_FACTOR * bestFixed.getAsDouble() + SHORT_SECONDS;
-    return !own.atLeast() && own.value() <= goal ? "yes" : "**no**";
+    return !own.atLeast() && own.value() <= goal.getAsDouble() ? "yes" : "**no**";
+  }
+
+  private OptionalDouble goal() {
+    if (plan.hasBrokenInstance()) {
+      return OptionalDouble.of(TOLERATED_DELAY_SECONDS);
+    }
+    return best(each -> each.prefetch > 0).stream()
+        .map(bestFixed -> TOLERATED_FACTOR * bestFixed + SHORT_SECONDS)
+        .findAny();
   }
 
   /** Divides by the best setting, peers included. Times below 0.5 s count as 0.5 s. */

@@ -47,6 +47,14 @@ final class FleetResultsTest {
   }
 
   @Test
+  void brokenInstance_isJudgedByItsSlowestMessage() {
+    assertThat(brokenRow(9.9).verdict()).isEqualTo("yes");
+    assertThat(brokenRow(10.1).verdict()).isEqualTo("**no**");
+    assertThat(new FleetTables(List.of(brokenRow(4)), List.of(Setting.DEFAULT)).summary())
+        .contains("| `broken-instance` | max | 4.0 | yes |", "8.0 × (`broken-instance`)");
+  }
+
+  @Test
   void pages_getTheWorstCasesAndKeepTheirText(@TempDir Path root) throws Exception {
     Files.createDirectories(root.resolve("docs/images"));
     for (String page : List.of("README.md", "docs/benchmarks.md")) {
@@ -65,6 +73,16 @@ final class FleetResultsTest {
     assertThat(Files.readString(root.resolve("docs/benchmarks.md")))
         .contains("| `slow-instance` | p99 | 4.0 | 1.0 | 4.0 | 4.0 | 20.0 | 50.0 | 2.0 | yes |");
     assertThat(Files.readString(root.resolve("docs/images/fleet.svg"))).contains(">25.0 s<");
+  }
+
+  /** One message of the default is late, and none of the peer. */
+  private Row brokenRow(double delay) {
+    Tally late = handleAllBut(1);
+    late.handled(0, delay);
+    Map<Setting, Result> results =
+        Map.of(Setting.DEFAULT, late.result(30), Setting.PEER, handleAllBut(0).result(30));
+    return new Row(
+        FleetCases.named("broken-instance").orElseThrow(), Broker.Kind.RABBIT, results, 0);
   }
 
   private Tally handleAllBut(int waiting) {
