@@ -65,8 +65,10 @@ class DocumentationTest {
       import io.floatvalve.test.*;
       import io.micrometer.core.instrument.MeterRegistry;
       import io.opentelemetry.api.OpenTelemetry;
+      import java.net.http.HttpResponse;
       import java.nio.file.Path;
       import java.time.*;
+      import java.util.concurrent.RejectedExecutionException;
       import java.util.*;
       import org.apache.pulsar.client.api.BatcherBuilder;
       import org.slf4j.Logger;
@@ -101,6 +103,7 @@ class DocumentationTest {
         List<Order> batch;
 
         abstract void bill(Order order);
+        abstract HttpResponse<Void> post(Order order);
         abstract boolean exists(String customer);
         abstract boolean isBilled(String messageId);
         abstract void insertAll(List<Delivery<Order>> deliveries);

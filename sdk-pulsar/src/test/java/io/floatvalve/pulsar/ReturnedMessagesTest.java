@@ -1,5 +1,13 @@
 package io.floatvalve.pulsar;
 
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+import java.util.Set;
+
+import java.util.Queue;
+
+import java.net.ConnectException;
+
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.backlog;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
@@ -75,6 +83,30 @@ final class ReturnedMessagesTest {
       assertThat(count(tested, "consumer.waiting")).isGreaterThan(2);
       free.countDown();
     }
+  }
+
+  /** Without batch index acknowledgement, a returned batch would repeat its refused start. */
+  @Test
+  void brokenInstance_leavesTheRestOfItsBatches_withoutDuplicates(PulsarNode node) throws Exception {
+    String topic = topic("outage");
+    send(node, topic, 0, MESSAGES, 100);
+    Queue<Integer> handled = new ConcurrentLinkedQueue<>();
+    try (PulsarMessaging broken = BrokerFixture.messaging(node);
+        PulsarMessaging healthy = BrokerFixture.messaging(node)) {
+      BrokerFixture.from(broken, topic)
+          .backOffOn(ConnectException.class)
+          .start(
+              delivery -> {
+                throw new ConnectException();
+              });
+      await().atMost(TIMEOUT).until(() -> count(broken, "consumer.messages", "requeued") > 100);
+
+      BrokerFixture.from(healthy, topic).start(delivery -> handled.add(numberOf(delivery)));
+
+      await().atMost(TIMEOUT).until(() -> Set.copyOf(handled).size() == MESSAGES);
+    }
+    assertThat(handled).hasSize(MESSAGES);
+    assertThat(backlog(node, topic) + backlog(node, topic + "-s-RETRY")).isZero();
   }
 
   private static void startAndBlockLater(

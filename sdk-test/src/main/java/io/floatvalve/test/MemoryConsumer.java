@@ -46,6 +46,14 @@ final class MemoryConsumer implements ReceiveLink {
         && unacknowledged.size() < maxUnacknowledged;
   }
 
+  boolean canReceiveRefused() {
+    return !stopped
+        && !leavesAllToOthers()
+        && prefetch > 0
+ && unacknowledged.size() <= maxUnacknowledged
+        && waiting.stream().allMatch(each -> each.refusal() == null);
+  }
+
   private boolean leavesAllToOthers() {
     return paused && queue.hasSeveralConsumers();
   }

@@ -1,5 +1,7 @@
 package io.floatvalve.test;
 
+import java.util.function.Predicate;
+
 import io.floatvalve.Message;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,6 +19,8 @@ final class MemoryQueue {
   // All messages that are not acknowledged yet.
   private final TreeMap<Long, StoredMessage> messages = new TreeMap<>();
   private final TreeMap<Long, StoredMessage> ready = new TreeMap<>(); // not delivered yet
+  // Like the retry queue of a broker, these do not wait in one line with new messages.
+  private final TreeMap<Long, StoredMessage> refused = new TreeMap<>();
   private final TreeMap<Long, StoredMessage> delayed = new TreeMap<>();
   // The first consumer receives the next message, and then moves to the end.
   private final ArrayDeque<MemoryConsumer> consumers = new ArrayDeque<>();
@@ -44,7 +48,7 @@ final class MemoryQueue {
   void endDelays(boolean alsoOfRefused) {
     for (StoredMessage each : List.copyOf(delayed.values())) {
       if (alsoOfRefused || each.refusal == null) {
-        ready.put(each.id, delayed.remove(each.id));
+        lineOf(each).put(each.id, delayed.remove(each.id));
       }
     }
     deliver();
@@ -56,8 +60,12 @@ final class MemoryQueue {
 
   /** Puts a message back to its old position, so that any consumer can receive it. */
   void requeue(StoredMessage message) {
-    ready.put(message.id, message);
+    lineOf(message).put(message.id, message);
     deliver();
+  }
+
+  private TreeMap<Long, StoredMessage> lineOf(StoredMessage message) {
+    return message.refusal == null ? ready : refused;
   }
 
   void acknowledge(StoredMessage message) {
@@ -93,21 +101,25 @@ final class MemoryQueue {
 
   /** Delivers messages up to the prefetch of each consumer. */
   void deliver() {
-    while (!ready.isEmpty()) {
-      MemoryConsumer next = nextConsumer();
+    deliver(ready, MemoryConsumer::canReceive);
+    deliver(refused, MemoryConsumer::canReceiveRefused);
+  }
+
+  private void deliver(TreeMap<Long, StoredMessage> line, Predicate<MemoryConsumer> hasRoom) {
+    while (!line.isEmpty()) {
+      MemoryConsumer next = nextConsumer(hasRoom);
       if (next == null) {
         return;
       }
-      Map.Entry<Long, StoredMessage> first = ready.pollFirstEntry();
-      next.receive(first.getValue());
+      next.receive(line.pollFirstEntry().getValue());
     }
   }
 
-  private @Nullable MemoryConsumer nextConsumer() {
+  private @Nullable MemoryConsumer nextConsumer(Predicate<MemoryConsumer> hasRoom) {
     for (int i = consumers.size(); i > 0; i--) {
       MemoryConsumer next = consumers.remove();
       consumers.add(next);
-      if (next.canReceive()) {
+      if (hasRoom.test(next)) {
         return next;
       }
     }

@@ -116,15 +116,15 @@ final class MessageSelector {
 
   /**
    * Removes the messages that could start, and marks them as refused. Unlike a requeue, a copy is
-   * possible for any message, also for the rest of a batch and for a redelivered one.
-   */
-  List<InboundDelivery> refuseUnstarted(ReceiveLink link, long now) {
+   * possible for any message, also for the rest of a batch and for a redelivered one. Those of the channel stay unless it has {@code withdrawn}, because new ones would follow.
+ */
+  List<InboundDelivery> refuseUnstarted(ReceiveLink link, boolean withdrawn, long now) {
     List<InboundDelivery> all = batch.removeAll();
     for (InboundDelivery d = unsettled.pollReady(); d != null; d = unsettled.pollReady()) {
       all.add(d);
     }
     all.removeIf(each -> !refuse(each, now));
-    while (link.waiting() > 0) {
+    while (withdrawn && link.waiting() > 0) {
       InboundDelivery next = receive(now);
       if (next == null) {
         break;
@@ -181,8 +181,8 @@ final class MessageSelector {
       wakeAt(now + pause, now);
       return null;
     }
-    if (settings.batchSize() > 1) {
-      return nextBatch(now);
+    if (settings.batchSize() > 1 && !probesAlone(now)) {
+ return nextBatch(now);
     }
     InboundDelivery next = nextStartable(now);
     if (next == null) {
@@ -190,6 +190,11 @@ final class MessageSelector {
     }
     start(next, now);
     return List.of(next);
+  }
+
+  /** One message tests the dependency as well as a batch, and no others wait for the result. */
+  private boolean probesAlone(long now) {
+    return inOpenBatch() == 0 && engine.backPressure().rule().isProbing(now);
   }
 
   private void start(InboundDelivery d, long now) {

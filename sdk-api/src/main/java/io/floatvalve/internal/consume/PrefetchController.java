@@ -302,7 +302,7 @@ final class PrefetchController {
       engine.lock.unlock();
     }
     updateChannel();
-    if (copies && link.hasWithdrawn()) {
+    if (copies) {
       refuseUnstarted(channel, now);
     }
     if (hasSurplus && now - requeuedNanos >= REQUEUE_EVERY_NANOS) {
@@ -316,12 +316,13 @@ final class PrefetchController {
   }
 
   private void refuseUnstarted(ConsumerChannel channel, long now) {
-    List<InboundDelivery> refused;
+    boolean withdrawn = channel.link().hasWithdrawn();
+ List<InboundDelivery> refused;
     engine.lock.lock();
     try {
       refused =
           engine.receivingChannel() == channel
-              ? engine.selector().refuseUnstarted(channel.link(), now)
+              ? engine.selector().refuseUnstarted(channel.link(), withdrawn, now)
               : List.of();
     } finally {
       engine.lock.unlock();

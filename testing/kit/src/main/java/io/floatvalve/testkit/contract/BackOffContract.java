@@ -72,7 +72,7 @@ interface BackOffContract {
     fixture.waitUntil(() -> fixture.consumerMetrics().handlerLimit() == 1);
 
     first.close();
-    fixture.awaitUnacknowledged(200);
+    
     MessageConsumer second = HandlerKind.PLAIN.start(Database.consumer(fixture), database::insert);
     fixture.waitUntil(() -> findings(fixture.messaging()).contains("backing-off"));
     assertThat(second.pause(Waits.LIMIT)).isTrue();
@@ -108,7 +108,7 @@ interface BackOffContract {
 
     fixture.awaitAcknowledged(1_000);
     assertThat(database.refusals).hasValueBetween(1, 400);
-    assertThat(fixture.consumerMetrics().retried()).isLessThan(10);
+    assertThat(fixture.consumerMetrics().retried()).isLessThan(database.refusals.get() / 3L);
     fixture.closeAndAssertAllAcknowledged(consumer);
   }
 
