@@ -80,6 +80,7 @@ public interface ConsumerBuilder<T> {
 
   /**
    * Like {@link #backOffOn(Class...)}, with a test that is asked for the exception and each cause.
+   * {@link Outages} has such tests for databases and for the network.
    */
   default ConsumerBuilder<T> backOffOn(Predicate<Throwable> test) {
     throw new UnsupportedOperationException("backOffOn");
