@@ -96,11 +96,12 @@ final class ConsumerStatistics {
    * Must be called when an attempt to handle a message has failed. {@code delayNanos} is the delay
    * before the next attempt.
    */
-  void countFailedAttempt(long delayNanos, Failing.Source source, String error) {
+  void countFailedAttempt(long delayNanos, Failing.Source source, @Nullable Throwable cause) {
+    var failure = FailureStreak.Failure.of(source, cause);
     engine.lock.lock();
     try {
       long acknowledged = engine.unsettled().count(Outcome.ACKNOWLEDGED);
-      failures.add(System.nanoTime(), acknowledged, delayNanos, source, error);
+      failures.add(System.nanoTime(), acknowledged, delayNanos, failure);
     } finally {
       engine.lock.unlock();
     }

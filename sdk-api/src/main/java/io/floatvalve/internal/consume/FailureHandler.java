@@ -108,7 +108,6 @@ final class FailureHandler {
       return; // the handler has chosen this outcome, so it has not failed
     }
     Duration requestedDelay = decision.delay();
-    Throwable cause = decision.cause();
     engine
         .statistics()
         .countFailedAttempt(
@@ -118,7 +117,7 @@ final class FailureHandler {
                 : decision.kind() == Decision.Kind.UNREADABLE
                     ? Failing.Source.CODEC
                     : Failing.Source.HANDLER,
-            cause == null ? "" : cause.getClass().getName());
+            decision.cause());
   }
 
   void executeLater(InboundDelivery d, Decision decision) {

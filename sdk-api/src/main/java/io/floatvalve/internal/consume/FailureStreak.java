@@ -1,7 +1,11 @@
 package io.floatvalve.internal.consume;
 
+import io.floatvalve.Outages;
 import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the failed attempts to handle messages since the last successful attempt. Guarded by the
@@ -18,19 +22,34 @@ final class FailureStreak {
   private long acknowledged; // messages acknowledged before the first failure
   private long firstNanos;
   private long untilNanos; // the time at which the count restarts at 0
-  private Failing.Source source = Failing.Source.HANDLER;
-  private String error = "";
+  private Failure last = Failure.of(Failing.Source.HANDLER, null);
+
+  /** What the finding says about a failed attempt. It does not keep the exception in memory. */
+  record Failure(Failing.Source source, String error, String outage) {
+    /** Calls methods of the exception, so the caller must not hold the lock. */
+    static Failure of(Failing.Source source, @Nullable Throwable cause) {
+      return new Failure(source, cause == null ? "" : cause.getClass().getName(), outage(cause));
+    }
+
+    private static String outage(@Nullable Throwable cause) {
+      if (matches(Outages.database(), cause)) {
+        return "database";
+      }
+      return matches(Outages.network(), cause) ? "network" : "";
+    }
+
+    private static boolean matches(Predicate<Throwable> test, @Nullable Throwable cause) {
+      return new ExceptionRules(List.of(test), List.of()).backsOff(cause);
+    }
+  }
 
   /**
    * Adds a failed attempt.
    *
    * @param acknowledgedNow how many messages the consumer has acknowledged since its start
    * @param delayNanos the delay before the next attempt
-   * @param thrower the code that failed
-   * @param failure the class name of the exception, or empty
    */
-  void add(
-      long now, long acknowledgedNow, long delayNanos, Failing.Source thrower, String failure) {
+  void add(long now, long acknowledgedNow, long delayNanos, Failure failure) {
     if (isOver(now, acknowledgedNow)) {
       attempts = 0;
       firstNanos = now;
@@ -38,8 +57,7 @@ final class FailureStreak {
     }
     attempts++;
     untilNanos = now + delayNanos + KEPT_NANOS;
-    source = thrower;
-    error = failure;
+    last = failure;
   }
 
   private boolean isOver(long now, long acknowledgedNow) {
@@ -50,6 +68,11 @@ final class FailureStreak {
   Failing current(long now, long acknowledgedNow) {
     return isOver(now, acknowledgedNow)
         ? Failing.NONE
-        : new Failing(attempts, Duration.ofNanos(Math.max(0, now - firstNanos)), source, error);
+        : new Failing(
+            attempts,
+            Duration.ofNanos(Math.max(0, now - firstNanos)),
+            last.source(),
+            last.error(),
+            last.outage());
   }
 }

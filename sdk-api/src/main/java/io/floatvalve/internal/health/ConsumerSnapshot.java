@@ -114,8 +114,9 @@ public record ConsumerSnapshot(
    * @param since the time since the first of these failures
    * @param source the part of the application that failed
    * @param error the class of the last exception, or empty if there was none
+   * @param outage the method of {@code Outages} whose test matches that exception, or empty
    */
-  public record Failing(int attempts, Duration since, Source source, String error) {
+  public record Failing(int attempts, Duration since, Source source, String error, String outage) {
     public enum Source {
       HANDLER,
       /** The function that was passed to {@code orderedBy}. */
@@ -124,7 +125,7 @@ public record ConsumerSnapshot(
     }
 
     /** No attempt has failed since the last successful one. */
-    public static final Failing NONE = new Failing(0, Duration.ZERO, Source.HANDLER, "");
+    public static final Failing NONE = new Failing(0, Duration.ZERO, Source.HANDLER, "", "");
   }
 
   /**

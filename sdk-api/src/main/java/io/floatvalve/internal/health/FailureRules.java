@@ -42,11 +42,18 @@ final class FailureRules {
             "look in the log for the stack trace. "
                 + switch (failing.source()) {
                   case HANDLER ->
-                      "Messages are retried until the cause is removed. If it is an outage,"
-                          + " backOffOn(...) waits it out without using attempts";
+                      "Messages are retried until the cause is removed. " + backOffAdvice(failing);
                   case KEY_FUNCTION -> "No handler is called until that function returns a key";
                   case CODEC -> "Correct the codec, or remove the messages that it cannot decode";
                 }));
+  }
+
+  private static String backOffAdvice(Failing failing) {
+    return failing.outage().isEmpty()
+        ? "If it is an outage, backOffOn(...) waits it out without using attempts"
+        : "backOffOn(Outages."
+            + failing.outage()
+            + "()) would wait this out without using attempts";
   }
 
   static Optional<Finding> manyRedeliveries(ConsumerSnapshot s) {

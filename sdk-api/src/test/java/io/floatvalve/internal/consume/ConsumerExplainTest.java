@@ -14,6 +14,8 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Timeouts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -221,10 +223,32 @@ final class ConsumerExplainTest extends ConsumerFixture {
     Finding failing = awaitFinding("handlers-failing");
 
     assertThat(failing.problem()).contains("4 attempts");
+    assertThat(failing.advice()).doesNotContain("Outages");
     assertThat(messaging.explain()).contains("UncheckedIOException");
     repaired.set(true);
     broker.publish(1);
     await().atMost(LIMIT).until(() -> findings().isEmpty());
+  }
+
+  @Test
+  void failingHandlers_nameThePredicateForTheLastError() {
+    var cause =
+        new AtomicReference<Exception>(new SQLException("", "08001", new ConnectException()));
+    consumer()
+        .retryDelays(Duration.ofSeconds(30))
+        .start(
+            delivery -> {
+              throw new IllegalStateException(cause.get());
+            });
+    broker.publish(4);
+    assertThat(awaitFinding("handlers-failing").advice()).contains("backOffOn(Outages.database())");
+
+    cause.set(new ConnectException());
+    broker.publish(1);
+
+    await()
+        .atMost(LIMIT)
+        .until(() -> awaitFinding("handlers-failing").advice().contains("Outages.network()"));
   }
 
   @Test

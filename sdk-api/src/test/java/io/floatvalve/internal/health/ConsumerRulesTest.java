@@ -485,12 +485,12 @@ final class ConsumerRulesTest {
         situation(
             "three attempts failed and none succeeded",
             consumer ->
-                consumer.failing = new Failing(3, FOUR_SECONDS, Failing.Source.HANDLER, "X"),
+                consumer.failing = new Failing(3, FOUR_SECONDS, Failing.Source.HANDLER, "X", ""),
             "handlers-failing"),
         situation(
             "two attempts failed",
             consumer ->
-                consumer.failing = new Failing(2, FOUR_SECONDS, Failing.Source.HANDLER, "X")),
+                consumer.failing = new Failing(2, FOUR_SECONDS, Failing.Source.HANDLER, "X", "")),
         situation(
             "the executor starts no handler",
             consumer -> consumer.notStarted = new NotStarted(FOUR_SECONDS, ""),
