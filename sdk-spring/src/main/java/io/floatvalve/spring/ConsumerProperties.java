@@ -2,10 +2,12 @@ package io.floatvalve.spring;
 
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Message;
+import io.floatvalve.Outages;
 import io.floatvalve.rabbitmq.RabbitConsumerBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.unit.DataSize;
 
@@ -29,6 +31,8 @@ import org.springframework.util.unit.DataSize;
  *     dead-letter-routing-key.
  * @param deadLetterRoutingKey Routing key for dead-letter-exchange. It may be empty.
  * @param discardFailed Whether messages that keep failing are dropped.
+ * @param outages Kinds of outages that the consumer waits out without using attempts: database,
+ *     network, or both. They are added to back-off-on and to those of the code.
  * @param backOffOn Exception classes that mean an outage, which the consumer waits out without
  *     using attempts. They are added to those of the code.
  * @param noRetryOn Exception classes after which a message is given up at once. They are added to
@@ -48,6 +52,7 @@ record ConsumerProperties(
     @Nullable String deadLetterExchange,
     @Nullable String deadLetterRoutingKey,
     boolean discardFailed,
+    @Nullable List<String> outages,
     @Nullable List<Class<?>> backOffOn,
     @Nullable List<Class<?>> noRetryOn,
     @Nullable RateProperties rateLimit) {
@@ -70,6 +75,8 @@ record ConsumerProperties(
   private void applyFailureHandling(ConsumerBuilder<?> builder) {
     Optional.ofNullable(maxAttempts).ifPresent(builder::maxAttempts);
     Optional.ofNullable(deadLetter).ifPresent(builder::deadLetter);
+    Optional.ofNullable(outages)
+        .ifPresent(all -> all.forEach(each -> builder.backOffOn(outage(each))));
     Optional.ofNullable(backOffOn).ifPresent(all -> all.forEach(each -> builder.backOffOn(each)));
     Optional.ofNullable(noRetryOn).ifPresent(all -> all.forEach(each -> builder.noRetryOn(each)));
     if (retryDelays != null) {
@@ -81,6 +88,16 @@ record ConsumerProperties(
     if (deadLetterExchange != null || deadLetterRoutingKey != null) {
       applyDeadLetterExchange(builder);
     }
+  }
+
+  private static Predicate<Throwable> outage(String name) {
+    return switch (name) {
+      case "database" -> Outages.database();
+      case "network" -> Outages.network();
+      default ->
+          throw new IllegalArgumentException(
+              "outages must be database, network or both, not '" + name + "'");
+    };
   }
 
   private void applyDeadLetterExchange(ConsumerBuilder<?> builder) {

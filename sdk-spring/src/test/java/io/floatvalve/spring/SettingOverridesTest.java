@@ -8,9 +8,13 @@ import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
 import io.floatvalve.test.InMemoryMessaging;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -109,6 +113,43 @@ final class SettingOverridesTest {
         "dlx");
   }
 
+  /** Fails once for each message, which is its only attempt. */
+  static class Unreliable {
+    private final Set<String> seen = ConcurrentHashMap.newKeySet();
+
+    @FloatvalveListener(value = "calls", deadLetter = "dead")
+    void call(String service) throws Exception {
+      if (seen.add(service)) {
+        throw service.equals("database") ? new SQLException("", "08001") : new ConnectException();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "database, , database, 0",
+    "database, , network, 1",
+    "network, , database, 1",
+    "'database,network', , database, 0",
+    "'database,network', , network, 0",
+    "database, java.net.ConnectException, network, 0"
+  })
+  void selectedOutage_usesNoAttempt(String outages, String backOffOn, String failing, int dead) {
+    application
+        .withBean(Unreliable.class)
+        .withPropertyValues(
+            "floatvalve.consumers.calls.max-attempts=1",
+            "floatvalve.consumers.calls.outages=" + outages,
+            "floatvalve.consumers.calls.back-off-on=" + (backOffOn == null ? "" : backOffOn))
+        .run(
+            context -> {
+              messaging.publisher("calls", Codec.text()).open().publish(failing);
+              messaging.awaitIdle();
+              assertThat(messaging.messages("calls")).isEmpty();
+              assertThat(messaging.messages("dead")).hasSize(dead);
+            });
+  }
+
   @Test
   void unusedProperties_canBeAllowed() {
     assertAttempts(
@@ -155,6 +196,7 @@ final class SettingOverridesTest {
         "consumers.audit.prefetch=0 | consumers.audit | prefetch must",
         "consumers.audit.retry-delays=1s,2d | consumers.audit | retryDelays must",
         "consumers.audit.back-off-on=java.lang.String | consumers.audit | classes of exceptions",
+        "consumers.audit.outages=network,db | consumers.audit | network or both, not 'db'",
         "consumers.audit.dead-letter-exchange=x | consumers.audit | dead-letter-routing-key",
         "publishers.invoices.timeout=2d | publishers.invoices | timeout must",
         "publishers.invoices.rate-limit.messages-per-second=0 | publishers.invoices | is wrong"
