@@ -3,6 +3,7 @@ package examples;
 import static java.time.Duration.ofMillis;
 
 import io.floatvalve.Delivery;
+import io.floatvalve.Outages;
 import io.floatvalve.jackson.JsonCodec;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import java.sql.Connection;
@@ -31,6 +32,7 @@ public final class BatchInsert {
       messaging
           .consumer("order-rows", JsonCodec.of(Order.class))
           .concurrency(1)
+          .backOffOn(Outages.database())
           .startBatch(100, ofMillis(50), batch -> insert(database, batch));
 
       inserted.await();

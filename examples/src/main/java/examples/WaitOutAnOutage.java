@@ -3,6 +3,7 @@ package examples;
 import io.floatvalve.Codec;
 import io.floatvalve.Messaging;
 import io.floatvalve.Metric;
+import io.floatvalve.Outages;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import java.net.ConnectException;
 import java.util.concurrent.CountDownLatch;
@@ -23,7 +24,7 @@ public final class WaitOutAnOutage {
       messaging
           .consumer("parcels", Codec.text())
           .concurrency(16)
-          .backOffOn(ConnectException.class) // the message waits, and uses no attempt
+          .backOffOn(Outages.network()) // the message waits, and uses no attempt
           .start(
               delivery -> {
                 callService();

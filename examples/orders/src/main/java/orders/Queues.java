@@ -4,13 +4,12 @@ import static java.time.Duration.ofSeconds;
 
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
+import io.floatvalve.Outages;
 import io.floatvalve.Publisher;
 import io.floatvalve.jackson.JsonCodec;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.dao.DataIntegrityViolationException;
-import org.springframework.dao.TransientDataAccessException;
 
 @Configuration(proxyBeanMethods = false)
 class Queues {
@@ -28,7 +27,7 @@ class Queues {
         .consumer("orders", JSON)
         .deadLetter("orders.dead") // after 5 attempts
         .noRetryOn(DataIntegrityViolationException.class) // an invalid order
-        .backOffOn(DataAccessResourceFailureException.class, TransientDataAccessException.class)
+        .backOffOn(Outages.database()) // orders wait while the database is down
         .start(delivery -> store.save(delivery.value()));
   }
 }
