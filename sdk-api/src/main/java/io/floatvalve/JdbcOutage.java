@@ -31,8 +31,8 @@ final class JdbcOutage {
           "57P01", // the server shuts down, or an administrator ends the session
           "57P03"); // the server starts, stops or recovers
 
-  /** The codes of MariaDB and MySQL for a user's limits. They have the state of syntax errors. */
-  private static final Set<Integer> USER_LIMITS = Set.of(1203, 1226);
+  /** The codes of MariaDB and MySQL for too many connections. Their state can be HY000 or 42000. */
+  private static final Set<Integer> LIMITS = Set.of(1040, 1203, 1226);
 
   /** The code of MariaDB and MySQL for any option that forbids a statement. */
   private static final int FORBIDDEN_BY_OPTION = 1290;
@@ -43,8 +43,8 @@ final class JdbcOutage {
     SQLException error = (SQLException) thrown;
     String state = String.valueOf(error.getSQLState());
     return STATES.contains(state)
-        || (state.startsWith("08") && isFromConnect(error))
-        || (state.equals("42000") && USER_LIMITS.contains(error.getErrorCode()))
+        || ((state.startsWith("08") || LIMITS.contains(error.getErrorCode()))
+            && isFromConnect(error))
         || (error.getErrorCode() == FORBIDDEN_BY_OPTION
             && String.valueOf(error.getMessage()).contains("read-only"))
         || isPoolTimeout(error);

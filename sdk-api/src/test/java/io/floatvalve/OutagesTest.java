@@ -30,8 +30,6 @@ final class OutagesTest {
     "true, 53300, 0, remaining connection slots are reserved",
     "true, 57P01, 0, terminating connection due to administrator command",
     "true, 57P03, 0, the database system is starting up",
-    "true, 42000, 1203, User already has more than max_user_connections",
-    "true, 42000, 1226, User has exceeded the max_user_connections resource",
     "true, HY000, 1290, The server is running with the --read-only option",
     "false, HY000, 1290, The server is running with the --secure-file-priv option",
     "false, 23000, 1062, Duplicate entry read-only",
@@ -50,15 +48,19 @@ final class OutagesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "true, 08000, org.mariadb.jdbc.Driver, connect",
-    "true, 08S01, com.mysql.cj.jdbc.NonRegisteringDriver, connect",
-    "true, , com.zaxxer.hikari.pool.HikariPool, createTimeoutException",
-    "false, 28000, org.mariadb.jdbc.Driver, connect",
-    "false, 08000, org.mariadb.jdbc.Statement, execute",
-    "false, 45000, com.zaxxer.hikari.pool.ProxyStatement, execute"
+    "true, 08000, 0, org.mariadb.jdbc.Driver, connect",
+    "true, 08S01, 0, com.mysql.cj.jdbc.NonRegisteringDriver, connect",
+    "true, , 0, com.zaxxer.hikari.pool.HikariPool, createTimeoutException",
+    "true, HY000, 1040, org.mariadb.jdbc.Driver, connect",
+    "true, 42000, 1203, org.mariadb.jdbc.Driver, connect",
+    "true, 42000, 1226, org.mariadb.jdbc.Driver, connect",
+    "false, 28000, 1045, org.mariadb.jdbc.Driver, connect",
+    "false, 08000, 0, org.mariadb.jdbc.Statement, execute",
+    "false, 45000, 1644, com.zaxxer.hikari.pool.ProxyStatement, execute"
   })
-  void database_decidesByWhoThrows(boolean outage, String state, String type, String method) {
-    var error = new SQLTransientConnectionException("failed", state);
+  void database_decidesByWhoThrows(
+      boolean outage, String state, int code, String type, String method) {
+    var error = new SQLTransientConnectionException("failed", state, code);
     error.setStackTrace(new StackTraceElement[] {new StackTraceElement(type, method, null, 1)});
 
     assertThat(Outages.database().test(error)).isEqualTo(outage);
