@@ -39,6 +39,7 @@
     <module>testing/monitoring</module>
     <module>testing/comparisons</module>
     <module>testing/recipes</module>
+    <module>testing/outages</module>
     <module>examples</module>
     <module>examples/orders</module>
     <module>testing/spring-boot</module>

@@ -241,7 +241,7 @@ public final class RabbitNode implements AutoCloseable {
     return found.install().orElseThrow(() -> new IllegalStateException(found.whyMissing()));
   }
 
-  private static Path scratch() {
+  static Path scratch() {
     return Path.of(System.getProperty("floatvalve.scratch", "target")).toAbsolutePath();
   }
 
