@@ -112,7 +112,6 @@ final class FailureHandler {
       return; // the handler has chosen this outcome, so it has not failed
     }
     Duration requestedDelay = decision.delay();
-    Throwable cause = decision.cause();
     engine
         .statistics()
         .countFailedAttempt(
@@ -122,7 +121,7 @@ final class FailureHandler {
                 : decision.kind() == Decision.Kind.UNREADABLE
                     ? Failing.Source.CODEC
                     : Failing.Source.HANDLER,
-            cause == null ? "" : cause.getClass().getName());
+            decision.cause());
   }
 
   void executeLater(InboundDelivery d, Decision decision) {
