@@ -72,8 +72,8 @@ public interface ConsumerBuilder<T> {
    * Names the exceptions which mean that a database or service is down or overloaded. Subclasses
    * and causes match too. After such an exception, the message comes again without using an
    * attempt, and fewer handlers run until calls succeed again. If a message keeps failing while
-   * nine of ten others succeed, its attempts count. {@code Outages} has tests for databases and
-   * networks. Each call adds to the earlier ones. Not for {@link #pull}.
+   * nine of ten others succeed, its attempts count. Each call adds to the earlier ones. Not for
+   * {@link #pull}.
    */
   default ConsumerBuilder<T> backOffOn(Class<?>... exceptions) {
     throw new UnsupportedOperationException("backOffOn");

@@ -1,13 +1,5 @@
 package io.floatvalve.pulsar;
 
-import java.util.concurrent.ConcurrentLinkedQueue;
-
-import java.util.Set;
-
-import java.util.Queue;
-
-import java.net.ConnectException;
-
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.backlog;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
@@ -19,10 +11,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -87,7 +83,8 @@ final class ReturnedMessagesTest {
 
   /** Without batch index acknowledgement, a returned batch would repeat its refused start. */
   @Test
-  void brokenInstance_leavesTheRestOfItsBatches_withoutDuplicates(PulsarNode node) throws Exception {
+  void brokenInstance_leavesTheRestOfItsBatches_withoutDuplicates(PulsarNode node)
+      throws Exception {
     String topic = topic("outage");
     send(node, topic, 0, MESSAGES, 100);
     Queue<Integer> handled = new ConcurrentLinkedQueue<>();

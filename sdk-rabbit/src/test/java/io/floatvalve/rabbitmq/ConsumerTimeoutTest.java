@@ -201,6 +201,28 @@ class ConsumerTimeoutTest {
   }
 
   @Test
+  void onlyConsumerInAnOutage_requeuesItsSurplusBeforeTheTimeout() throws Exception {
+    assumeFalse(node.version().startsWith("3."), "needs a timeout for a single queue");
+    RabbitQueue queue =
+        RabbitQueue.quorum(ConsumerFixture.newName("outage"))
+            .argument("x-consumer-timeout", 12_000);
+    fixture.messaging.declare(queue);
+    fixture.publish(queue.name(), 0, 50);
+
+    fixture
+        .messaging
+        .consumer(queue)
+        .backOffOn(IllegalStateException.class)
+        .start(
+            delivery -> {
+              throw new IllegalStateException("down");
+            });
+
+    await().during(Duration.ofSeconds(14)).atMost(TIMEOUT).until(() -> reconnects() == 0);
+    assertThat(count(fixture.messaging, "consumer.handlers.limit")).isOne();
+  }
+
+  @Test
   void limitOfAPolicy_isKnownWithTheManagementApi() throws Exception {
     var builder = RabbitMessaging.builder().uri(node.uri()).managementUri(node.managementUrl());
     try (ConsumerFixture managed = new ConsumerFixture(node, builder)) {

@@ -37,6 +37,8 @@ import org.springframework.util.unit.DataSize;
  *     using attempts. They are added to those of the code.
  * @param noRetryOn Exception classes after which a message is given up at once. They are added to
  *     those of the code.
+ * @param handlerTimeout Time after which a handler is interrupted, and its attempt fails. By
+ *     default, there is no limit.
  * @param rateLimit Limits for the rate at which messages are handled. By default, there are none.
  */
 record ConsumerProperties(
@@ -55,6 +57,7 @@ record ConsumerProperties(
     @Nullable List<String> outages,
     @Nullable List<Class<?>> backOffOn,
     @Nullable List<Class<?>> noRetryOn,
+    @Nullable Duration handlerTimeout,
     @Nullable RateProperties rateLimit) {
 
   void applyTo(ConsumerBuilder<?> builder) {
@@ -75,6 +78,7 @@ record ConsumerProperties(
   private void applyFailureHandling(ConsumerBuilder<?> builder) {
     Optional.ofNullable(maxAttempts).ifPresent(builder::maxAttempts);
     Optional.ofNullable(deadLetter).ifPresent(builder::deadLetter);
+    Optional.ofNullable(handlerTimeout).ifPresent(builder::handlerTimeout);
     Optional.ofNullable(outages)
         .ifPresent(all -> all.forEach(each -> builder.backOffOn(outage(each))));
     Optional.ofNullable(backOffOn).ifPresent(all -> all.forEach(each -> builder.backOffOn(each)));

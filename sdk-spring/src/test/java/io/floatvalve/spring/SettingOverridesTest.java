@@ -15,6 +15,7 @@ import java.sql.SQLException;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -147,6 +148,28 @@ final class SettingOverridesTest {
               messaging.awaitIdle();
               assertThat(messaging.messages("calls")).isEmpty();
               assertThat(messaging.messages("dead")).hasSize(dead);
+            });
+  }
+
+  static class Hanging {
+    @FloatvalveListener(value = "calls", deadLetter = "dead")
+    void call(String service) throws InterruptedException {
+      new CountDownLatch(1).await();
+    }
+  }
+
+  @Test
+  void handlerTimeout_endsAListenerThatHangs() {
+    application
+        .withBean(Hanging.class)
+        .withPropertyValues(
+            "floatvalve.consumers.calls.max-attempts=1",
+            "floatvalve.consumers.calls.handler-timeout=100ms")
+        .run(
+            context -> {
+              messaging.publisher("calls", Codec.text()).open().publish("slow");
+              messaging.awaitIdle();
+              assertThat(messaging.messages("dead")).hasSize(1);
             });
   }
 

@@ -50,7 +50,7 @@ final class MemoryConsumer implements ReceiveLink {
     return !stopped
         && !leavesAllToOthers()
         && prefetch > 0
- && unacknowledged.size() <= maxUnacknowledged
+        && unacknowledged.size() <= maxUnacknowledged
         && waiting.stream().allMatch(each -> each.refusal() == null);
   }
 

@@ -1,13 +1,11 @@
 package io.floatvalve.test;
 
-import java.util.function.Predicate;
-
 import io.floatvalve.Message;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**

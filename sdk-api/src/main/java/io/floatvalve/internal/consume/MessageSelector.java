@@ -116,8 +116,9 @@ final class MessageSelector {
 
   /**
    * Removes the messages that could start, and marks them as refused. Unlike a requeue, a copy is
-   * possible for any message, also for the rest of a batch and for a redelivered one. Those of the channel stay unless it has {@code withdrawn}, because new ones would follow.
- */
+   * possible for any message, also for the rest of a batch and for a redelivered one. Those of the
+   * channel stay unless it has {@code withdrawn}, because new ones would follow.
+   */
   List<InboundDelivery> refuseUnstarted(ReceiveLink link, boolean withdrawn, long now) {
     List<InboundDelivery> all = batch.removeAll();
     for (InboundDelivery d = unsettled.pollReady(); d != null; d = unsettled.pollReady()) {
@@ -182,7 +183,7 @@ final class MessageSelector {
       return null;
     }
     if (settings.batchSize() > 1 && !probesAlone(now)) {
- return nextBatch(now);
+      return nextBatch(now);
     }
     InboundDelivery next = nextStartable(now);
     if (next == null) {

@@ -278,11 +278,13 @@ final class PrefetchController {
     boolean hasSurplus;
     boolean handling;
     boolean copies;
+    boolean probing;
     engine.lock.lock();
     try {
       measure(now, channel, observation, receiver.runningHandlers());
       handling = receiver.runningHandlers() > 0;
       keep = wantsNothing(now) ? 0 : rule.ahead();
+      probing = isProbing() && !isFixed() && !engine.isPaused();
       hasSurplus =
           engine.mayRequeue()
               && link.traits().requeues()
@@ -306,7 +308,8 @@ final class PrefetchController {
       refuseUnstarted(channel, now);
     }
     if (hasSurplus && now - requeuedNanos >= REQUEUE_EVERY_NANOS) {
-      int requeued = link.requeueWaiting(keep);
+      // Without other consumers, an outage keeps the message for its next call.
+      int requeued = link.requeueWaiting(probing && !link.hasWithdrawn() ? 1 : keep);
       if (requeued > 0) { // if 0, the next call tries again
         requeuedNanos = now;
         engine.statistics().countRequeued(requeued);
@@ -317,7 +320,7 @@ final class PrefetchController {
 
   private void refuseUnstarted(ConsumerChannel channel, long now) {
     boolean withdrawn = channel.link().hasWithdrawn();
- List<InboundDelivery> refused;
+    List<InboundDelivery> refused;
     engine.lock.lock();
     try {
       refused =

@@ -88,6 +88,7 @@ final class HandlerLimit {
     }
     cut(now);
     if (beyondSteady) {
+      beforeCuts = steadyCallsLeft > 0 ? limit : beforeCuts; // the load did cause them
       sampleCallsLeft = 0;
       steadyCallsLeft = 0;
     } else if (limit() <= Math.max(1, beforeCuts / 2)) {

@@ -65,6 +65,7 @@ final class BackOffModel {
   final List<Integer> handled = new ArrayList<>();
   final List<Integer> dead = new ArrayList<>();
   Service service = (instance, message) -> Answer.DONE;
+
   long refusedDelay = DELAYS[0];
   long now;
   long lastHandled;

@@ -483,7 +483,7 @@ public final class QueueSubscription
       return false;
     }
     Duration waited = Duration.ofNanos(System.nanoTime() - oldest.arrivedNanos());
-    if (waited.compareTo(consumerTimeout.dividedBy(2)) > 0 && !paused) {
+    if (waited.compareTo(consumerTimeout.dividedBy(2)) > 0 && keep > 0) {
       return true;
     }
     if (others.exist() != Answer.YES) {

@@ -72,7 +72,7 @@ interface BackOffContract {
     fixture.waitUntil(() -> fixture.consumerMetrics().handlerLimit() == 1);
 
     first.close();
-    
+
     MessageConsumer second = HandlerKind.PLAIN.start(Database.consumer(fixture), database::insert);
     fixture.waitUntil(() -> findings(fixture.messaging()).contains("backing-off"));
     assertThat(second.pause(Waits.LIMIT)).isTrue();
