@@ -211,7 +211,7 @@ class ConsumerTimeoutTest {
 
     fixture
         .messaging
-        .consumer(queue)
+        .consumer(queue.name())
         .backOffOn(IllegalStateException.class)
         .start(
             delivery -> {

@@ -4,6 +4,7 @@ import io.floatvalve.Message;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +63,7 @@ final class MemoryQueue {
     deliver();
   }
 
-  private TreeMap<Long, StoredMessage> lineOf(StoredMessage message) {
+  private NavigableMap<Long, StoredMessage> lineOf(StoredMessage message) {
     return message.refusal == null ? ready : refused;
   }
 
@@ -103,7 +104,7 @@ final class MemoryQueue {
     deliver(refused, MemoryConsumer::canReceiveRefused);
   }
 
-  private void deliver(TreeMap<Long, StoredMessage> line, Predicate<MemoryConsumer> hasRoom) {
+  private void deliver(NavigableMap<Long, StoredMessage> line, Predicate<MemoryConsumer> hasRoom) {
     while (!line.isEmpty()) {
       MemoryConsumer next = nextConsumer(hasRoom);
       if (next == null) {
