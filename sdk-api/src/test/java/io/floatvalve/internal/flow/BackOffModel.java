@@ -95,10 +95,18 @@ final class BackOffModel {
   }
 
   void publish(int messages, long interval) {
-    for (int i = 0; i < messages; i++) {
-      Job job = new Job();
-      job.number = published++;
-      after(i * interval, () -> source.add(job));
+    int first = published;
+    published += messages;
+    after(0, () -> arrive(first, first + messages, interval));
+  }
+
+  /** Schedules one arrival at a time, because a long queue of events is slow. */
+  private void arrive(int number, int end, long interval) {
+    Job job = new Job();
+    job.number = number;
+    source.add(job);
+    if (number + 1 < end) {
+      after(interval, () -> arrive(number + 1, end, interval));
     }
   }
 
@@ -158,7 +166,9 @@ final class BackOffModel {
           rule.callEnded(started, now);
           rule.pause(answer.retryAfter, now);
           rule.judge(List.of(job), started, now);
-          after(rule.pauseLeft(now), () -> {});
+          if (rule.pauseLeft(now) > 0) {
+            after(rule.pauseLeft(now), () -> {});
+          }
           settle(job);
         });
   }

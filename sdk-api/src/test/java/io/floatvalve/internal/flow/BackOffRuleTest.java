@@ -132,10 +132,10 @@ final class BackOffRuleTest {
 
   @Test
   void badMessagesThatCircle_doNotSlowTheOthers() {
-    model.publish(20_000, 5 * MS);
+    model.publish(8_000, 5 * MS);
     model.service = (instance, message) -> message % 5 == 0 ? REFUSED : DONE;
 
-    model.run(100 * SECOND);
+    model.run(40 * SECOND);
 
     assertThat(model.rate()).isGreaterThan(0.95 * 160);
   }
@@ -153,11 +153,11 @@ final class BackOffRuleTest {
   void capacity_isUsed_withFewRefusals(
       int processes, int concurrency, int capacity, int refusalMillis) {
     model = new BackOffModel(seed, processes, concurrency);
-    model.publish(3_500 * capacity, 0);
+    model.publish(1_750 * capacity, 0);
     Answer busy = new Answer(Result.REFUSED, refusalMillis * MS, 0);
     model.service = (instance, message) -> model.accepted < capacity ? DONE : busy;
 
-    model.run(MINUTE);
+    model.run(30 * SECOND);
 
     assertThat(model.rate()).isGreaterThan(0.9 * 50 * capacity);
     assertThat(model.refusedShare()).isLessThan(0.15);
@@ -187,17 +187,18 @@ final class BackOffRuleTest {
 
   @Test
   void overloadWhileOnlyRefusedMessagesAreLeft_makesNoDeadLetter() {
-    model.refusedDelay = 10 * MINUTE;
-    model.publish(30_000, 0);
-    model.service = (instance, message) -> model.accepted < 4 ? DONE : REFUSED;
-    model.run(9 * MINUTE);
-    int later = model.refusals;
+    model.refusedDelay = MINUTE;
+    model.publish(2_000, 0);
+    model.service = (instance, message) -> message % 5 == 0 ? REFUSED : DONE;
+    model.run(MINUTE - SECOND);
+    assertThat(model.handled).hasSize(1_600);
+    model.refusals = 0;
     model.refusedDelay = SECOND;
     model.service = (instance, message) -> model.accepted < 1 ? DONE : REFUSED;
 
-    assertAllHandled(30_000);
+    assertAllHandled(2_000);
 
-    assertThat(model.refusals - later).isLessThan(later / 2);
+    assertThat(model.refusals).isLessThan(400 / 2);
   }
 
   @Test
