@@ -8,6 +8,7 @@ import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
+import io.floatvalve.RateLimit;
 import io.floatvalve.Seeds;
 import java.time.Duration;
 import java.util.List;
@@ -143,6 +144,22 @@ final class ConsumerBatchTest extends ConsumerFixture {
     assertThat(broker.acked()).isEqualTo(upTo(5));
     assertThat(broker.copies()).extracting(FakeConsumeBroker.Sent::id).containsExactly(1);
     assertThat(attemptsOfOthers).containsExactly(1);
+  }
+
+  @Test
+  void rateLimitedMessage_waitsForItsKeyInTheEarlierBatch() {
+    failures.put(0, Failure.RETRY);
+    broker.publish(3, 10, id -> id < 2 ? "k" : "other");
+
+    byKey()
+        .retryDelays(NEVER)
+        .concurrency(1)
+        .prefetch(3)
+        .rateLimit(RateLimit.messagesPerSecond(6))
+        .startBatch(3, Duration.ZERO, this::failAsPlanned);
+
+    await().atMost(LIMIT).until(() -> broker.acked().contains(2));
+    assertThat(broker.acked()).containsExactly(2);
   }
 
   static LongStream seeds() {
