@@ -50,6 +50,15 @@ public final class FakeConsumeBroker implements Broker {
   /** If true, the broker refuses each copy with additional headers, because it is too large. */
   boolean copiesTooLarge;
 
+  /** If true, the broker refuses each retry, as it does when the retry queue is full. */
+  volatile boolean refusesRetries;
+
+  volatile boolean mayDeleteRetries;
+  volatile @Nullable String refusalHeader;
+
+  /** If true, a pause ends the deliveries, as it does if the queue has other consumers. */
+  volatile boolean withdrawsInPause;
+
   /** If set, consumers of the topic "silent" open only after this latch is released. */
   volatile @Nullable CountDownLatch openingBlocked;
 
@@ -239,6 +248,7 @@ public final class FakeConsumeBroker implements Broker {
     private boolean paused;
     private long waitingBytes;
     private long received;
+    private int requeueCalls;
     int maxWaiting;
     private final List<Integer> prefetchChanges = new ArrayList<>();
     boolean flushed;
@@ -260,8 +270,31 @@ public final class FakeConsumeBroker implements Broker {
       }
     }
 
+    boolean isPaused() {
+      synchronized (FakeConsumeBroker.this) {
+        return paused;
+      }
+    }
+
+    /** Returns how often the consumer's timer has tried to requeue the waiting messages. */
+    int requeueCalls() {
+      synchronized (FakeConsumeBroker.this) {
+        return requeueCalls;
+      }
+    }
+
+    int unacknowledgedLimit() {
+      synchronized (FakeConsumeBroker.this) {
+        return unackedLimit;
+      }
+    }
+
     private boolean canReceive() {
-      return !closed && !stopped && waiting.size() < prefetch && unacked.size() < unackedLimit;
+      return !closed
+          && !stopped
+          && !hasWithdrawn()
+          && waiting.size() < prefetch
+          && unacked.size() < unackedLimit;
     }
 
     private void deliverToThisConsumer(Stored stored) {
@@ -395,6 +428,17 @@ public final class FakeConsumeBroker implements Broker {
       synchronized (FakeConsumeBroker.this) {
         paused = pause;
       }
+      deliverWaitingMessages();
+    }
+
+    @Override
+    public boolean hasWithdrawn() {
+      return withdrawsInPause && isPaused();
+    }
+
+    @Override
+    public boolean mayDeleteRetries() {
+      return mayDeleteRetries;
     }
 
     /** Like RabbitMQ's adapter for the only consumer, this one keeps its messages in a pause. */
@@ -402,6 +446,7 @@ public final class FakeConsumeBroker implements Broker {
     public int requeueWaiting(int keep) {
       int count = 0;
       synchronized (FakeConsumeBroker.this) {
+        requeueCalls++;
         while (waiting.size() > keep && (stopped || !paused)) {
           FakeReceived last = waiting.removeLast();
           waitingBytes -= last.size();
@@ -420,6 +465,10 @@ public final class FakeConsumeBroker implements Broker {
         copies.add(new Sent(((FakeReceived) original).stored.id, copy, done));
         failure = copyFailure;
         if (copiesUnconfirmed) {
+          return;
+        }
+        if (refusesRetries && !copy.deadLetter()) {
+          client.execute(() -> done.refused("the retry queue is full"));
           return;
         }
         if (copiesTooLarge && copy.headers()) {
@@ -547,6 +596,11 @@ public final class FakeConsumeBroker implements Broker {
     @Override
     public int attempts() {
       return attemptsHeader;
+    }
+
+    @Override
+    public @Nullable String refusal() {
+      return refusalHeader;
     }
 
     @Override
