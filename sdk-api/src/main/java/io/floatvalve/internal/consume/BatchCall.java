@@ -2,6 +2,7 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.BatchHandler;
 import io.floatvalve.Delivery;
+import io.floatvalve.internal.flow.BackOffRule.Result;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -49,9 +50,16 @@ final class BatchCall<T> {
     List<CompletableFuture<?>> open = new ArrayList<>(messages.size());
     watchInterceptors();
     for (InboundDelivery each : messages) {
+      TimedCall timed = each.call;
+      if (timed != null) {
+        timed.beginPart(List.of(each));
+      }
       Delivery<T> decoded = decodeInOrder(each, stoppedKeys);
       if (decoded != null) {
         open.add(intercept(new Member<>(each, decoded, new CompletableFuture<>())));
+      }
+      if (timed != null) {
+        timed.endPart();
       }
     }
     synchronized (this) {
@@ -119,6 +127,8 @@ final class BatchCall<T> {
                         && failure.getCause() instanceof NotHandled))) {
                   member.received.fail(failure);
                 }
+              } else if (member.received.call != null) {
+                member.received.call.finished(member.received);
               }
               return done.complete(null);
             });
@@ -198,7 +208,8 @@ final class BatchCall<T> {
       } else if (d.isUndecided()) {
         failure = decodeInOrder(d, stopped) != null ? call(List.of(each)) : new NotHandled();
         int weight = d.hasRequestedDelay() ? MAX_REFUSED_IN_A_ROW : 1;
-        refusedInARow = backsOff(each, failure) ? refusedInARow + weight : 0;
+        refusedInARow =
+            d.result() == Result.REFUSED || backsOff(each, failure) ? refusedInARow + weight : 0;
       }
       if (failure != null || d.comesAgain()) {
         stop(d, stopped);
@@ -233,7 +244,7 @@ final class BatchCall<T> {
       failure = e;
     }
     if (timed != null) {
-      timed.endPart(failure == null);
+      timed.endPart();
     }
     boolean unused = Thread.interrupted(); // the next call must not be interrupted
     return failure;

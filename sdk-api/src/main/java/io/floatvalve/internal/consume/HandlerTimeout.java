@@ -55,6 +55,7 @@ final class HandlerTimeout {
 
   private CompletionStage<?> follow(CompletionStage<?> stage, TimedCall call) {
     call.leaveThread();
+    var unusedEnd = call.done.thenRun(() -> end(call));
     var unused =
         stage.handle(
             (value, failure) -> {
@@ -63,7 +64,7 @@ final class HandlerTimeout {
                   ? call.done.complete(null)
                   : call.done.completeExceptionally(failure);
             });
-    var alsoUnused = call.done.thenRun(() -> end(call));
+
     return call.done;
   }
 

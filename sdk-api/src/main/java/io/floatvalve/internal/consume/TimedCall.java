@@ -54,11 +54,14 @@ final class TimedCall {
     restart(ofPart, Thread.currentThread());
   }
 
-  synchronized void endPart(boolean succeeded) {
-    if (succeeded) {
-      handled.addAll(part);
-    }
+  synchronized void endPart() {
     restart(messages, worker);
+    boolean unused = Thread.interrupted(); // the next part must not be interrupted
+  }
+
+  /** Must be called when the handler and the interceptors have succeeded for a message. */
+  synchronized void finished(InboundDelivery d) {
+    handled.add(d);
   }
 
   private synchronized void restart(List<InboundDelivery> next, @Nullable Thread runner) {
@@ -72,6 +75,7 @@ final class TimedCall {
   synchronized void leaveThread() {
     thread = Thread.currentThread().equals(thread) ? null : thread;
     worker = null;
+    state = state == State.NOT_ENDING ? State.TIMED_OUT : state; // only the stage is left
   }
 
   synchronized void end() {
@@ -119,11 +123,12 @@ final class TimedCall {
     if (thread != null) {
       timeout.setStackTrace(thread.getStackTrace());
     }
-    for (InboundDelivery d : part) {
+    List<InboundDelivery> open = part.stream().filter(d -> !handled.contains(d)).toList();
+    for (InboundDelivery d : open) {
+      boolean counts = open.size() == 1 || (thread == null && d.needsOwnCall);
       d.timedOut = true;
       d.needsOwnCall = true;
-      boolean unused =
-          d.tryDecide() && settler.decide(d, part.size() == 1 ? failure : Decision.POSTPONED);
+      boolean unused = d.tryDecide() && settler.decide(d, counts ? failure : Decision.POSTPONED);
     }
     state = State.TIMED_OUT;
     sinceNanos = System.nanoTime();
