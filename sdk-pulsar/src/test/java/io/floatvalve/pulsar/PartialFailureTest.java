@@ -82,7 +82,7 @@ final class PartialFailureTest {
       assertThat(messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
 
       node.rest().createTopic(refunds);
-      node.rest().createSubscriptionFromFirst(refunds, "s");
+      node.rest().createSubscriptionFromFirst(refunds, "keeps-the-messages");
       send(node, refunds, 21, 25);
 
       awaitHandled(25);

@@ -1,5 +1,7 @@
 package io.floatvalve.testkit.contract;
 
+import org.junit.jupiter.api.Tag;
+
 import static io.floatvalve.testkit.Readings.findings;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static java.util.Objects.requireNonNull;
@@ -155,6 +157,7 @@ interface BackOffContract {
   }
 
   @Test
+  @Tag("slow")
   default void manyBadMessages_reachTheDeadLetters_whileOthersKeepComing(Fixture fixture)
       throws Exception {
     List<Message> messages = new ArrayList<>();
@@ -260,6 +263,7 @@ interface BackOffContract {
   }
 
   @Test
+  @Tag("slow")
   default void callThatHangsInAnOutage_doesNotHoldTheOnlyPermit(Fixture fixture) throws Exception {
     fixture.publish("a", 50);
     Database database = new Database();
