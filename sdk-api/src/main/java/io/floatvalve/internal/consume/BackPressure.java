@@ -1,6 +1,5 @@
 package io.floatvalve.internal.consume;
 
-import static io.floatvalve.internal.health.TextFormat.count;
 import static io.floatvalve.internal.health.TextFormat.time;
 
 import io.floatvalve.Event;
@@ -136,7 +135,9 @@ final class BackPressure {
         : Events.of(
             Event.Type.BACK_OFF_ENDED,
             source,
-            "calls are no longer refused, and the consumer no longer backs off");
+            rule.isOutage()
+                ? "no message has been refused for 10 s. The next one shows whether the outage is over"
+                : "the handler succeeds again, and the consumer no longer backs off");
   }
 
   private String describe(long now) {
@@ -165,7 +166,7 @@ final class BackPressure {
             describe(now),
             List.of(
                 "the last error: " + failure.getClass().getName(),
-                count(refused.size(), "refused message") + " in this process",
+                "its messages use no attempts, unless others succeed",
                 "backing off for " + time(Duration.ofNanos(now - normalNanos))),
             "check the database or service. The consumer returns to full speed by itself"));
   }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class HandlerTimeout {
   private static final String ADVICE =
       "a thread dump shows what it waits for. Set a timeout there, such as the socket timeout of a"
-          + " JDBC driver. Until it ends, it keeps its thread and its key";
+          + " JDBC driver. Until it ends, it keeps its thread, and its key if there is an order";
 
   private final ConsumerEngine engine;
   private final @Nullable Duration limit;

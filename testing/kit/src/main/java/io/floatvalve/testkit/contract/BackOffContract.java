@@ -1,7 +1,5 @@
 package io.floatvalve.testkit.contract;
 
-import org.junit.jupiter.api.Tag;
-
 import static io.floatvalve.testkit.Readings.findings;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static java.util.Objects.requireNonNull;
@@ -25,6 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;

@@ -1,5 +1,6 @@
 package io.floatvalve.load.setups;
 
+import io.floatvalve.testkit.FaultProxy.Direction;
 import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarFrame.Entry;
 import java.util.ArrayList;
@@ -13,8 +14,11 @@ import java.util.Set;
 final class PulsarReturns {
   private record Return(int connection, long consumer, Entry entry) {}
 
+  private record Holder(int connection, long consumer) {}
+
   private final Set<Entry> delivered = new HashSet<>();
-  private final Map<Entry, Integer> heldSinceFirstDelivery = new HashMap<>();
+  private final Map<Entry, Holder> heldSinceFirstDelivery = new HashMap<>();
+  private final Set<Holder> closed = new HashSet<>();
   private final Set<Return> deliveredAgain = new HashSet<>();
   private final Set<Return> returns = new HashSet<>();
   private final List<Entry> returnedTwice = new ArrayList<>();
@@ -31,7 +35,7 @@ final class PulsarReturns {
         deliveredAgain.add(earlier);
       }
       if (delivered.add(sent.entry()) && sent.redeliveries() == 0) {
-        heldSinceFirstDelivery.put(sent.entry(), Fleet.instanceOf(connection));
+        heldSinceFirstDelivery.put(sent.entry(), new Holder(connection, sent.consumer()));
       } else {
         heldSinceFirstDelivery.remove(sent.entry());
       }
@@ -43,6 +47,9 @@ final class PulsarReturns {
               new Return(connection, ack.consumer(), entry)); // nothing is left to return
         }
       }
+    } else if (frame instanceof PulsarFrame.CloseConsumer close
+        && close.seen().direction() == Direction.TO_BROKER) {
+      closed.add(new Holder(connection, close.consumer())); // the broker takes its entries back
     } else if (frame instanceof PulsarFrame.RedeliverUnacknowledged request) {
       for (Entry entry : request.entries()) {
         heldSinceFirstDelivery.remove(entry);
@@ -59,7 +66,8 @@ final class PulsarReturns {
   /** An entry that was delivered before is left out, because it may have been returned already. */
   List<Entry> keptBy(int instance) {
     return heldSinceFirstDelivery.entrySet().stream()
-        .filter(held -> held.getValue() == instance)
+        .filter(held -> Fleet.instanceOf(held.getValue().connection()) == instance)
+        .filter(held -> !closed.contains(held.getValue()))
         .map(Map.Entry::getKey)
         .toList();
   }

@@ -61,6 +61,17 @@ final class FleetFramesTest {
     assertThat(new PulsarReturns(pulsar).returnedTwice()).isEmpty();
   }
 
+  @Test
+  void entry_isKeptUntilItsOwnConsumerCloses() {
+    deliver(1);
+    pulsar.add(new PulsarFrame.CloseConsumer(seen(1, TO_BROKER), 5));
+    assertThat(new PulsarReturns(pulsar).keptBy(1)).containsExactly(ENTRY);
+
+    pulsar.add(new PulsarFrame.CloseConsumer(seen(1, TO_BROKER), 0));
+
+    assertThat(new PulsarReturns(pulsar).keptBy(1)).isEmpty();
+  }
+
   private RabbitDeliveries deliveries() {
     return new RabbitDeliveries(amqp, List.of(new Interruptions(), new Interruptions()));
   }
