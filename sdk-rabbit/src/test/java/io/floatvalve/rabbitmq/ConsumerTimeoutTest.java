@@ -19,6 +19,8 @@ import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -203,23 +205,24 @@ class ConsumerTimeoutTest {
   @Test
   void onlyConsumerInAnOutage_requeuesItsSurplusBeforeTheTimeout() throws Exception {
     assumeFalse(node.version().startsWith("3."), "needs a timeout for a single queue");
-    RabbitQueue queue =
-        RabbitQueue.quorum(ConsumerFixture.newName("outage"))
-            .argument("x-consumer-timeout", 12_000);
-    fixture.messaging.declare(queue);
-    fixture.publish(queue.name(), 0, 50);
+    String queue = ConsumerFixture.newName("outage");
+    fixture.messaging.declare(RabbitQueue.quorum(queue).argument("x-consumer-timeout", 16_000));
+    fixture.publish(queue, 0, 100);
+    Set<Integer> tried = ConcurrentHashMap.newKeySet();
 
     fixture
         .messaging
-        .consumer(queue.name())
+        .consumer(queue)
         .backOffOn(IllegalStateException.class)
         .start(
             delivery -> {
+              tried.add(number(delivery));
               throw new IllegalStateException("down");
             });
 
-    await().during(Duration.ofSeconds(14)).atMost(TIMEOUT).until(() -> reconnects() == 0);
-    assertThat(count(fixture.messaging, "consumer.handlers.limit")).isOne();
+    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) + tried.size() < 90);
+    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) + tried.size() >= 97);
+    assertThat(fixture.reported(Event.Type.CONNECTION_LOST, "timed out")).isFalse();
   }
 
   @Test
