@@ -9,10 +9,15 @@ import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarNode;
+import io.floatvalve.testkit.PulsarTap;
 import java.net.ConnectException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -104,6 +109,56 @@ final class ReturnedMessagesTest {
     }
     assertThat(handled).hasSize(MESSAGES);
     assertThat(backlog(node, topic) + backlog(node, topic + "-s-RETRY")).isZero();
+  }
+
+  /** A subscription that has had no consumer can repeat messages, or keep them back. */
+  @Test
+  void pause_neverLeavesASubscriptionWithoutAConsumer(PulsarNode node) throws Exception {
+    PulsarTap tap = new PulsarTap();
+    try (FaultProxy proxy = node.openProxy().tap(tap);
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      MessageConsumer consumer = BrokerFixture.from(messaging, topic("paused")).start(each -> {});
+
+      pauseWithPermits(consumer, tap);
+
+      Map<Long, String> topics = new HashMap<>();
+      for (PulsarFrame frame : tap.frames()) {
+        if (frame instanceof PulsarFrame.Subscribe opened) {
+          topics.put(opened.consumer(), opened.topic());
+        } else if (frame instanceof PulsarFrame.CloseConsumer closed) {
+          String topic = topics.remove(closed.consumer());
+          assertThat(topics).containsValue(topic);
+        }
+      }
+    }
+  }
+
+  @Test
+  void pause_worksAtTheBrokersLimitOfConsumers(PulsarNode node) throws Exception {
+    String namespace = "public/" + topic("single");
+    node.rest().createNamespace(namespace);
+    node.rest().send("POST", "namespaces/" + namespace + "/maxConsumersPerSubscription", "1");
+    String topic = "persistent://" + namespace + "/orders";
+    Queue<Integer> handled = new ConcurrentLinkedQueue<>();
+    PulsarTap tap = new PulsarTap();
+    try (FaultProxy proxy = node.openProxy().tap(tap);
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      MessageConsumer consumer =
+          BrokerFixture.from(messaging, topic).start(each -> handled.add(numberOf(each)));
+      pauseWithPermits(consumer, tap);
+      send(node, topic, 0, 10);
+
+      consumer.resume();
+
+      await().atMost(TIMEOUT).until(() -> handled.size() == 10);
+      assertThat(count(messaging, "consumer.reconnects")).isZero();
+    }
+  }
+
+  private static void pauseWithPermits(MessageConsumer consumer, PulsarTap tap) {
+    await().atMost(TIMEOUT).until(() -> tap.permitsGranted() > 0);
+    assertThat(consumer.pause(TIMEOUT)).isTrue();
+    await().atMost(TIMEOUT).until(() -> !tap.frames(PulsarFrame.CloseConsumer.class).isEmpty());
   }
 
   private static void startAndBlockLater(

@@ -149,6 +149,11 @@ public final class PartitionConsumer {
 
   /** Subscribes. The broker sends no message before {@link #setPrefetch} is called. */
   CompletableFuture<Void> open() {
+    return subscribe().thenAccept(Runnable::run);
+  }
+
+  /** The result makes this object use the new Pulsar consumer, which has no permits until then. */
+  private CompletableFuture<Runnable> subscribe() {
     int size;
     synchronized (this) {
       size = prefetch;
@@ -161,7 +166,7 @@ public final class PartitionConsumer {
             size,
             new ArrivalInterceptor(message -> recordArrival(message, times)),
             role)
-        .thenAccept(subscribed -> useNewPulsarConsumer(subscribed, size, times));
+        .thenApply(subscribed -> () -> useNewPulsarConsumer(subscribed, size, times));
   }
 
   private synchronized void useNewPulsarConsumer(
@@ -607,15 +612,27 @@ public final class PartitionConsumer {
     return true;
   }
 
-  /** Closing sends the acknowledgements that Pulsar's client has collected. */
+  /**
+   * Closing sends the acknowledgements that Pulsar's client has collected.
+   *
+   * <p>The new consumer subscribes first, if the broker allows that. A subscription that has had no
+   * consumer starts again at its oldest message. If the broker is just reading for a redelivery, it
+   * then sends some messages twice, or none until the next one is published.
+   */
   @SuppressWarnings("FutureReturnValueIgnored") // a failure is stored in `closeReason`
   private void replace(Consumer<byte[]> c) {
     unreadable.handleReplaced(c);
     resubscribing = true;
     acks.pause();
-    c.closeAsync()
+    CompletableFuture<Runnable> next =
+        subscription.isShared()
+            ? subscribe()
+            : CompletableFuture.failedFuture(new IllegalStateException("it has one consumer"));
+    next.handle((use, failure) -> failure)
+        .thenCompose(failure -> c.closeAsync())
         .handle((nothing, failure) -> failure)
-        .thenCompose(failure -> open())
+        .thenCompose(failure -> next.exceptionallyCompose(refusal -> subscribe()))
+        .thenAccept(Runnable::run)
         .whenComplete(
             (nothing, failure) -> {
               if (failure != null) {
