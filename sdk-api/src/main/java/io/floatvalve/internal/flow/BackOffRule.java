@@ -56,6 +56,7 @@ public final class BackOffRule {
 
   private final int concurrency;
   private final RandomGenerator random;
+  private final long createdNanos;
   private final HandlerLimit limit;
   private final RecentResults recent = new RecentResults();
   private long workedNanos; // the start of the latest call that succeeded
@@ -75,6 +76,7 @@ public final class BackOffRule {
   public BackOffRule(int concurrency, RandomGenerator random, long now) {
     this.concurrency = concurrency;
     this.random = random;
+    createdNanos = now;
     limit = new HandlerLimit(concurrency, now);
     pausedUntilNanos = now;
     hangingSinceNanos = now;
@@ -191,7 +193,7 @@ public final class BackOffRule {
     Refusal earlier = member.refusal();
     Refusal refusal = refusalAt(now, earlier);
     boolean suspect = othersWorkedSince(earlier) && pauseLeft(now) == 0;
-    boolean blamed = suspect && recent.othersWork(refusal.message);
+    boolean blamed = suspect && wasWatching(earlier) && recent.othersWork(refusal.message);
     member.refused(refusal, blamed);
 
     if (!blamed || member.attempt() == 1) {
@@ -200,6 +202,11 @@ public final class BackOffRule {
     boolean excused = suspect && excusedRefusals > 0;
     excusedRefusals -= excused ? 1 : 0;
     return !excused;
+  }
+
+  /** After a restart, a single success would be all that is known about the other messages. */
+  private boolean wasWatching(@Nullable Refusal earlier) {
+    return earlier != null && earlier.nanos - createdNanos >= 0;
   }
 
   private void lowerLimit(long startedNanos, long now) {

@@ -31,7 +31,7 @@ final class BackOffModel {
 
   private record Event(long nanos, long order, Runnable action) {}
 
-  private static final class Job implements BackOffRule.Member {
+  static final class Job implements BackOffRule.Member {
     int number;
     int attempts;
     boolean blamed;

@@ -234,6 +234,22 @@ final class BackOffRuleTest {
   }
 
   @Test
+  void restartInAnOutage_blamesNoMessageForOneSuccess() {
+    BackOffRule restarted = new BackOffRule(1, model.random, MINUTE);
+    BackOffModel.Job withoutACall = new BackOffModel.Job();
+    withoutACall.result = Result.SUCCEEDED;
+    BackOffModel.Job waiting = new BackOffModel.Job();
+    waiting.result = Result.REFUSED;
+    waiting.refusal = new BackOffRule.Refusal(1, MINUTE - SECOND);
+
+    restarted.judge(List.of(withoutACall), MINUTE + 1, MINUTE + 2);
+    restarted.judge(List.of(waiting), MINUTE + 3, MINUTE + 4);
+
+    assertThat(waiting.blamed).isFalse();
+    assertThat(waiting.refusal.nanos()).isEqualTo(MINUTE + 4);
+  }
+
+  @Test
   void callsThatHang_doNotHoldThePermits() {
     model.publish(50, 0);
     AtomicInteger hanging = new AtomicInteger();
