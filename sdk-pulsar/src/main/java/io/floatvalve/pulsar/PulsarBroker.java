@@ -107,6 +107,11 @@ final class PulsarBroker implements Broker {
   }
 
   @Override
+  public boolean hasQuotas() {
+    return true;
+  }
+
+  @Override
   public @Nullable InetSocketAddress server() {
     return settings.addresses().stream()
         .findFirst()

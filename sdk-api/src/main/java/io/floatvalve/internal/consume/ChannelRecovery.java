@@ -29,6 +29,7 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
 
   private final ConsumerEngine engine;
   private final ReceiveSession session;
+  private final boolean hasQuotas;
   private final ConsumerSettings settings;
   private final ConsumerTimer timer;
   private final Executor threads; // no limit, so that all consumers can reconnect at the same time
@@ -54,6 +55,7 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
       StartupWait startup) {
     this.engine = engine;
     this.session = broker.newReceiveSession();
+    this.hasQuotas = broker.hasQuotas();
     this.settings = settings;
     this.timer = timer;
     this.threads = threads;
@@ -143,7 +145,9 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
   }
 
   private ConsumerChannel open() {
-    ConsumerChannel next = new ConsumerChannel(this, GENERATIONS.incrementAndGet(), newest == null);
+    ConsumerChannel next =
+        new ConsumerChannel(this, GENERATIONS.incrementAndGet(), newest == null, hasQuotas);
+
     ReceiveLink link =
         session.open(
             new Broker.ReceiveRequest(

@@ -23,12 +23,18 @@ final class ConsumerChannel implements ReceiveLink.Listener {
   private volatile @Nullable ReceiveLink link;
   private volatile boolean lost;
   private volatile boolean connected = true;
+  // Guarded by the engine's lock.
+  final CopyWindow retries;
+  final CopyWindow deadLetters;
+
   long countedUnreadable; // written by ConsumerStatistics, under the engine's lock
 
-  ConsumerChannel(Listener listener, long generation, boolean first) {
+  ConsumerChannel(Listener listener, long generation, boolean first, boolean hasQuotas) {
     this.listener = listener;
     this.generation = generation;
     this.first = first;
+    retries = new CopyWindow("retries", hasQuotas, createdNanos);
+    deadLetters = new CopyWindow("dead letters", hasQuotas, createdNanos);
   }
 
   void setLink(ReceiveLink link) {

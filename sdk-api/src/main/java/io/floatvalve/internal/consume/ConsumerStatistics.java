@@ -44,7 +44,7 @@ final class ConsumerStatistics {
   ConsumerStatistics(ConsumerEngine engine, ConsumerSettings settings, long now) {
     this.engine = engine;
     this.rates =
-        new RateWatch(engine.name(), false, settings.rateLimits(), now, ConsumerTimer.TICK_NANOS);
+        new RateWatch(engine.name(), null, settings.rateLimits(), now, ConsumerTimer.TICK_NANOS);
     this.clockDifferenceNanos = clockDifference(now);
   }
 

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.PriorityQueue;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -230,31 +231,62 @@ final class FailureHandler {
   }
 
   private void publishCopy(InboundDelivery d, CopyDetails copy, int tries) {
-    if (!engine.settler().moveToFailed(d)) {
-      return;
-    }
-    try {
-      d.channel.link().publishCopy(d.received, copy, new CopyResult(d, copy, tries));
-    } catch (Throwable e) { // an unexpected exception of an adapter: try again
-      publishCopyLater(d, copy, tries, Printable.describe(e));
+    if (engine.settler().moveToFailed(d)) {
+      PendingCopy pending = new PendingCopy(d, copy, tries);
+      sendWhatFits(() -> pending.window.add(pending, System.nanoTime()));
     }
   }
 
-  /** Receives the result of publishing a copy. Called on any thread. */
-  private final class CopyResult implements ReceiveLink.CopyListener {
+  private void sendWhatFits(Supplier<List<CopyWindow.Copy>> change) {
+    List<CopyWindow.Copy> sendable;
+    engine.lock.lock();
+    try {
+      sendable = change.get();
+    } finally {
+      engine.lock.unlock();
+    }
+    sendable.forEach(CopyWindow.Copy::send);
+  }
+
+  /** Sends a copy, and receives the result on any thread. */
+  private final class PendingCopy extends CopyWindow.Copy implements ReceiveLink.CopyListener {
+    private final CopyWindow window;
     private final InboundDelivery delivery;
     private final CopyDetails copy;
     private final int tries;
 
-    CopyResult(InboundDelivery delivery, CopyDetails copy, int tries) {
+    PendingCopy(InboundDelivery delivery, CopyDetails copy, int tries) {
+      super(delivery.size);
+      this.window = copy.deadLetter() ? delivery.channel.deadLetters : delivery.channel.retries;
       this.delivery = delivery;
       this.copy = copy;
       this.tries = tries;
     }
 
     @Override
-    public void done(@Nullable String failure) {
+    void send() {
+      if (delivery.channel.isLost()) {
+        return; // the broker redelivers the original
+      }
+      try {
+        delivery.channel.link().publishCopy(delivery.received, copy, this);
+      } catch (Throwable e) { // an unexpected exception of an adapter: try again
+        done(Printable.describe(e));
+      }
+    }
+
+    private void end(boolean confirmed, Runnable then) {
       timer.runSoon(
+          () -> {
+            sendWhatFits(() -> window.ended(this, confirmed, System.nanoTime()));
+            then.run();
+          });
+    }
+
+    @Override
+    public void done(@Nullable String failure) {
+      end(
+          failure == null,
           () -> {
             if (failure == null) {
               if (copy.deadLetter()) {
@@ -283,12 +315,12 @@ final class FailureHandler {
         done(reason);
         return;
       }
-      timer.runSoon(() -> retryWithoutCopy(delivery, copy, reason));
+      end(false, () -> retryWithoutCopy(delivery, copy, reason));
     }
 
     @Override
     public void tooLarge(String reason) {
-      timer.runSoon(() -> handleTooLargeCopy(delivery, copy, reason));
+      end(false, () -> handleTooLargeCopy(delivery, copy, reason));
     }
   }
 
@@ -454,11 +486,22 @@ final class FailureHandler {
 
   List<Finding> findings(long now) {
     return Stream.of(
+            throttledCopies(now),
             ofRetries.reason(now).map(FailureHandler::retriesInProcess),
             ofDeadLetters.reason(now).map(FailureHandler::deadLettersStuck),
             ofReplies.reason(now).map(FailureHandler::repliesWaiting))
         .flatMap(Optional::stream)
         .toList();
+  }
+
+  private Optional<Finding> throttledCopies(long now) {
+    engine.lock.lock();
+    try {
+      return Optional.ofNullable(engine.channel())
+          .flatMap(open -> open.retries.finding(now).or(() -> open.deadLetters.finding(now)));
+    } finally {
+      engine.lock.unlock();
+    }
   }
 
   private static Finding retriesInProcess(String reason) {

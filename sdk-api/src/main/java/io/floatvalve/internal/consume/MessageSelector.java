@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * the order. Guarded by the engine's lock.
  */
 final class MessageSelector {
+  /** Nothing announces that the broker has been silent for too long to wait for its confirms. */
+  private static final long COPIES_CHECK_NANOS = 100_000_000L;
 
   private final ConsumerEngine engine;
   private final ConsumerSettings settings;
@@ -371,6 +373,11 @@ final class MessageSelector {
     atLimit = false;
     if (keyFunctionRuns) {
       wakeAfterKeyFunction = true;
+      return null;
+    }
+    if (channel.retries.isFull(now) || channel.deadLetters.isFull(now)) {
+      atLimit = true;
+      wakeAt(now + COPIES_CHECK_NANOS, now);
       return null;
     }
     long memoryLimit = settings.memoryLimit();

@@ -7,12 +7,12 @@ import static io.floatvalve.internal.health.TextFormat.timeOrUnknown;
 
 import io.floatvalve.internal.health.PublisherSnapshot.Recent;
 import io.floatvalve.internal.health.PublisherStatus.State;
+import io.floatvalve.internal.rate.SteadyLimit;
 import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Function;
 
 /**
@@ -51,12 +51,6 @@ final class PublisherRules {
     for (Function<PublisherSnapshot, Optional<Finding>> rule : RULES) {
       rule.apply(s).ifPresent(found::add);
     }
-    if (found.isEmpty()
-        && s.throttle().level() == Throttle.Level.SUSPECTED
-        && s.hasLasted(s.since().windowNotFull(), MIN_WAIT)) {
-      // No rule has found the cause, so report the suspected rate limit.
-      publishingThrottled(s, true).ifPresent(found::add);
-    }
     if (found.isEmpty() && state(s) == Explanation.State.STALLED) {
       found.add(
           CommonFindings.stalledForUnknownReason(
@@ -75,9 +69,7 @@ final class PublisherRules {
               ? Explanation.State.FLOWING
               : s.status().inFlight() == 0 && s.status().queued() == 0
                   ? Explanation.State.IDLE
-                  : isLate(s, s.since().answered())
-                      ? Explanation.State.STALLED
-                      : Explanation.State.FLOWING;
+                  : isSilent(s) ? Explanation.State.STALLED : Explanation.State.FLOWING;
     };
   }
 
@@ -151,7 +143,7 @@ final class PublisherRules {
         || status.inFlight() == 0
         || isOneConfirmMissing(s)
         || !isLate(s, status.oldestInFlight())
-        || !isLate(s, s.since().answered())) {
+        || !isSilent(s)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -170,35 +162,34 @@ final class PublisherRules {
             "look at the log and the load of the broker, and at the network"));
   }
 
-  private static Optional<Finding> publishingThrottled(PublisherSnapshot s) {
-    return publishingThrottled(s, false);
+  private static boolean isSilent(PublisherSnapshot s) {
+    return isLate(s, s.since().answered()) && !s.throttle().explainsPauses();
   }
 
-  private static Optional<Finding> publishingThrottled(PublisherSnapshot s, boolean ifSuspected) {
+  private static Optional<Finding> publishingThrottled(PublisherSnapshot s) {
     PublisherStatus status = s.status();
-    OptionalLong reported = s.view() == null ? OptionalLong.empty() : s.view().publishThrottled();
+    long reported = s.view() == null ? 0 : s.view().publishThrottled().orElse(0);
     boolean hasMessages = status.inFlight() > 0 || status.queued() > 0;
-    boolean confirmed =
-        (reported.orElse(0) > 0 && hasMessages) || s.throttle().level() == Throttle.Level.CONFIRMED;
-    boolean uncertain = !confirmed && !s.throttle().isLikely();
-    if (s.status().state() != State.OPEN || (uncertain && !ifSuspected)) {
+    if (status.state() != State.OPEN
+        || !((reported > 0 && hasMessages) || s.throttle().isLikely())) {
       return Optional.empty();
     }
+    SteadyLimit.Rate limit = s.throttle().rate();
     String evidence =
-        reported.orElse(0) > 0
-            ? "a rate limit of the broker has delayed publishing " + reported.getAsLong() + " times"
+        reported > 0
+            ? "a rate limit of the broker has delayed publishing " + reported + " times"
             : s.throttle().evidence();
     return Optional.of(
         new Finding(
             "publishing-throttled",
-            (uncertain
-                    ? "the broker limits the rate of publishing, or is overloaded: "
-                    : "the broker limits the rate of publishing: ")
-                + evidence,
+            "the broker limits the rate of publishing: " + evidence,
             List.of(
-                rate(perSecond(s)) + " messages are confirmed per second",
+                rate(limit == null ? perSecond(s) : limit.messagesPerSecond())
+                    + " messages are confirmed per second",
                 status.queued() + " wait to be sent, " + status.inFlight() + " are unconfirmed"),
-            "set a rateLimit below the limit of the broker, or ask for a higher limit"));
+            limit == null
+                ? "set a rateLimit below the limit of the broker, or ask for a higher limit"
+                : RateAdvice.rateLimitToSet(limit)));
   }
 
   private static Optional<Finding> inFlightLimitLow(PublisherSnapshot s) {

@@ -34,7 +34,7 @@ public record PublisherSnapshot(
    * publisher was opened.
    *
    * @param opened the channel was opened, or the connection was restored
-   * @param answered the broker confirmed, nacked or returned a message
+   * @param answered the broker confirmed, nacked or returned a message, or there was none
    * @param blocked the broker blocked the connection; zero if it is not blocked
    * @param windowNotFull a message could be sent immediately, or there was none to send
    */

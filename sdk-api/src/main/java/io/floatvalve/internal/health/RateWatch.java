@@ -6,6 +6,7 @@ import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.rate.PeakSecond;
 import io.floatvalve.internal.rate.RateLimitText;
 import io.floatvalve.internal.rate.RateLimits;
+import io.floatvalve.internal.rate.SteadyLimit;
 import io.floatvalve.internal.rate.ThrottleDetector;
 import io.floatvalve.internal.rate.ThrottleDetector.Evidence;
 import io.floatvalve.internal.rate.ThrottleDetector.Verdict;
@@ -31,14 +32,15 @@ public final class RateWatch {
   private static final long REPORT_VALID_NANOS = 10 * SECOND;
 
   private final String name;
-  private final boolean publishes;
   private final PeakSecond messages;
   private final PeakSecond bytes;
   private final Warning messageWarning;
   private final Warning byteWarning;
   private final ThrottleDetector detector;
+  private final @Nullable SteadyLimit limit;
   private final double messagesPerSecond;
 
+  private boolean wasLikely;
   private long checkedNanos;
   private long limitedFrom;
   private long limitedUntil;
@@ -54,16 +56,20 @@ public final class RateWatch {
    * Creates a watch without measurements.
    *
    * @param name the publisher or consumer, for events
-   * @param publishes whether it is a publisher
+   * @param limit the rule to which a publisher passes its confirms; null for a consumer
    * @param rateLimits the rate limits that the application has set
    * @param now the current time in nanoseconds; all later calls must use the same clock
    * @param tickNanos how often {@link #tick} is called
    */
   public RateWatch(
-      String name, boolean publishes, List<RateLimit> rateLimits, long now, long tickNanos) {
+      String name,
+      @Nullable SteadyLimit limit,
+      List<RateLimit> rateLimits,
+      long now,
+      long tickNanos) {
     RateLimits limits = new RateLimits(rateLimits);
     this.name = name;
-    this.publishes = publishes;
+    this.limit = limit;
     this.messagesPerSecond = limits.messagesPerSecond();
     this.messages = new PeakSecond(now);
     this.bytes = new PeakSecond(now);
@@ -125,20 +131,25 @@ public final class RateWatch {
         Duration.ofNanos(limitedNanos));
   }
 
-  /**
-   * Returns whether the broker limits the rate. For consumers, one sign of a limit is not enough: a
-   * constant delivery rate can also mean that messages are published at a constant rate.
-   */
+  /** Returns whether the broker limits the rate. */
   public Throttle throttle(long now) {
-    if (!reported.isEmpty() && now - reportedNanos < REPORT_VALID_NANOS) {
-      return new Throttle(Throttle.Level.CONFIRMED, reported);
+    return !reported.isEmpty() && now - reportedNanos < REPORT_VALID_NANOS
+        ? new Throttle(Throttle.Level.CONFIRMED, reported, steadyRate(now))
+        : measured(now);
+  }
+
+  private SteadyLimit.@Nullable Rate steadyRate(long now) {
+    return limit == null ? null : limit.rate(now);
+  }
+
+  private Throttle measured(long now) {
+    SteadyLimit.Rate rate = steadyRate(now);
+    if (rate != null) {
+      return new Throttle(Throttle.Level.LIKELY, RateAdvice.describe(rate), rate);
     }
     Evidence evidence = detector.evidence();
-    if (evidence.verdict() == Verdict.LIKELY) {
-      return new Throttle(Throttle.Level.LIKELY, describe(evidence));
-    }
-    return evidence.verdict() == Verdict.SUSPECTED && publishes
-        ? new Throttle(Throttle.Level.SUSPECTED, describe(evidence))
+    return evidence.verdict() == Verdict.LIKELY
+        ? new Throttle(Throttle.Level.LIKELY, describe(evidence))
         : Throttle.NONE;
   }
 
@@ -154,7 +165,7 @@ public final class RateWatch {
     return Double.isInfinite(nearest.quota())
         ? null
         : new Peaks(
-            (publishes ? "publish, " : "consume, ") + (ofBytes ? "bytes" : "messages"),
+            (limit != null ? "publish, " : "consume, ") + (ofBytes ? "bytes" : "messages"),
             nearest.peak(),
             nearest.average(),
             nearest.quota());
@@ -174,10 +185,16 @@ public final class RateWatch {
     }
     checkedNanos = now;
     List<Event> events = new ArrayList<>(0);
-    Evidence evidence = detector.evidence();
-    if (changed && evidence.verdict() == Verdict.LIKELY) {
-      events.add(Events.of(Event.Type.THROTTLED, name, describe(evidence)));
+    SteadyLimit.Rate rate = steadyRate(now);
+    boolean likely = rate != null || detector.evidence().verdict() == Verdict.LIKELY;
+    if (likely && !wasLikely) {
+      String text =
+          rate == null
+              ? describe(detector.evidence())
+              : "the broker limits the rate: " + RateAdvice.describe(rate);
+      events.add(Events.of(Event.Type.THROTTLED, name, text));
     }
+    wasLikely = likely;
     String text = reportedLimit;
     if (text != null && now - reportedNanos >= SECOND) {
       events.add(Events.of(Event.Type.THROTTLED, name, "the broker reports a rate limit: " + text));

@@ -1,17 +1,26 @@
 package io.floatvalve.internal.health;
 
+import io.floatvalve.internal.rate.SteadyLimit;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Whether the broker seems to limit the rate.
  *
  * @param evidence the measurements that show it; empty if there are none
+ * @param rate what the limit leaves to a publisher; null if that is not measured yet
  */
-public record Throttle(Level level, String evidence) {
+public record Throttle(Level level, String evidence, SteadyLimit.@Nullable Rate rate) {
   public static final Throttle NONE = new Throttle(Level.NONE, "");
+  public static final Throttle PAUSE = new Throttle(Level.SUSPECTED, "");
+
+  Throttle(Level level, String evidence) {
+    this(level, evidence, null);
+  }
 
   /** How certain it is that the broker limits the rate. */
   public enum Level {
     NONE,
-    /** Either the broker limits the rate, or it is overloaded. Used for publishers only. */
+    /** The broker pauses, as a quota makes it do. It is too early to call it limited or silent. */
     SUSPECTED,
     /** The measurements fit no other known cause. */
     LIKELY,
@@ -21,5 +30,9 @@ public record Throttle(Level level, String evidence) {
 
   boolean isLikely() {
     return level == Level.LIKELY || level == Level.CONFIRMED;
+  }
+
+  boolean explainsPauses() {
+    return level == Level.SUSPECTED || level == Level.LIKELY;
   }
 }

@@ -8,8 +8,8 @@ import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Blocks callers of {@code publish} while the send queue is full. The engine's lock is released
- * while a thread waits.
+ * Blocks callers of {@code publish} while the send queue is full, or has as much as the broker can
+ * confirm in time. The engine's lock is released while a thread waits.
  */
 final class Admission {
   /** The number of messages at which the send queue is full. */
@@ -76,10 +76,10 @@ final class Admission {
       if (pending.deadlineNanos - pending.queuedNanos <= 0) {
         return delayCause.outcomeAfterTimeout(message);
       }
-      if (hasRoom(pending.bytes, ahead)) {
+      if (hasRoom(pending.bytes, ahead) && (isInTime(ahead, pending.queuedNanos) || !mayBlock())) {
         return null;
       }
-      if (!settings.blockIfQueueFull() || OutcomeDispatcher.isInCallback()) {
+      if (!mayBlock()) {
         return new NotSent(
             message, Reason.QUEUE_FULL, "the send queue is full; " + delayCause.describe());
       }
@@ -112,8 +112,20 @@ final class Admission {
   }
 
   /** Returns whether {@link #awaitRoom} would return at once. */
-  boolean hasRoom(Message message) {
-    return hasRoom(message.payload().length, waiters);
+  boolean hasRoom(Message message, long now) {
+    return hasRoom(message.payload().length, waiters) && isInTime(waiters, now);
+  }
+
+  private boolean mayBlock() {
+    return settings.blockIfQueueFull() && !OutcomeDispatcher.isInCallback();
+  }
+
+  /** Without a broker that takes messages, there is no rate to go by. */
+  private boolean isInTime(int ahead, long now) {
+    ConfirmTracker channel = engine.channel();
+    return channel == null
+        || !engine.state().sends()
+        || channel.pace().mayWait(queue.size() + ahead, queue.bytes(), now);
   }
 
   private long usedBytes() {
@@ -131,15 +143,16 @@ final class Admission {
     // the queue is half empty, or until the timer wakes the threads.
     if (waiters > 0
         && queue.size() <= MAX_QUEUED / 2
-        && usedBytes() <= settings.memoryLimit() / 2) {
+        && usedBytes() <= settings.memoryLimit() / 2
+        && engine.recovery().latest().pace().hasRoomFor(2L * queue.size(), 2 * queue.bytes())) {
       room.signalAll();
     }
   }
 
   /** If the send queue is not full, wakes the threads that wait for room. Called by the timer. */
-  void wakeIfNotFull() {
+  void wakeIfNotFull(long now) {
     assert engine.holdsLock();
-    if (waiters > 0 && hasRoom(0, 0)) {
+    if (waiters > 0 && hasRoom(0, 0) && isInTime(0, now)) {
       room.signalAll();
     }
   }

@@ -10,6 +10,7 @@ import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.PublishOutcome.Unknown;
 import io.floatvalve.internal.flow.AdaptiveWindow;
 import io.floatvalve.internal.flow.InFlightWindow;
+import io.floatvalve.internal.flow.Pace;
 import io.floatvalve.internal.spi.PublishLink;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +37,7 @@ final class ConfirmTracker implements PublishLink.Listener {
   private final PublisherEngine engine;
   private final InFlightWindow<PendingPublish> window;
   private final AdaptiveWindow adaptiveWindow;
+  private final Pace pace;
   private final PartitionOutage outage;
   private final AnswerCounts counts;
   private volatile @Nullable PublishLink link;
@@ -74,6 +76,7 @@ final class ConfirmTracker implements PublishLink.Listener {
     PublisherSettings settings = engine.settings();
     this.window = new InFlightWindow<>(settings.maxInFlight(), settings.memoryLimit());
     this.adaptiveWindow = new AdaptiveWindow(settings.maxInFlight());
+    this.pace = new Pace(settings.timeout().toNanos(), System.nanoTime());
     this.outage = new PartitionOutage(settings);
     window.setLimit(adaptiveWindow.limit());
   }
@@ -89,6 +92,11 @@ final class ConfirmTracker implements PublishLink.Listener {
   InFlightWindow<PendingPublish> window() {
     assert engine.holdsLock();
     return window;
+  }
+
+  Pace pace() {
+    assert engine.holdsLock();
+    return pace;
   }
 
   PartitionOutage outage() {
@@ -113,7 +121,7 @@ final class ConfirmTracker implements PublishLink.Listener {
   /** Returns whether this message may be sent now. */
   boolean hasRoom(PendingPublish next) {
     assert engine.holdsLock();
-    if (retired || !window.hasRoom(next.bytes)) {
+    if (retired || !window.hasRoom(next.bytes) || !pace.maySend(window.size(), window.bytes())) {
       return false;
     }
     if (next.isSentAlone()) {
@@ -124,8 +132,12 @@ final class ConfirmTracker implements PublishLink.Listener {
   }
 
   /** Adds a message that will now be sent, and returns its sequence number on this channel. */
-  long add(PendingPublish next) {
+  long add(PendingPublish next, long now) {
     assert engine.holdsLock();
+    if (window.size() == 0) {
+      pace.sendingFirst(now);
+    }
+    next.sentNanos = now;
     long sequence = window.tryAdd(next, next.bytes);
     if (next.isSentAlone()) {
       aloneSequence = sequence;
@@ -253,6 +265,7 @@ final class ConfirmTracker implements PublishLink.Listener {
       }
       long newest = window.next() - 1;
       int open = window.size();
+      long openBytes = window.bytes();
       double latencyNanos = 0;
       if (sequence > newest || sequence < (upTo ? 0 : 1)) {
         counts.answersForUnknownMessages++; // no message was sent with this number
@@ -273,7 +286,7 @@ final class ConfirmTracker implements PublishLink.Listener {
           latencyNanos += now - pending.sentNanos;
         }
       }
-      adaptWindow(now, open - window.size(), latencyNanos);
+      adaptWindow(now, open - window.size(), openBytes - window.bytes(), latencyNanos);
     } finally {
       engine.unlock();
     }
@@ -289,6 +302,7 @@ final class ConfirmTracker implements PublishLink.Listener {
       }
       nackingSince = 0;
       int open = window.size();
+      long openBytes = window.bytes();
       double latencyNanos = 0;
       for (int i = 0; i < count; i++) {
         PendingPublish pending = window.remove(sequences[i]);
@@ -299,7 +313,7 @@ final class ConfirmTracker implements PublishLink.Listener {
           latencyNanos += now - pending.sentNanos;
         }
       }
-      adaptWindow(now, open - window.size(), latencyNanos);
+      adaptWindow(now, open - window.size(), openBytes - window.bytes(), latencyNanos);
     } finally {
       engine.unlock();
     }
@@ -365,17 +379,24 @@ final class ConfirmTracker implements PublishLink.Listener {
    * Adapts the limit on unconfirmed messages after the broker has answered.
    *
    * @param settled how many messages the broker has confirmed or nacked
+   * @param bytes the size of their payloads
    * @param latencyNanos the sum of their latencies
    */
-  private void adaptWindow(long now, int settled, double latencyNanos) {
+  private void adaptWindow(long now, int settled, long bytes, double latencyNanos) {
     assert engine.holdsLock();
     if (settled == 0) {
       return;
     }
-    engine.answered(now, settled, (long) (latencyNanos / settled), window.size());
-    long sent = window.next() - 1;
-    adaptiveWindow.setAlone(engine.publishers().sharing().answeredAlone(engine, now));
+    long meanNanos = (long) (latencyNanos / settled);
+    boolean alone = engine.publishers().sharing().answeredAlone(engine, now);
     boolean waiting = engine.hasMessageToSend();
+    pace.answered(now, settled, bytes, meanNanos, engine.hasBacklog());
+    boolean ownLimit =
+        window.limit() == engine.settings().maxInFlight() && pace.isPrompt(meanNanos);
+    engine.steadyLimit().answered(now, settled, bytes, waiting && !ownLimit, alone);
+    engine.answered(now, settled, meanNanos, window.size());
+    long sent = window.next() - 1;
+    adaptiveWindow.setAlone(alone);
     window.setLimit(
         adaptiveWindow.answered(now, settled, latencyNanos, sent, sent - window.size(), waiting));
   }

@@ -46,6 +46,14 @@ final class DelayCause {
         : channel.window().size() + " messages are unconfirmed";
   }
 
+  /** Says why a message is not sent shortly before its timeout expires. */
+  String describeLateness() {
+    return "the broker is too slow to confirm it within the timeout of "
+        + engine.settings().timeout()
+        + "; "
+        + describe();
+  }
+
   /** Returns the outcome of a message that was not sent before its timeout expired. */
   NotSent outcomeAfterTimeout(Message message) {
     return new NotSent(

@@ -84,7 +84,7 @@ final class PublishWatch {
   }
 
   private void recordChangeTimes(PublisherStatus status) {
-    if (status.answers() != answers) {
+    if (status.answers() != answers || !status.hasWork()) {
       answeredNanos = status.nanos();
     }
     if (!status.windowFull()) {

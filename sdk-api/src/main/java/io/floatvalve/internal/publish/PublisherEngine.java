@@ -11,6 +11,7 @@ import io.floatvalve.internal.health.RateWatch;
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.rate.RateLimits;
+import io.floatvalve.internal.rate.SteadyLimit;
 import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.BrokerException;
 import java.time.Duration;
@@ -52,6 +53,7 @@ public final class PublisherEngine implements AutoCloseable {
   // all fields below are guarded by lock
   private final SendQueue queue = new SendQueue();
   private final OutcomeCounter outcomes;
+  private final SteadyLimit steadyLimit;
   private final RateWatch throttling;
   private final SendLoop sending;
   private final ChannelRecovery recovery;
@@ -73,7 +75,9 @@ public final class PublisherEngine implements AutoCloseable {
     this.timeoutNanos = settings.timeout().toNanos();
     this.watch = new PublishWatch(latency, publishers.timeouts().stallWarning(), now);
     this.outcomes = new OutcomeCounter(now);
-    this.throttling = new RateWatch(name, true, settings.rateLimits(), now, Publishers.TICK_NANOS);
+    this.steadyLimit = new SteadyLimit(publishers.broker().hasQuotas(), now);
+    this.throttling =
+        new RateWatch(name, steadyLimit, settings.rateLimits(), now, Publishers.TICK_NANOS);
     RateLimits limits = new RateLimits(settings.rateLimits());
     this.sending = new SendLoop(this, queue, limits);
     this.recovery = new ChannelRecovery(this, lock.newCondition());
@@ -156,7 +160,7 @@ public final class PublisherEngine implements AutoCloseable {
     lock.lock();
     try {
       for (Message message : messages) {
-        if (!taken.isEmpty() && !admission.hasRoom(message)) {
+        if (!taken.isEmpty() && !admission.hasRoom(message, now)) {
           break; // nothing is sent before `unlock`, so waiting could be endless
         }
         PendingPublish pending = new PendingPublish(message, now, now, timeoutNanos, this);
@@ -281,6 +285,11 @@ public final class PublisherEngine implements AutoCloseable {
     return delayCause;
   }
 
+  SteadyLimit steadyLimit() {
+    assert holdsLock();
+    return steadyLimit;
+  }
+
   RateWatch throttling() {
     assert holdsLock();
     return throttling;
@@ -304,6 +313,12 @@ public final class PublisherEngine implements AutoCloseable {
   boolean hasMessageToSend() {
     assert holdsLock();
     return queue.first() != null && state.sends() && !sending.isWaitingForRateLimit();
+  }
+
+  /** Returns whether messages wait, in the send queue or in their callers. */
+  boolean hasBacklog() {
+    assert holdsLock();
+    return queue.first() != null || admission.waiters() > 0;
   }
 
   /**
@@ -346,12 +361,15 @@ public final class PublisherEngine implements AutoCloseable {
     try {
       queue.moveDelayedToFront(now);
       deadlines.expireMessages(now);
-      admission.wakeIfNotFull();
+      admission.wakeIfNotFull(now);
       sending.checkPartitionAgain();
       ConfirmTracker channel = channel();
       long oldestNanos = 0;
       if (channel != null) {
         channel.restoreWindowIfUnanswered(now);
+        if (channel.window().size() > 0 && channel.pace().isPausing(now)) {
+          publishers.sharing().recordPause(now);
+        }
         PendingPublish oldest = channel.oldest();
         oldestNanos = oldest == null ? 0 : now - oldest.sentNanos;
       }

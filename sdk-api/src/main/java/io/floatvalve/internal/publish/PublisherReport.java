@@ -121,6 +121,9 @@ final class PublisherReport {
     try {
       status = status(now);
       throttle = throttling.throttle(now);
+      if (throttle.level() == Throttle.Level.NONE && publishers.sharing().isPaused(now)) {
+        throttle = Throttle.PAUSE;
+      }
       peaks = throttling.peaks(now);
       outage =
           status.state() == PublisherStatus.State.OPEN

@@ -133,19 +133,20 @@ final class SendLoop {
     }
     channel = current;
     int max = current.link().sendsImmediately() && !current.outage().isActive() ? MAX_BATCH : 1;
-    long now = 0;
+    if (queue.first() == null) {
+      return;
+    }
+    long now = System.nanoTime();
     while (batchSize < max && runMessages < MAX_RUN_MESSAGES && runBytes < MAX_RUN_BYTES) {
-      PendingPublish next = nextToSend(current);
+      PendingPublish next = nextToSend(current, now);
       if (next == null) {
         return;
       }
       engine.dequeue();
-      long sequence = current.add(next);
+      long sequence = current.add(next, now);
       if (batchSize == 0) {
         firstSequence = sequence;
-        now = System.nanoTime();
       }
-      next.sentNanos = now;
       engine.latencies().recordQueueTime(now - next.queuedNanos);
       runMessages++;
       runBytes += next.bytes;
@@ -156,7 +157,7 @@ final class SendLoop {
   }
 
   /** Returns the next message that can be sent now, or null. Rejects invalid messages. */
-  private @Nullable PendingPublish nextToSend(ConfirmTracker current) {
+  private @Nullable PendingPublish nextToSend(ConfirmTracker current, long now) {
     while (true) {
       PendingPublish next = queue.first();
       if (!canSend(current, next)) {
@@ -178,6 +179,8 @@ final class SendLoop {
           return null;
         }
         reject(next, Reason.QUEUE_FULL, "too many messages wait; " + current.outage().describe());
+      } else if (isTooLate(current, next, now)) {
+        reject(next, Reason.TIMEOUT, engine.delayCause().describeLateness());
       } else if (limits.isEmpty()) {
         return next;
       } else if (limits.needsLongerThan(next.deadlineNanos - System.nanoTime(), next, next.bytes)) {
@@ -186,6 +189,12 @@ final class SendLoop {
         return isAllowedByRateLimits(current, next) ? next : null;
       }
     }
+  }
+
+  /** Such a message would end as {@code Unknown}, and use up the broker's quota. */
+  private boolean isTooLate(ConfirmTracker current, PendingPublish next, long now) {
+    return next.deadlineNanos - now < current.pace().nanosToConfirm()
+        && now - rateLimitedNanos >= RECENTLY_NANOS;
   }
 
   private void rejectAsRateLimited(PendingPublish first) {

@@ -19,6 +19,11 @@ public interface Broker {
     return "floatvalve";
   }
 
+  /** Returns whether this kind of broker can limit the rate of publishing without saying so. */
+  default boolean hasQuotas() {
+    return false;
+  }
+
   /** Returns the first configured address, unresolved, or null if there is none. */
   default @Nullable InetSocketAddress server() {
     return null;

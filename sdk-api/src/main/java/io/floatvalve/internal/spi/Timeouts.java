@@ -5,8 +5,8 @@ import java.time.Duration;
 /**
  * The times that applications cannot set, and that tests shorten.
  *
- * @param open the limit for one attempt to open a channel. On Pulsar, also the limit for the
- *     confirm of a retry or a dead letter
+ * @param open the limit for one attempt to open a channel. On Pulsar, also how long a retry or a
+ *     dead letter waits for a connection
  * @param consumerClose how long {@code close} of one consumer waits for its handlers
  * @param handlerWarning the time after which a running handler is reported as slow. It is far below
  *     RabbitMQ's default {@code consumer_timeout}

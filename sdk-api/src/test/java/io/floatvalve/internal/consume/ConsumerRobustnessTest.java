@@ -387,7 +387,7 @@ final class ConsumerRobustnessTest extends ConsumerFixture {
     broker.publish(300);
 
     await().atMost(LIMIT).until(() -> broker.acked().size() == 100);
-    await().atMost(LIMIT).until(() -> broker.copies().size() == 200);
+    await().atMost(LIMIT).until(() -> broker.copies().size() == 16);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static io.floatvalve.internal.health.ConsumerSnapshotBuilder.millis;
 import static io.floatvalve.internal.health.ConsumerSnapshotBuilder.timing;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.internal.rate.SteadyLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -228,17 +229,18 @@ final class PublisherRulesTest {
             },
             "publishing-throttled"),
         situation(
-            "throttling is suspected, and messages wait",
+            "the broker pauses after a burst, as a quota makes it do",
             publisher -> {
-              publisher.queued = 1;
-              publisher.windowNotFull = TWO_SECONDS;
-              publisher.throttle = new Throttle(Throttle.Level.SUSPECTED, "plateau at 10/s");
+              publisher.simulateMissingConfirms(TWO_SECONDS);
+              publisher.throttle = Throttle.PAUSE;
+            }),
+        situation(
+            "a known limit makes the broker pause",
+            publisher -> {
+              publisher.simulateMissingConfirms(TWO_SECONDS);
+              publisher.throttle = new Throttle(Throttle.Level.LIKELY, "plateau at 10/s");
             },
             "publishing-throttled"),
-        situation(
-            "throttling is suspected, but no message waits",
-            publisher ->
-                publisher.throttle = new Throttle(Throttle.Level.SUSPECTED, "plateau at 10/s")),
         situation(
             "throttling is suspected, but the in-flight limit is the reason",
             publisher -> {
@@ -363,19 +365,13 @@ final class PublisherRulesTest {
   }
 
   @Test
-  void throttling_mentionsOverload_onlyIfItIsSuspected() {
-    for (Throttle.Level level :
-        List.of(Throttle.Level.SUSPECTED, Throttle.Level.LIKELY, Throttle.Level.CONFIRMED)) {
-      List<Finding> found =
-          findings(
-              publisher -> {
-                publisher.windowNotFull = TWO_SECONDS;
-                publisher.throttle = new Throttle(level, "plateau at 10/s");
-              });
+  void throttling_saysTheRateAndTheRateLimitToSet() {
+    PublisherSnapshotBuilder publisher = new PublisherSnapshotBuilder();
+    publisher.throttle = new Throttle(Throttle.Level.LIKELY, "", new SteadyLimit.Rate(20, 1e6));
 
-      assertThat(found.get(0).what().contains("or is overloaded"))
-          .isEqualTo(level == Throttle.Level.SUSPECTED);
-    }
+    assertThat(publisher.explain().text())
+        .contains("20 messages are confirmed per second")
+        .contains("RateLimit.messagesPerSecond(18)", "RateLimit.bytesPerSecond(900000)");
   }
 
   @Test

@@ -9,9 +9,8 @@ import io.floatvalve.pulsar.internal.message.EncodedSchema;
 import io.floatvalve.pulsar.internal.message.NativeFields;
 import io.floatvalve.pulsar.internal.partition.ReceivedMessage;
 import io.floatvalve.pulsar.internal.partition.Subscription;
+import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -30,6 +29,7 @@ import org.apache.pulsar.client.api.PulsarClientException;
 import org.apache.pulsar.client.api.Schema;
 import org.apache.pulsar.client.api.TypedMessageBuilder;
 import org.apache.pulsar.common.schema.SchemaInfo;
+import org.apache.pulsar.common.schema.SchemaType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +40,9 @@ import org.slf4j.LoggerFactory;
  * <p>A copy has the schema and the encryption keys of the original, or it is not sent. Only a dead
  * letter of a list of topics can lose its schema. A copy is compressed and, if necessary, split
  * into chunks, so that the broker does not refuse it as too large.
+ *
+ * <p>While its producer is connected, a copy has no timeout. A broker with a quota stores it late,
+ * so sending it again would create a duplicate.
  */
 public final class CopySender {
   /**
@@ -68,16 +71,24 @@ public final class CopySender {
   private final Subscription subscription;
   private final SubscriptionKeeper deadLetterSubscription;
 
-  /** Copies with equal targets use the same producer. */
+  /**
+   * Copies with equal targets use the same producer.
+   *
+   * @param schema null for none
+   */
   private record Target(
       String topic,
-      String source,
-      List<Byte> schema,
+      @Nullable Definition schema,
       Set<String> keys,
       boolean maySubscribe,
-      boolean chunks) {
-    Target withoutSchema() {
-      return new Target(topic, source, List.of(), keys, maySubscribe, chunks);
+      boolean chunks) {}
+
+  /** What makes schemas equal, whichever topic and version they come from. */
+  private record Definition(SchemaType type, ByteBuffer bytes, Map<String, String> properties) {
+    static @Nullable Definition of(@Nullable SchemaInfo info) {
+      return info == null
+          ? null
+          : new Definition(info.getType(), ByteBuffer.wrap(info.getSchema()), info.getProperties());
     }
   }
 
@@ -86,7 +97,7 @@ public final class CopySender {
    *
    * @param client a Pulsar client that sends only copies, so that a throttled publisher does not
    *     delay them
-   * @param timeout the time in which the broker must confirm a copy
+   * @param timeout how long a copy waits for a producer that is not connected
    */
   public CopySender(
       PulsarClient client, TokenSupplier token, Subscription subscription, Duration timeout) {
@@ -110,16 +121,21 @@ public final class CopySender {
     return copy.deadLetter() ? subscription.deadLetterTopic() : subscription.retryTopicOf(original);
   }
 
-  /**
-   * Sends a copy. The result completes when the broker has confirmed the copy, and fails after the
-   * timeout.
-   */
+  /** Sends a copy. The result completes when the broker has confirmed the copy. */
   CompletableFuture<MessageId> send(ReceivedMessage original, ReceiveLink.CopyDetails copy) {
     CompletableFuture<Boolean> ready =
         copy.deadLetter() ? prepareDeadLetterTopic() : CompletableFuture.completedFuture(true);
-    return ready
-        .thenCompose(maySubscribe -> sendWithOrWithoutSchema(original, copy, maySubscribe))
-        .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    return inTime(ready)
+        .thenCompose(
+            maySubscribe ->
+                inTime(EncodedSchema.writerOf(original.nativeMessage()))
+                    .thenCompose(
+                        schema -> sendWithOrWithoutSchema(original, copy, schema, maySubscribe)));
+  }
+
+  /** Nothing is sent before such a step ends, so its timeout creates no duplicate. */
+  private <T extends @Nullable Object> CompletableFuture<T> inTime(CompletableFuture<T> step) {
+    return step.isDone() ? step : step.copy().orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /**
@@ -127,33 +143,53 @@ public final class CopySender {
    * ones.
    */
   private CompletableFuture<MessageId> sendWithOrWithoutSchema(
-      ReceivedMessage original, ReceiveLink.CopyDetails copy, boolean maySubscribe) {
-    CompletableFuture<MessageId> sent = sendWholeOrInChunks(original, copy, maySubscribe);
+      ReceivedMessage original,
+      ReceiveLink.CopyDetails copy,
+      @Nullable SchemaInfo schema,
+      boolean maySubscribe) {
+    // A dead letter is stored even so, because nobody can bring a deleted schema back.
+    if (schema == null && hasSchemaVersion(original) && !copy.deadLetter()) {
+      return CompletableFuture.failedFuture(
+          new CopyRefusal(
+              "the schema of the message was deleted from "
+                  + original.partition().topic()
+                  + ". Keep schemas as long as their messages"));
+    }
+    CompletableFuture<MessageId> sent = sendWholeOrInChunks(original, copy, schema, maySubscribe);
     boolean mayMixSchemas =
         subscription.topics().size() > 1 && EncodedSchema.isReadAsBytes(original.nativeMessage());
     if (!copy.deadLetter() || !mayMixSchemas) {
       return sent;
     }
     return sent.exceptionallyCompose(
-        failure -> {
-          if (!(Failures.cause(failure)
-              instanceof PulsarClientException.IncompatibleSchemaException)) {
-            return sent;
-          }
-          Target target =
-              target(topicOf(original, copy), original, maySubscribe, true).withoutSchema();
-          return producer(target, original)
-              .thenCompose(producer -> send(producer, target, original, copy));
-        });
+        failure ->
+            Failures.cause(failure) instanceof PulsarClientException.IncompatibleSchemaException
+                ? sendWholeOrInChunks(original, copy, null, maySubscribe)
+                : sent);
+  }
+
+  private static boolean hasSchemaVersion(ReceivedMessage original) {
+    byte[] version = original.nativeMessage().getSchemaVersion();
+    return version != null && version.length > 0;
   }
 
   /** Only the producer knows whether a compressed copy exceeds the broker's limit. */
   private CompletableFuture<MessageId> sendWholeOrInChunks(
-      ReceivedMessage original, ReceiveLink.CopyDetails copy, boolean maySubscribe) {
+      ReceivedMessage original,
+      ReceiveLink.CopyDetails copy,
+      @Nullable SchemaInfo schema,
+      boolean maySubscribe) {
+    Set<String> keys = new TreeSet<>();
+    original
+        .nativeMessage()
+        .getEncryptionCtx()
+        .ifPresent(context -> keys.addAll(context.getKeys().keySet()));
     Function<Boolean, CompletableFuture<MessageId>> sending =
         chunks -> {
-          Target target = target(topicOf(original, copy), original, maySubscribe, chunks);
-          return producer(target, original)
+          Target target =
+              new Target(
+                  topicOf(original, copy), Definition.of(schema), keys, maySubscribe, chunks);
+          return inTime(producer(target, schema))
               .thenCompose(producer -> send(producer, target, original, copy));
         };
     if (copy.delay().isZero()) {
@@ -185,18 +221,6 @@ public final class CopySender {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  private static Target target(
-      String topic, ReceivedMessage original, boolean maySubscribe, boolean chunks) {
-    Message<byte[]> message = original.nativeMessage();
-    byte[] version = message.getSchemaVersion();
-    Byte[] schema = new Byte[version == null ? 0 : version.length];
-    Arrays.setAll(schema, i -> version[i]);
-    Set<String> keys = new TreeSet<>();
-    message.getEncryptionCtx().ifPresent(context -> keys.addAll(context.getKeys().keySet()));
-    return new Target(
-        topic, original.partition().topic(), List.of(schema), keys, maySubscribe, chunks);
-  }
-
   private CompletableFuture<MessageId> send(
       Producer<byte[]> producer,
       Target target,
@@ -208,47 +232,67 @@ public final class CopySender {
             .properties(
                 CopyProperties.of(
                     original.nativeMessage(), fromRetryTopic, copy, subscription.name()));
-    if (target.schema().isEmpty()) {
+    if (target.schema() == null) {
       message.properties(CopyProperties.ofOmittedSchema(original.nativeMessage()));
     }
     // The broker delays each chunk by itself. If the delay ends while the chunks are being stored,
-    // the last overtakes the first, and the client drops it. So such a retry waits in the consumer.
-    if (copy.delay().compareTo(target.chunks() ? timeout : Duration.ZERO) > 0) {
+    // the last overtakes the first, and the client drops it. So such a retry waits in the consumer
+    // if its delay is short, and counts as failed if storing takes as long as the delay.
+    boolean delayed = copy.delay().compareTo(target.chunks() ? timeout : Duration.ZERO) > 0;
+    if (delayed) {
       message.deliverAfter(copy.delay().plus(MAX_EARLY_DELIVERY).toMillis(), TimeUnit.MILLISECONDS);
     }
-    return message
-        .sendAsync()
-        .handle(
-            (id, failure) -> {
-              if (failure == null) {
-                return id;
+    CompletableFuture<MessageId> confirm = whileConnected(producer, message.sendAsync());
+    if (delayed && target.chunks()) {
+      confirm = confirm.copy().orTimeout(copy.delay().toMillis(), TimeUnit.MILLISECONDS);
+    }
+    return confirm.whenComplete(
+        (id, failure) -> {
+          if (failure != null) {
+            switch (Failures.sendFailure(Failures.cause(failure))) {
+              case CLOSED, ALL_REFUSED -> closeProducer(target, producer);
+              default -> {}
+            }
+          }
+        });
+  }
+
+  private CompletableFuture<MessageId> whileConnected(
+      Producer<byte[]> producer, CompletableFuture<MessageId> confirm) {
+    return inTime(confirm)
+        .exceptionallyCompose(
+            failure -> {
+              if (confirm.isDone()) {
+                return confirm;
               }
-              Throwable cause = Failures.cause(failure);
-              switch (Failures.sendFailure(cause)) {
-                case CLOSED, ALL_REFUSED ->
-                    closeProducer(target); // the next copy creates a new producer
-                default -> {}
-              }
-              throw new java.util.concurrent.CompletionException(cause);
+              return producer.isConnected()
+                  ? whileConnected(producer, confirm)
+                  : CompletableFuture.failedFuture(
+                      new PulsarClientException.NotConnectedException());
             });
   }
 
-  private void closeProducer(Target target) {
-    CompletableFuture<Producer<byte[]>> producer = producers.remove(target);
-    if (producer != null) {
-      var unused = close(producer);
+  /**
+   * Pulsar's client then drops its unconfirmed copies, and the next copy creates a new producer.
+   */
+  private void closeProducer(Target target, Producer<byte[]> failed) {
+    CompletableFuture<Producer<byte[]>> current = producers.get(target);
+    if (current != null
+        && failed.equals(current.exceptionally(failure -> null).getNow(null))
+        && producers.remove(target, current)) {
+      var unused = close(current);
     }
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // the result completes `created`
-  private CompletableFuture<Producer<byte[]>> producer(Target target, ReceivedMessage original) {
+  private CompletableFuture<Producer<byte[]>> producer(Target target, @Nullable SchemaInfo schema) {
     CompletableFuture<Producer<byte[]>> created = new CompletableFuture<>();
     CompletableFuture<Producer<byte[]>> known = producers.putIfAbsent(target, created);
     if (known != null) {
       return known;
     }
-    EncodedSchema.writerOf(original.nativeMessage())
-        .thenCompose(info -> create(target, target.schema().isEmpty() ? null : info))
+    CompletableFuture.completedFuture(target)
+        .thenCompose(same -> create(target, schema))
         .whenComplete(
             (producer, failure) -> {
               if (failure != null) {
@@ -266,16 +310,8 @@ public final class CopySender {
   }
 
   private CompletableFuture<Producer<byte[]>> create(Target target, @Nullable SchemaInfo info) {
-    // A dead letter is stored even so, because nobody can bring a deleted schema back.
-    if (info == null && !target.schema().isEmpty() && subscription.isRetryTopic(target.topic())) {
-      return CompletableFuture.failedFuture(
-          new CopyRefusal(
-              "the schema of the message was deleted from "
-                  + target.source()
-                  + ". Keep schemas as long as their messages"));
-    }
     ProducerBuilder<byte[]> b =
-        newProducer(client, info, timeout)
+        newProducer(client, info, Duration.ZERO)
             .loadConf(
                 target.maySubscribe()
                     ? Map.of(INITIAL_SUBSCRIPTION_SETTING, subscription.name())

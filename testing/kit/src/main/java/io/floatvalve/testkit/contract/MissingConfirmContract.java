@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the callers of a publisher see while the broker's confirms do not arrive. */
@@ -127,5 +128,25 @@ interface MissingConfirmContract {
     fixture.proxy.unstall();
     assertThat(publisher.flush(LIMIT)).isTrue();
     assertThat(futures).allMatch(CompletableFuture::isDone);
+  }
+
+  @Test
+  @Tag("slow")
+  default void loopOnASlowLink_slowsDown_andNamesTheRate(Fixture fixture) throws Exception {
+    Publisher<byte[]> publisher = fixture.publisher().timeout(Duration.ofSeconds(10)).open();
+    fixture.proxy.rate(Direction.TO_BROKER, 200_000);
+    List<CompletableFuture<PublishOutcome>> outcomes = new ArrayList<>();
+    long end = System.nanoTime() + LIMIT.toNanos();
+    boolean named = false;
+
+    while ((!named || outcomes.size() < 300) && System.nanoTime() - end < 0) {
+      outcomes.add(publisher.publishAsync(new byte[10_000]));
+      named |=
+          fixture.messaging().health().findings().stream()
+              .anyMatch(each -> each.advice().contains("RateLimit.bytesPerSecond("));
+    }
+
+    assertThat(outcomes).allMatch(each -> each.join().kind() == Kind.CONFIRMED);
+    assertThat(named).isTrue();
   }
 }

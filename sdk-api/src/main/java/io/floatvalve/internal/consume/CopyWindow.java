@@ -1,0 +1,94 @@
+package io.floatvalve.internal.consume;
+
+import io.floatvalve.internal.flow.Pace;
+import io.floatvalve.internal.health.Finding;
+import io.floatvalve.internal.health.RateAdvice;
+import io.floatvalve.internal.rate.SteadyLimit;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Limits the unconfirmed copies that one channel has sent to one destination, by the {@link Pace}
+ * of a publisher. Not thread-safe.
+ */
+final class CopyWindow {
+  /** Copies have no timeout, but a consumer that closes waits this long for them. */
+  private static final Duration TIME = Duration.ofSeconds(30);
+
+  /** A copy of a failed message. */
+  abstract static class Copy {
+    private final int size;
+    private long sentNanos;
+
+    Copy(int size) {
+      this.size = size;
+    }
+
+    /** Passes the copy to the channel. Called without a lock. */
+    abstract void send();
+  }
+
+  private final String kind;
+  private final Pace pace;
+  private final SteadyLimit limit;
+  private final ArrayDeque<Copy> waiting = new ArrayDeque<>(0);
+  private long waitingBytes;
+  private int unconfirmed;
+  private long unconfirmedBytes;
+  private boolean failing; // each copy must then fail by itself, and not wait for the others
+
+  /** {@code kind} names the copies in a finding, such as "retries". */
+  CopyWindow(String kind, boolean hasQuotas, long now) {
+    this.kind = kind;
+    pace = new Pace(TIME.toNanos(), now);
+    limit = new SteadyLimit(hasQuotas, now);
+  }
+
+  /** Adds a copy. Returns those that the caller must send now. */
+  List<Copy> add(Copy copy, long now) {
+    waiting.add(copy);
+    waitingBytes += copy.size;
+    return removeSendable(now);
+  }
+
+  /** Must be called once for each sent copy. Returns those that the caller must send now. */
+  List<Copy> ended(Copy copy, boolean confirmed, long now) {
+    unconfirmed--;
+    unconfirmedBytes -= copy.size;
+    failing = !confirmed;
+    if (confirmed) {
+      pace.answered(now, 1, copy.size, now - copy.sentNanos, !waiting.isEmpty());
+      limit.answered(now, 1, copy.size, !waiting.isEmpty(), true);
+    }
+    return removeSendable(now);
+  }
+
+  private List<Copy> removeSendable(long now) {
+    List<Copy> sendable = new ArrayList<>(0);
+    while (!waiting.isEmpty() && (failing || pace.maySend(unconfirmed, unconfirmedBytes))) {
+      if (unconfirmed == 0) {
+        pace.sendingFirst(now);
+      }
+      Copy next = waiting.remove();
+      next.sentNanos = now;
+      waitingBytes -= next.size;
+      unconfirmed++;
+      unconfirmedBytes += next.size;
+      sendable.add(next);
+    }
+    return sendable;
+  }
+
+  /** Returns whether more failures would only wait. A broker that takes no copies stops nothing. */
+  boolean isFull(long now) {
+    return !pace.mayWait(waiting.size(), waitingBytes, now);
+  }
+
+  Optional<Finding> finding(long now) {
+    return Optional.ofNullable(limit.rate(now))
+        .map(rate -> RateAdvice.copiesThrottled(kind, rate, waiting.size()));
+  }
+}

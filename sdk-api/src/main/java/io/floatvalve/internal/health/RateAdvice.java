@@ -1,0 +1,40 @@
+package io.floatvalve.internal.health;
+
+import static io.floatvalve.internal.health.TextFormat.bytes;
+import static io.floatvalve.internal.health.TextFormat.rate;
+
+import io.floatvalve.internal.rate.SteadyLimit;
+import java.util.List;
+
+/** Puts a measured limit of the broker into words. */
+public final class RateAdvice {
+  /** Brokers measure roughly, so the application's limit must be a little lower. */
+  private static final double SAFE_SHARE = 0.9;
+
+  private RateAdvice() {}
+
+  static String describe(SteadyLimit.Rate limit) {
+    return "it confirms %s messages and %s per second, although more are waiting"
+        .formatted(rate(limit.messagesPerSecond()), bytes((long) limit.bytesPerSecond()));
+  }
+
+  /** Messages of one size do not show which of the two the broker counts. */
+  static String rateLimitToSet(SteadyLimit.Rate limit) {
+    return "set RateLimit.messagesPerSecond(%s), or RateLimit.bytesPerSecond(%s) for a limit in bytes"
+            .formatted(safe(limit.messagesPerSecond()), safe(limit.bytesPerSecond()))
+        + ", or ask for a higher limit. If there is none, check the network and the broker's load";
+  }
+
+  private static long safe(double perSecond) {
+    return Math.max(1, (long) (SAFE_SHARE * perSecond));
+  }
+
+  /** Returns the finding for a consumer whose {@code copies}, such as "retries", are limited. */
+  public static Finding copiesThrottled(String copies, SteadyLimit.Rate limit, int waiting) {
+    return new Finding(
+        "publishing-throttled",
+        "the broker limits the rate of " + copies + ": " + describe(limit),
+        List.of(waiting + " wait to be sent, so the consumer receives fewer messages"),
+        "find out why so many messages fail, or ask for a higher limit. Nothing is lost");
+  }
+}

@@ -1,0 +1,192 @@
+package io.floatvalve.pulsar;
+
+import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.pulsar.BrokerFixture.backlog;
+import static io.floatvalve.pulsar.BrokerFixture.from;
+import static io.floatvalve.pulsar.BrokerFixture.numberOf;
+import static io.floatvalve.pulsar.BrokerFixture.send;
+import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Readings.count;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.floatvalve.Health;
+import io.floatvalve.Messaging;
+import io.floatvalve.PublishOutcome;
+import io.floatvalve.PublishOutcome.Kind;
+import io.floatvalve.Publisher;
+import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarLimits.Rate;
+import io.floatvalve.testkit.PulsarNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import org.apache.pulsar.client.api.Schema;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The broker has a quota, and the application does not know it. */
+@NeedsPulsar(ownProcess = true)
+@Tag("slow")
+@Timeout(240)
+final class QuotaTest {
+  private final Set<Health.Finding> findings = ConcurrentHashMap.newKeySet();
+
+  @Test
+  void retries_areStoredOnce_andSlowTheConsumerDown(PulsarNode node) throws Exception {
+    int messages = 2_000;
+    String topic = topic("retries");
+    send(node, topic, 0, messages);
+    node.rest().createTopic(topic + "-s-RETRY");
+    node.rest().topicLimits(topic + "-s-RETRY").setPublishRate(Rate.ofMessages(100));
+    Queue<Integer> succeeded = new ConcurrentLinkedQueue<>();
+    AtomicInteger failed = new AtomicInteger();
+    AtomicInteger mostWaiting = new AtomicInteger();
+    try (PulsarMessaging messaging = withDefaultTimeouts(node)) {
+      from(messaging, topic)
+          .start(
+              delivery -> {
+                if (delivery.attempt() == 1) {
+                  failed.incrementAndGet();
+                  throw new IllegalStateException("caused by the test");
+                }
+                succeeded.add(numberOf(delivery));
+              });
+
+      watchUntil(
+          messaging,
+          () -> {
+            long waiting = failed.get() - count(messaging, "consumer.messages", "retried");
+            mostWaiting.accumulateAndGet((int) waiting, Math::max);
+            return Set.copyOf(succeeded).size() == messages;
+          });
+      await().atMost(TIMEOUT).until(() -> backlog(node, topic + "-s-RETRY") == 0);
+    }
+
+    assertThat(succeeded).hasSize(messages);
+    assertThat(node.rest().topicStats(topic + "-s-RETRY").number("msgInCounter"))
+        .isEqualTo(messages);
+    assertThat(mostWaiting).hasValueLessThan(messages * 3 / 4);
+    assertThat(findings)
+        .anyMatch(each -> isThrottled(each) && each.problem().contains("rate of retries"));
+  }
+
+  @Test
+  void deadLetters_areStoredOnce(PulsarNode node) throws Exception {
+    int messages = 800;
+    String topic = topic("letters");
+    send(node, topic, 0, messages);
+    node.rest().createTopic(topic + "-dead");
+    node.rest().topicLimits(topic + "-dead").setPublishRate(Rate.ofMessages(40));
+    try (PulsarMessaging messaging = withDefaultTimeouts(node)) {
+      from(messaging, topic).deadLetter(topic + "-dead").start(each -> each.deadLetter("bad"));
+
+      watchUntil(messaging, () -> backlog(node, topic) == 0);
+    }
+
+    assertThat(backlog(node, topic + "-dead")).isEqualTo(messages);
+    assertThat(findings)
+        .anyMatch(each -> isThrottled(each) && each.problem().contains("rate of dead letters"));
+  }
+
+  @Test
+  void loop_slowsDownToALimitInBytes_andNamesIt(PulsarNode node) throws Exception {
+    String topic = topic("bytes");
+    node.rest().createTopic(topic);
+    node.rest().topicLimits(topic).setPublishRate(Rate.ofBytes(1_000_000));
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Publisher<byte[]> publisher = messaging.publisher(topic).open();
+      Publisher<byte[]> neighbour = messaging.publisher(topic("neighbour")).open();
+
+      var loop = CompletableFuture.supplyAsync(() -> publish(publisher, 700, 50_000));
+      watchUntil(
+          messaging,
+          () -> {
+            var unused = neighbour.publishAsync(new byte[1]);
+            return loop.isDone();
+          });
+
+      assertThat(loop.join()).containsOnly(Kind.CONFIRMED);
+    }
+    assertThat(findings).isNotEmpty().allMatch(each -> each.source().contains(topic));
+    assertThat(findings)
+        .allMatch(each -> isThrottled(each) && each.advice().contains("RateLimit.bytesPerSecond("));
+  }
+
+  @Test
+  void limitThatFallsBetweenBursts_leavesNoOutcomeUnknown(PulsarNode node) throws Exception {
+    String topic = topic("falling");
+    node.rest().createTopic(topic);
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Publisher<byte[]> publisher = messaging.publisher(topic).open();
+      publisher.publishAll(Collections.nCopies(200_000, new byte[100]));
+      node.rest().topicLimits(topic).setPublishRate(Rate.ofMessages(100));
+      await()
+          .during(Duration.ofSeconds(1))
+          .atMost(TIMEOUT)
+          .until(() -> count(messaging, "publisher.queued") == 0);
+
+      assertThat(publish(publisher, 6_000, 100)).doesNotContain(Kind.UNKNOWN);
+    }
+  }
+
+  @Test
+  void deadLettersOfManyPartitions_needOneProducerForEachSchema(PulsarNode node) throws Exception {
+    String topic = topic("partitions");
+    node.rest().createPartitionedTopic(topic, 32);
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node);
+        var producer =
+            BrokerFixture.pulsarClient(node)
+                .newProducer(Schema.STRING)
+                .topic(topic)
+                .enableBatching(false)
+                .create()) {
+      from(messaging, topic).deadLetter(topic + "-dead").start(each -> each.deadLetter("bad"));
+      for (int i = 0; i < 64; i++) {
+        producer.send("order");
+      }
+
+      await().atMost(TIMEOUT).until(() -> backlog(node, topic + "-dead") == 64);
+
+      assertThat(node.rest().topicStats(topic + "-dead").size("publishers")).isOne();
+    }
+  }
+
+  private static PulsarMessaging withDefaultTimeouts(PulsarNode node) {
+    return ((MessagingBuilder) BrokerFixture.builder(node.serviceUrl()))
+        .timeouts(Timeouts.DEFAULTS)
+        .build();
+  }
+
+  private static List<Kind> publish(Publisher<byte[]> publisher, int messages, int size) {
+    List<CompletableFuture<PublishOutcome>> outcomes = new ArrayList<>();
+    for (int i = 0; i < messages; i++) {
+      outcomes.add(publisher.publishAsync(new byte[size]));
+    }
+    return outcomes.stream().map(each -> each.join().kind()).toList();
+  }
+
+  private void watchUntil(Messaging messaging, BooleanSupplier done) {
+    await()
+        .atMost(TIMEOUT.multipliedBy(2))
+        .until(
+            () -> {
+              findings.addAll(messaging.health().findings());
+              return done.getAsBoolean();
+            });
+  }
+
+  private static boolean isThrottled(Health.Finding finding) {
+    return finding.code().equals("publishing-throttled");
+  }
+}
