@@ -2,7 +2,6 @@ package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.backlog;
-import static io.floatvalve.pulsar.BrokerFixture.from;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
@@ -53,7 +52,7 @@ final class QuotaTest {
     AtomicInteger failed = new AtomicInteger();
     AtomicInteger mostWaiting = new AtomicInteger();
     try (PulsarMessaging messaging = withDefaultTimeouts(node)) {
-      from(messaging, topic)
+      BrokerFixture.from(messaging, topic)
           .start(
               delivery -> {
                 if (delivery.attempt() == 1) {
@@ -89,7 +88,7 @@ final class QuotaTest {
     node.rest().createTopic(topic + "-dead");
     node.rest().topicLimits(topic + "-dead").setPublishRate(Rate.ofMessages(40));
     try (PulsarMessaging messaging = withDefaultTimeouts(node)) {
-      from(messaging, topic).deadLetter(topic + "-dead").start(each -> each.deadLetter("bad"));
+      BrokerFixture.from(messaging, topic).deadLetter(topic + "-dead").start(each -> each.deadLetter("bad"));
 
       watchUntil(messaging, () -> backlog(node, topic) == 0);
     }
@@ -151,7 +150,7 @@ final class QuotaTest {
                 .topic(topic)
                 .enableBatching(false)
                 .create()) {
-      from(messaging, topic).deadLetter(topic + "-dead").start(each -> each.deadLetter("bad"));
+      BrokerFixture.from(messaging, topic).deadLetter(topic + "-dead").start(each -> each.deadLetter("bad"));
       for (int i = 0; i < 64; i++) {
         producer.send("order");
       }
