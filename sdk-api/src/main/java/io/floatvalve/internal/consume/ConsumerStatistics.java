@@ -160,6 +160,12 @@ final class ConsumerStatistics {
       }
       long requeuedHere = unsettled.count(Outcome.REQUEUED) + requeued.get();
       ConsumerEngine.Receiver receiver = engine.receiver();
+      // A failed message keeps its stage for a moment after the next call has taken its place.
+      int handling = unsettled.count(Stage.HANDLING);
+      int inHandlers =
+          receiver == null || engine.isPullConsumer()
+              ? handling
+              : Math.min(handling, receiver.inHandlers());
       long now = System.nanoTime();
       return new ConsumerStatus(
           now,
@@ -170,9 +176,9 @@ final class ConsumerStatistics {
           engine.waiting() + (observation == null ? 0 : observation.waiting()),
           observation == null ? 0 : observation.waitingBytes(),
           engine.waiting(),
-          unsettled.count(Stage.HANDLING),
+          inHandlers,
           engine.backPressure().limit(),
-          unsettled.failed(),
+          unsettled.failed() + handling - inHandlers,
           unsettled.bytes() + unsettled.failedBytes(),
           oldest == null
               ? Duration.ZERO
