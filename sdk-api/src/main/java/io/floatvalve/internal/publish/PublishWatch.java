@@ -38,7 +38,8 @@ final class PublishWatch {
   private final StallDetector stall = new StallDetector();
   private final Deque<Outcomes> lastMinute = new ArrayDeque<>(); // one element every 10 seconds
   private long answers;
-  private long answeredNanos;
+  private long answeredNanos; // or when the publisher last began to wait for an answer
+  private boolean hadWork;
   private long windowNotFullNanos;
 
   PublishWatch(PublishLatency latency, Duration stallWarning, long now) {
@@ -84,9 +85,10 @@ final class PublishWatch {
   }
 
   private void recordChangeTimes(PublisherStatus status) {
-    if (status.answers() != answers) {
+    if (status.answers() != answers || (status.hasWork() && !hadWork)) {
       answeredNanos = status.nanos();
     }
+    hadWork = status.hasWork();
     if (!status.windowFull()) {
       windowNotFullNanos = status.nanos();
     }

@@ -162,4 +162,16 @@ final class PublisherExplainTest {
         .returns("connection-blocked", Finding::code)
         .satisfies(found -> assertThat(found.what()).endsWith("low on memory"));
   }
+
+  @Test
+  void firstMessageAfterAQuietTime_isNoStall() {
+    PublisherEngine quiet = builder().openEngine();
+    PublisherEngine silent = builder().openEngine();
+    publishMessages(silent, 1);
+    await().atMost(LIMIT).until(() -> !silent.explain().isHealthy());
+
+    publishMessages(quiet, 1);
+
+    assertThat(quiet.explain().findings()).isEmpty();
+  }
 }
