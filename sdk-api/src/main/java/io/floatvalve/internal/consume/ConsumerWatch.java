@@ -32,6 +32,8 @@ final class ConsumerWatch {
   private long arrivedNanos;
   private long settledNanos;
   private long emptyNanos;
+  private long withoutWorkNanos;
+  private boolean hadWork;
   private boolean connected;
 
   ConsumerWatch(ConsumerStatus first, long now) {
@@ -40,6 +42,7 @@ final class ConsumerWatch {
     arrivedNanos = now;
     settledNanos = now;
     emptyNanos = now;
+    withoutWorkNanos = now;
     last = first;
     samples = new LastSeconds<>(now, new Sample(now, last, 0, 0, LatencySnapshot.empty()));
   }
@@ -85,6 +88,10 @@ final class ConsumerWatch {
     boolean hasWork =
         status.state() == ConsumerStatus.State.RUNNING
             && status.waiting() + status.inHandlers() + status.inFailureHandling() > 0;
+    if (!hasWork || !hadWork) {
+      withoutWorkNanos = now;
+    }
+    hadWork = hasWork;
     long unused = stall.update(now, status.polled() + status.settled(), hasWork);
     last = status;
   }
@@ -134,7 +141,8 @@ final class ConsumerWatch {
         elapsed(now, receivedNanos),
         elapsed(now, arrivedNanos),
         elapsed(now, settledNanos),
-        elapsed(now, emptyNanos));
+        elapsed(now, emptyNanos),
+        elapsed(now, withoutWorkNanos));
   }
 
   private static Duration elapsed(long now, long then) {

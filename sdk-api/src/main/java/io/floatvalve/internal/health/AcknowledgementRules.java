@@ -29,7 +29,7 @@ final class AcknowledgementRules {
     if (limits.pulls()
         && s.status().refusesPolls()
         && s.status().inHandlers() >= limits.maxHandlers()
-        && s.hasLasted(s.since().settled(), MIN_SILENCE)) {
+        && s.hasStoodStill(MIN_SILENCE)) {
       return Optional.of(
           limitReached(
               s,

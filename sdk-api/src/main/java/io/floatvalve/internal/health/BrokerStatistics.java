@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param source the address of the management API, such as {@code Pulsar admin at
  *     http://localhost:8080}
  * @param age how old the statistics are
+ * @param lag how much older its numbers can be, because the broker collects them at intervals
  * @param spread how the broker distributes messages to consumers
  * @param backlog all due messages that are not acknowledged, whether they were delivered or not
  * @param unacked messages that were delivered and are not acknowledged
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 public record BrokerStatistics(
     String source,
     Duration age,
+    Duration lag,
     Spread spread,
     OptionalLong backlog,
     OptionalLong unacked,
@@ -88,6 +90,7 @@ public record BrokerStatistics(
     return new BrokerStatistics(
         source,
         age,
+        Duration.ZERO,
         Spread.UNKNOWN,
         unknown,
         unknown,

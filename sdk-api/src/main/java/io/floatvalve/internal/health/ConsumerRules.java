@@ -85,8 +85,9 @@ final class ConsumerRules {
         boolean moved =
             s.recently(ConsumerStatus::settled) > 0
                 || s.recently(ConsumerStatus::polled) > 0
-                || !s.hasLasted(s.since().settled(), MIN_SILENCE);
-        boolean work = hasWork(s) || s.undelivered() > 0;
+                || !s.hasLasted(s.since().settled(), MIN_SILENCE)
+                || (hasWork(s) && !s.hasStoodStill(MIN_SILENCE));
+        boolean work = hasWork(s) || s.stillUndelivered() > 0;
         yield work
             ? moved || s.isBackingOff() ? Explanation.State.FLOWING : Explanation.State.STALLED
             : s.recently(ConsumerStatus::polled) > 0
@@ -133,7 +134,7 @@ final class ConsumerRules {
         && !view.mayBeStandby()
         && s.hasLasted(s.since().arrived(), MAX_STATISTICS_AGE)
         && s.hasLasted(s.since().settled(), MAX_STATISTICS_AGE)) {
-      waiting = s.undelivered();
+      waiting = s.stillUndelivered();
     }
     if (waiting == 0 || state(s) != Explanation.State.STALLED) {
       return Optional.empty();

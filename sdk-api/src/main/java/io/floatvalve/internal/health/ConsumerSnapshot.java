@@ -69,9 +69,15 @@ public record ConsumerSnapshot(
    * @param arrived a message arrived from the broker
    * @param settled a message was acknowledged, retried or rejected
    * @param queueEmpty no message was waiting for a handler
+   * @param withoutWork the consumer had no message at all, or was not running
    */
   public record Since(
-      Duration opened, Duration polled, Duration arrived, Duration settled, Duration queueEmpty) {}
+      Duration opened,
+      Duration polled,
+      Duration arrived,
+      Duration settled,
+      Duration queueEmpty,
+      Duration withoutWork) {}
 
   /**
    * What happened in the last seconds.
@@ -173,6 +179,14 @@ public record ConsumerSnapshot(
     return passed.minus(longestPause).compareTo(enough) >= 0;
   }
 
+  /**
+   * Returns whether messages have been in this process for so long, and none was settled. The time
+   * since the last settled message alone also includes the time in which there was nothing to do.
+   */
+  boolean hasStoodStill(Duration enough) {
+    return hasLasted(since.settled(), enough) && hasLasted(since.withoutWork(), enough);
+  }
+
   boolean looksIdle(Duration silence) {
     return status.state() == ConsumerStatus.State.RUNNING
         && status.allWaiting() == 0
@@ -184,6 +198,16 @@ public record ConsumerSnapshot(
   /** Returns how many messages wait at the broker; 0 if unknown. */
   long undelivered() {
     return view == null ? 0 : view.undelivered().orElse(0);
+  }
+
+  /**
+   * Like {@link #undelivered}, but 0 if messages have arrived since the broker has counted. They
+   * may be the ones that it has counted.
+   */
+  long stillUndelivered() {
+    return view != null && since.arrived().compareTo(view.age().plus(view.lag())) >= 0
+        ? undelivered()
+        : 0;
   }
 
   int unsettled() {

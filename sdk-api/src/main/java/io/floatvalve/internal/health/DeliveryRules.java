@@ -40,7 +40,7 @@ final class DeliveryRules {
     OptionalLong undelivered = s.view() == null ? OptionalLong.empty() : s.view().undelivered();
     Member own = s.own();
     OptionalLong unusedPrefetch = own == null ? OptionalLong.empty() : own.unusedPrefetch();
-    boolean reported = unusedPrefetch.isPresent() && undelivered.orElse(0) > 0;
+    boolean reported = unusedPrefetch.isPresent() && s.stillUndelivered() > 0;
     boolean isUsedUp = reported && unusedPrefetch.getAsLong() <= 0;
     if (s.status().state() != State.RUNNING
         || status.prefetch() <= 0
@@ -74,7 +74,7 @@ final class DeliveryRules {
   static Optional<Finding> brokerNotDelivering(ConsumerSnapshot s) {
     BrokerStatistics view = s.view();
     if (view == null
-        || view.undelivered().orElse(0) == 0
+        || s.stillUndelivered() == 0
         || s.status().unusedPrefetch() <= 0
         || !s.looksIdle(MIN_SILENCE)
         || isBlocked(s)

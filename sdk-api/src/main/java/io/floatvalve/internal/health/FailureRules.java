@@ -91,9 +91,7 @@ final class FailureRules {
 
   static Optional<Finding> failedMessagesStuck(ConsumerSnapshot s) {
     // Attempts to move a message can be rare. So a long time without a settled message also counts.
-    boolean failing =
-        s.recently(ConsumerStatus::copiesFailed) > 0
-            || s.hasLasted(s.since().settled(), LONG_SILENCE);
+    boolean failing = s.recently(ConsumerStatus::copiesFailed) > 0 || s.hasStoodStill(LONG_SILENCE);
     if (!failing || s.status().copying() == 0 || s.isReported("failed-messages-stuck")) {
       return Optional.empty();
     }
@@ -116,7 +114,7 @@ final class FailureRules {
         || status.allWaitingInEngine() == 0
         || s.isReported("replies-waiting")
         || status.inHandlers() + status.copying() > 0
-        || !s.hasLasted(s.since().settled(), MIN_SILENCE)) {
+        || !s.hasStoodStill(MIN_SILENCE)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -127,6 +125,12 @@ final class FailureRules {
             List.of("no message was processed for " + time(s.since().settled())),
             "look in the log for the exception that the handler throws; shorten retryDelays or set"
                 + " deadLetter if the messages behind it must not wait"));
+  }
+
+  /** Returns whether the recent attempts have all failed, even if it is too early for a finding. */
+  static boolean isNothingSucceeding(ConsumerSnapshot s) {
+    return isFailing(s)
+        || (s.failing().attempts() > 0 && s.recently(ConsumerStatus::acknowledged) == 0);
   }
 
   private static boolean isFailing(ConsumerSnapshot s) {

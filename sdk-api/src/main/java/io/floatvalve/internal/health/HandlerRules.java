@@ -113,7 +113,11 @@ final class HandlerRules {
   }
 
   static Optional<Finding> handlersBusy(ConsumerSnapshot s) {
-    if (!isSaturated(s) || isSlow(s) || s.busyShare() < BUSY_SHARE) {
+    // More handlers would only fail faster.
+    if (!isSaturated(s)
+        || isSlow(s)
+        || s.busyShare() < BUSY_SHARE
+        || FailureRules.isNothingSucceeding(s)) {
       return Optional.empty();
     }
     Recent recent = s.recent();

@@ -295,4 +295,32 @@ final class ConsumerExplainTest extends ConsumerFixture {
         .satisfies(finding -> assertThat(finding.code()).isEqualTo("keys-draining"))
         .satisfies(finding -> assertThat(finding.problem()).contains("consumer c7"));
   }
+
+  @Test
+  void firstMessageAfterAQuietTime_isNoStall() {
+    consumer().executor(task -> {}).name("quiet").start(delivery -> {});
+    await()
+        .atMost(LIMIT)
+        .until(() -> messaging.explain().matches("(?s).*the last [3-9]\\S* s ago.*"));
+
+    broker.publish(1);
+    await().atMost(LIMIT).until(() -> metric("waiting") == 1);
+
+    assertThat(findings()).extracting(Finding::code).doesNotContain("stalled-for-unknown-reason");
+    assertThat(messaging.explain()).doesNotContain("STALLED");
+    await().atMost(LIMIT).until(() -> messaging.explain().contains("STALLED"));
+  }
+
+  @Test
+  void failedCalls_neverCountAsMoreThanAllHandlers() {
+    consumer().concurrency(1).deadLetter("dead").start(delivery -> delivery.deadLetter("bad"));
+
+    double most = 0;
+    for (int i = 0; i < 500; i++) {
+      broker.publish(40);
+      most = Math.max(most, metric("handlers.busy"));
+    }
+
+    assertThat(most).isLessThanOrEqualTo(1);
+  }
 }

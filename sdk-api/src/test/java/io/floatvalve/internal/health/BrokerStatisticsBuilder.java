@@ -10,6 +10,7 @@ import java.util.OptionalLong;
 public final class BrokerStatisticsBuilder {
   private final String source;
   private final Duration age;
+  private Duration lag = Duration.ZERO;
   private Spread spread = Spread.UNKNOWN;
   private OptionalLong backlog = OptionalLong.empty();
   private OptionalLong unacked = OptionalLong.empty();
@@ -28,12 +29,17 @@ public final class BrokerStatisticsBuilder {
     this.age = age;
   }
 
+  BrokerStatisticsBuilder withLag(Duration known) {
+    lag = known;
+    return this;
+  }
+
   BrokerStatisticsBuilder withSpread(Spread known) {
     spread = known;
     return this;
   }
 
-  BrokerStatisticsBuilder withBacklog(long messages, long delivered) {
+  public BrokerStatisticsBuilder withBacklog(long messages, long delivered) {
     backlog = OptionalLong.of(messages);
     unacked = OptionalLong.of(delivered);
     return this;
@@ -76,6 +82,7 @@ public final class BrokerStatisticsBuilder {
     return new BrokerStatistics(
         source,
         age,
+        lag,
         spread,
         backlog,
         unacked,

@@ -466,4 +466,52 @@ final class ConsumerRulesThresholdsTest {
                 .text())
         .doesNotContain("distinguish");
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1, 0, 0, 2000, stalled-for-unknown-reason",
+    "0, 1, 0, 2000, waiting-for-retry",
+    "0, 0, 1, 5000, failed-messages-stuck"
+  })
+  void quietTimeBeforeAMessage_isNoStandstill(
+      int waiting, int inEngine, int copying, long millis, String code) {
+    ConsumerSnapshotBuilder consumer = new ConsumerSnapshotBuilder().idle(TEN_SECONDS);
+    consumer.waiting = waiting;
+    consumer.waitingInEngine = inEngine;
+    consumer.copying = copying;
+
+    consumer.withoutWork = Duration.ofMillis(1_999);
+    assertThat(consumer.explain().findings()).isEmpty();
+    consumer.withoutWork = Duration.ofMillis(millis);
+    assertThat(consumer.explain().findings()).extracting(Finding::code).containsExactly(code);
+  }
+
+  @Test
+  void backlogFromBeforeTheLastDelivery_isNoFinding() {
+    ConsumerSnapshotBuilder consumer = new ConsumerSnapshotBuilder().idle(TEN_SECONDS);
+    consumer.view = view().withBacklog(500, 0).withLag(TEN_SECONDS);
+    assertThat(consumer.explain().findings()).isEmpty();
+    assertThat(consumer.explain().state()).isEqualTo(Explanation.State.IDLE);
+
+    consumer.idle(TEN_SECONDS.plusMillis(100));
+    assertThat(consumer.explain().findings())
+        .extracting(Finding::code)
+        .containsExactly("broker-not-delivering");
+  }
+
+  @Test
+  void failingHandlers_getNoAdviceToRaiseConcurrency() {
+    ConsumerSnapshotBuilder consumer = new ConsumerSnapshotBuilder().overloaded(TEN_SECONDS);
+    assertThat(consumer.explain().text()).contains("raise concurrency");
+
+    for (Duration since : List.of(Duration.ofSeconds(1), TEN_SECONDS)) {
+      consumer.failing =
+          new ConsumerSnapshot.Failing(
+              800, since, ConsumerSnapshot.Failing.Source.HANDLER, "X", "");
+      assertThat(consumer.explain().text()).doesNotContain("raise concurrency");
+    }
+    assertThat(consumer.explain().findings())
+        .extracting(Finding::code)
+        .containsExactly("handlers-failing");
+  }
 }

@@ -36,6 +36,7 @@ final class ConsumerSnapshotBuilder {
   Duration arrived = Duration.ofMillis(20);
   Duration settled = Duration.ofMillis(20);
   Duration queueEmpty = Duration.ofMillis(30);
+  Duration withoutWork = Duration.ofMinutes(5);
   Duration length = Duration.ofSeconds(2);
   long messages = 800;
   long redelivered;
@@ -102,7 +103,7 @@ final class ConsumerSnapshotBuilder {
         new ConsumerSnapshot.Limits(maxHandlers, pulls, maxBytes, ordering, handlerWarning, note),
         status(1),
         status(0),
-        new ConsumerSnapshot.Since(opened, polled, arrived, settled, queueEmpty),
+        new ConsumerSnapshot.Since(opened, polled, arrived, settled, queueEmpty, withoutWork),
         new ConsumerSnapshot.Recent(
             length,
             messages,

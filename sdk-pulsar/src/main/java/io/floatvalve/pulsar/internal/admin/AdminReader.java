@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
 /** Reads statistics of topics and subscriptions from Pulsar's admin API. */
 public final class AdminReader implements BrokerStatisticsReader {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
-  private static final int MAX_AGE_IN_INTERVALS = 4;
+
+  /** With 2 s, an answer outlasts three turns of the polling, so one failure leaves no gap. */
+  private static final int MAX_AGE_IN_INTERVALS = 8;
+
   private static final List<String> DISPATCH_THROTTLE_COUNTERS =
       List.of(
           "dispatchThrottledMsgEventsBySubscriptionLimit",
@@ -90,8 +93,9 @@ public final class AdminReader implements BrokerStatisticsReader {
    *
    * @param dispatch the number for consumers, in total for all requested topics
    * @param publish the counters for publishers, one element for each topic
+   * @param nanos the {@link System#nanoTime} at which the counters were read
    */
-  private record ThrottleCounters(long dispatch, List<PublishCounters> publish) {}
+  private record ThrottleCounters(long dispatch, List<PublishCounters> publish, long nanos) {}
 
   /**
    * The publish counters of one topic.
@@ -116,6 +120,7 @@ public final class AdminReader implements BrokerStatisticsReader {
   }
 
   private final AdminHttp http;
+  private final Duration maxAge;
   private final RefreshingCache<Request, Statistics> cache;
   // Guarded by the lock of this map.
   private final Map<Request, ThrottleCounters> previousCounters = new HashMap<>();
@@ -137,9 +142,8 @@ public final class AdminReader implements BrokerStatisticsReader {
 
   private AdminReader(AdminHttp http, Duration interval) {
     this.http = http;
-    this.cache =
-        new RefreshingCache<>(
-            interval, interval.multipliedBy(MAX_AGE_IN_INTERVALS), this::requestStatistics);
+    this.maxAge = interval.multipliedBy(MAX_AGE_IN_INTERVALS);
+    this.cache = new RefreshingCache<>(interval, maxAge, this::requestStatistics);
   }
 
   public AdminHttp http() {
@@ -172,6 +176,8 @@ public final class AdminReader implements BrokerStatisticsReader {
         topics -> {
           ThrottleCounters now = countersOf(topics, request.group());
           synchronized (previousCounters) {
+            // Old counters would report throttling that has long ended.
+            previousCounters.values().removeIf(old -> now.nanos() - old.nanos() > maxAge.toNanos());
             ThrottleCounters before = previousCounters.put(request, now);
             return new Statistics(topics, before == null ? now : before, now);
           }
@@ -248,7 +254,7 @@ public final class AdminReader implements BrokerStatisticsReader {
         dispatch += subscription.at(field).number().orElse(0);
       }
     }
-    return new ThrottleCounters(dispatch, publish);
+    return new ThrottleCounters(dispatch, publish, System.nanoTime());
   }
 
   private BrokerStatistics toBrokerStatistics(
@@ -306,6 +312,7 @@ public final class AdminReader implements BrokerStatisticsReader {
     return new BrokerStatistics(
         "Pulsar admin at " + http,
         age,
+        /* lag= */ Duration.ZERO,
         spread,
         subscribed ? OptionalLong.of(backlog) : unknown,
         subscribed ? OptionalLong.of(unacked) : unknown,

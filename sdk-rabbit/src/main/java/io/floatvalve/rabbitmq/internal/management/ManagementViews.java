@@ -18,7 +18,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads statistics of queues, and alarms, from RabbitMQ's management API. */
 final class ManagementViews implements BrokerStatisticsReader {
-  private static final int MAX_AGE_IN_INTERVALS = 4;
+  /** With 2 s, an answer outlasts three turns of the polling, so one failure leaves no gap. */
+  private static final int MAX_AGE_IN_INTERVALS = 8;
+
+  /** By default, a queue emits its numbers every 5 s, and the plugin collects them every 5 s. */
+  private static final Duration LAG = Duration.ofSeconds(10);
 
   /**
    * An answer of the broker.
@@ -30,11 +34,17 @@ final class ManagementViews implements BrokerStatisticsReader {
 
   private final AdminHttp http;
   private final String virtualHost;
+  private final Duration interval;
   private final RefreshingCache<Address, Answer> cache;
+
+  // Guarded by the lock of this object.
+  private @Nullable CompletableFuture<String> lastAlarm;
+  private long alarmNanos;
 
   ManagementViews(AdminHttp http, String virtualHost, Duration interval) {
     this.http = http;
     this.virtualHost = virtualHost;
+    this.interval = interval;
     this.cache =
         new RefreshingCache<>(interval, interval.multipliedBy(MAX_AGE_IN_INTERVALS), this::request);
   }
@@ -53,9 +63,7 @@ final class ManagementViews implements BrokerStatisticsReader {
   }
 
   private CompletableFuture<Answer> request(Address address) {
-    // A user without the tag `monitoring` is not allowed to read alarms.
-    CompletableFuture<String> alarm =
-        http.get("/api/nodes").handle((nodes, error) -> error == null ? alarm(nodes) : "");
+    CompletableFuture<String> alarm = requestAlarm();
     if (address.kind() != Address.Kind.QUEUE) {
       // Every user may send this request, so its failure is worth reporting.
       return http.get("/api/whoami").thenCombine(alarm, (user, raised) -> new Answer(null, raised));
@@ -66,6 +74,18 @@ final class ManagementViews implements BrokerStatisticsReader {
                 + "/"
                 + AdminHttp.encoded(address.name()))
         .thenCombine(alarm, Answer::new);
+  }
+
+  /** All addresses share one request in each interval. */
+  private synchronized CompletableFuture<String> requestAlarm() {
+    long now = System.nanoTime();
+    if (lastAlarm == null || now - alarmNanos >= interval.toNanos()) {
+      alarmNanos = now;
+      // A user without the tag `monitoring` is not allowed to read alarms.
+      lastAlarm =
+          http.get("/api/nodes").handle((nodes, error) -> error == null ? alarm(nodes) : "");
+    }
+    return lastAlarm;
   }
 
   private static String alarm(Json nodes) {
@@ -93,6 +113,7 @@ final class ManagementViews implements BrokerStatisticsReader {
     return new BrokerStatistics(
         "RabbitMQ management at " + http,
         age,
+        LAG,
         queue == null ? Spread.UNKNOWN : spread(queue),
         collected ? backlog : unknown,
         collected ? unacked : unknown,
