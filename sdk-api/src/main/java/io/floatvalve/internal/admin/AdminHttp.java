@@ -21,7 +21,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -35,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AdminHttp {
   private static final int MAX_BYTES = 8 << 20;
+  private static final int MAX_WAITING_REQUESTS = 10_000;
   private static final int OK = 200;
   private static final int NO_CONTENT = 204;
   private static final int MAX_REDIRECTS = 3;
@@ -46,6 +50,9 @@ public final class AdminHttp {
   private final @Nullable Set<String> trustedHosts;
   private final Callable<SSLContext> tls;
   private volatile @Nullable HttpClient client;
+
+  /** Starts requests, because the application's supplier of credentials may wait for a server. */
+  private final Executor starter = newStarter();
 
   /**
    * Creates a client. It does not connect before the first request.
@@ -71,6 +78,22 @@ public final class AdminHttp {
     this.timeout = timeout;
     this.trustedHosts = trustedHosts == null ? null : Set.copyOf(trustedHosts);
     this.tls = tls;
+  }
+
+  private static Executor newStarter() {
+    return new ThreadPoolExecutor(
+        0,
+        1,
+        1,
+        TimeUnit.SECONDS,
+        new LinkedBlockingQueue<>(MAX_WAITING_REQUESTS),
+        task -> {
+          Thread thread = new Thread(task, "floatvalve-admin");
+          thread.setDaemon(true);
+          return thread;
+        },
+        // A request that is not started fails by its timeout.
+        new ThreadPoolExecutor.DiscardPolicy());
   }
 
   private HttpClient client() {
@@ -151,7 +174,8 @@ public final class AdminHttp {
   private CompletableFuture<String> request(String method, String path, int expectedStatus) {
     AtomicReference<Sent> currentRequest = new AtomicReference<>();
     return CompletableFuture.completedFuture(URI.create(base + path))
-        .thenCompose(target -> send(method, target, secret(), MAX_REDIRECTS, currentRequest))
+        .thenComposeAsync(
+            target -> send(method, target, secret(), MAX_REDIRECTS, currentRequest), starter)
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
         .handle(
             (response, error) -> {

@@ -69,6 +69,7 @@ public final class RefreshingCache<K, V> {
   public Optional<Cached<V>> of(K key) {
     Entry<V> entry = entries.get(key);
     if (entry == null) {
+      entries.values().removeIf(this::isAbandoned);
       if (entries.size() >= MAX_KEYS) {
         return Optional.empty();
       }
@@ -84,6 +85,14 @@ public final class RefreshingCache<K, V> {
     return age.compareTo(oldest) > 0
         ? Optional.empty()
         : Optional.of(new Cached<>(last.value(), age));
+  }
+
+  private boolean isAbandoned(Entry<V> entry) {
+    synchronized (entry) {
+      return entry.requested
+          && !entry.requesting
+          && nanoTime.getAsLong() - entry.requestedNanos > oldest.toNanos();
+    }
   }
 
   private void requestIfDue(K key, Entry<V> entry, long now) {

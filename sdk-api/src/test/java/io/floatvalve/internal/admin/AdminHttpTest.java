@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -266,5 +267,19 @@ final class AdminHttpTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("s3cret")
         .hasNoCause();
+  }
+
+  @Test
+  void credentialsThatBlock_doNotBlockTheCaller() {
+    addResponse("/a", 200, "{}");
+    CompletableFuture<String> secret =
+        new CompletableFuture<String>().completeOnTimeout("late", 10, TimeUnit.SECONDS);
+    AdminHttp http = new AdminHttp(base(), secret::join, LONG, null, SSLContext::getDefault);
+
+    CompletableFuture<Json> answer = http.get("/a");
+    secret.complete("Bearer s3cret");
+
+    assertThat(answer).succeedsWithin(LONG);
+    assertThat(authorizationHeaders).containsExactly("Bearer s3cret");
   }
 }

@@ -78,4 +78,15 @@ final class RefreshingCacheTest {
     requests.get(2).complete("two");
     assertThat(known.whyEmpty("q")).isEqualTo("no answer yet");
   }
+
+  @Test
+  void keysThatNobodyReads_makeRoomForNewOnes() {
+    for (int i = 0; i <= 10_000; i++) {
+      known.of("q" + i);
+      requests.get(i).complete("answer");
+      now += EVERY.toNanos();
+    }
+
+    assertThat(known.of("q10000")).isPresent();
+  }
 }
