@@ -219,7 +219,9 @@ class DocumentationTest {
     Set<String> listed = new TreeSet<>();
     List<String> kinds = List.of();
     for (String line : page.substring(page.indexOf("\n## Metrics\n")).split("\n")) {
-      if (line.endsWith("| meaning |")) {
+      if (line.equals("## Health and backlog")) {
+        break; // some of these need a broker, so MonitoringFilesTest checks them
+      } else if (line.endsWith("| meaning |")) {
         String heading = line.split("\\|")[1].strip();
         kinds = heading.equals("both") ? List.of("publisher", "consumer") : List.of(heading);
       } else if (line.startsWith("| `")) {
@@ -238,6 +240,7 @@ class DocumentationTest {
       messaging.metrics().forEach(metric -> metrics.add(metric.name()));
     }
 
+    metrics.remove("floatvalve.health.status");
     assertThat(listed).isEqualTo(metrics);
   }
 

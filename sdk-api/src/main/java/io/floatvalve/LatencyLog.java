@@ -1,5 +1,6 @@
 package io.floatvalve;
 
+import io.floatvalve.internal.latencylog.LogLines;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -16,8 +17,6 @@ import java.util.Objects;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.HdrHistogram.Histogram;
-import org.HdrHistogram.HistogramLogWriter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,14 +26,13 @@ import org.slf4j.LoggerFactory;
  * <p>For each interval, the file gets one line for each stage that has new values. The line has the
  * tag {@code NAME.STAGE}, and its values are in nanoseconds. The tools of HdrHistogram, such as
  * HistogramLogAnalyzer, read the file.
+ *
+ * <p>For a service that runs for days, use {@link Messaging#logLatencies(Path)}.
  */
 public final class LatencyLog implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LatencyLog.class);
   private static final DateTimeFormatter FILE_NAME =
       DateTimeFormatter.ofPattern("'latency-'yyyyMMdd-HHmmss-SSS'.hlog'", Locale.ROOT);
-
-  /** The log format shows the highest value of each line in milliseconds. */
-  private static final double NANOS_PER_MILLI = 1e6;
 
   private static final class Source {
     private final Supplier<Latency> latency;
@@ -55,7 +53,7 @@ public final class LatencyLog implements AutoCloseable {
 
   private final Path file;
   private final PrintStream out;
-  private final HistogramLogWriter writer;
+
   private final ScheduledThreadPoolExecutor timer;
   // This object's lock guards the following fields.
   private final Map<String, Source> sources = new LinkedHashMap<>();
@@ -65,10 +63,7 @@ public final class LatencyLog implements AutoCloseable {
   private LatencyLog(Path file, Duration interval) throws IOException {
     this.file = file;
     this.out = new PrintStream(Files.newOutputStream(file), false, StandardCharsets.UTF_8);
-    this.writer = new HistogramLogWriter(out);
-    writer.outputLogFormatVersion();
-    writer.outputStartTime(intervalStart);
-    writer.outputLegend();
+    out.writeBytes(LogLines.header(intervalStart));
     this.timer =
         new ScheduledThreadPoolExecutor(
             1,
@@ -126,15 +121,9 @@ public final class LatencyLog implements AutoCloseable {
 
   private void writeInterval(String name, Source source, long now) {
     try {
-      Latency interval = source.next();
-      for (Latency.Stage stage : Latency.Stage.values()) {
-        Histogram histogram = interval.histogram(stage);
-        if (histogram.getTotalCount() > 0) {
-          histogram.setTag(name + "." + stage.name().toLowerCase(Locale.ROOT));
-          writer.outputIntervalHistogram(
-              intervalStart / 1e3, now / 1e3, histogram, NANOS_PER_MILLI);
-        }
-      }
+      LogLines lines = new LogLines();
+      lines.add(name, source.next(), intervalStart, now);
+      out.writeBytes(lines.toBytes());
     } catch (RuntimeException e) {
       // The supplier is code of the application, and can throw anything.
       LOG.warn("Cannot read the latencies of '{}'", name, e);
@@ -147,6 +136,6 @@ public final class LatencyLog implements AutoCloseable {
     writeIntervals();
     closed = true;
     timer.shutdownNow();
-    writer.close();
+    out.close();
   }
 }

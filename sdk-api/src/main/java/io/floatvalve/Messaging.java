@@ -1,5 +1,7 @@
 package io.floatvalve;
 
+import io.floatvalve.internal.latencylog.LatencyLogger;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
@@ -34,17 +36,45 @@ public interface Messaging extends AutoCloseable {
   /** Resumes all consumers after {@link #pause}. */
   void resume();
 
-  /** Returns whether publishers and consumers work. Never waits for the network. */
+  /**
+   * Returns whether publishers and consumers work. Never waits for the network.
+   *
+   * <p>If the broker's management API is set, the first call of this method, {@link #explain} or
+   * {@link #metrics} starts to read its statistics in the background. Later calls include them.
+   */
   Health health();
 
   /** Describes in plain text the state of each publisher and consumer, and its problems. */
   String explain();
 
   /**
-   * Returns counters, gauges, and the percentiles of the last minute for each latency stage. {@code
-   * docs/metrics.md} lists the names, tags and units, which do not change between versions.
+   * Returns counters, gauges, the health, and the percentiles of the last minute for each latency
+   * stage. {@code docs/metrics.md} lists the names, tags and units, which do not change between
+   * versions.
    */
   List<Metric> metrics();
+
+  /** Calls {@link #logLatencies(Path, Duration, long)} with 10 seconds and 256 MiB. */
+  default void logLatencies(Path folder) {
+    logLatencies(folder, LatencyLogger.DEFAULT_INTERVAL, LatencyLogger.DEFAULT_MAX_BYTES);
+  }
+
+  /**
+   * Logs the latencies of all publishers and consumers until this object is closed, also of those
+   * that are opened later. Returns at once; a background thread writes the files. They have the
+   * format of {@link LatencyLog}, and each day begins a new one.
+   *
+   * @param folder is created if it does not exist. Several processes can share it
+   * @param interval how often latencies are written, from 10 ms to 1 hour
+   * @param maxBytes the limit on the total size of the logs in the folder, at least 10,000. The
+   *     oldest ones are deleted. Files that this method has not written are neither counted nor
+   *     deleted
+   * @throws MessagingException if the folder cannot be written
+   * @throws IllegalStateException if this object is closed, or already logs with other arguments
+   */
+  default void logLatencies(Path folder, Duration interval, long maxBytes) {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot log latencies");
+  }
 
   /**
    * Closes consumers, then publishers, then connections. Returns false if handlers are still

@@ -8,16 +8,24 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.Messaging;
 import io.floatvalve.Metric;
 import io.floatvalve.PublisherBuilder;
+import io.floatvalve.internal.consume.ConsumerReader;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.Explanation;
+import io.floatvalve.internal.latency.LatencyView;
+import io.floatvalve.internal.latencylog.LatencyLogger;
+import io.floatvalve.internal.latencylog.LatencySources;
+import io.floatvalve.internal.metrics.HealthMetrics;
+import io.floatvalve.internal.metrics.MetricPreview;
+import io.floatvalve.internal.publish.PublisherEngine;
 import io.floatvalve.internal.publish.Publishers;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.util.Bounds;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * Implements the part of {@link Messaging} that is the same for all brokers. The subclasses for
  * RabbitMQ and Pulsar add builders, and declare queues and topics.
  */
-public abstract class BrokerMessaging implements Messaging {
+public abstract class BrokerMessaging implements Messaging, MetricPreview {
   private static final Set<String> DOWN = Set.of("not-connected", "broker-silent");
 
   private final Broker broker;
@@ -40,9 +48,15 @@ public abstract class BrokerMessaging implements Messaging {
   private final Publishers publishers;
   private final Consumers consumers;
   private final Shutdown shutdown;
-  private final EngineMetrics metrics;
+  private final StatisticsPolling statistics =
+      new StatisticsPolling(this::refreshStatistics, StatisticsPolling.INTERVAL, System::nanoTime);
+  private final EngineMetrics metrics = new EngineMetrics(statistics);
+  private final LatencySources latencies = new LatencySources();
+  private final LatencyLogger latencyLogger = new LatencyLogger(latencies);
   private final @Nullable Interceptor interceptor;
   private final Duration closeTimeout;
+  private volatile boolean hasMetricsReader;
+  private volatile boolean closed;
 
   /** Problems that the subclass has reported. The key contains the code and the source. */
   private final Map<String, Health.Finding> problems = new ConcurrentSkipListMap<>();
@@ -56,10 +70,34 @@ public abstract class BrokerMessaging implements Messaging {
     this.log = new EventLog(settings.listeners());
     this.publishers = new Publishers(broker, log, startup, settings.timeouts());
     this.consumers = new Consumers(broker, log, startup, settings.timeouts());
-    this.shutdown = new Shutdown(broker, publishers, consumers, log);
-    this.metrics = new EngineMetrics(publishers, consumers);
+    this.shutdown = new Shutdown(broker, publishers, consumers, log, this::closeMonitoring);
     this.interceptor = Interceptors.compose(settings.interceptors());
     this.closeTimeout = settings.closeTimeout();
+    publishers.setStatisticsReader(statistics);
+    consumers.setStatisticsReader(statistics);
+    publishers.observe(this::publisherOpened, this::publisherClosed);
+    consumers.observe(this::consumerOpened, this::consumerClosed);
+  }
+
+  private void publisherOpened(PublisherEngine publisher) {
+    metrics.publishers().add(publisher);
+    latencies.add(
+        publisher, publisher.settings().name(), () -> LatencyView.ofPublisher(publisher.latency()));
+  }
+
+  private void publisherClosed(PublisherEngine publisher) {
+    metrics.publishers().remove(publisher);
+    latencies.remove(publisher);
+  }
+
+  private void consumerOpened(ConsumerReader consumer) {
+    metrics.consumers().add(consumer);
+    latencies.add(consumer, consumer.name(), () -> LatencyView.ofConsumer(consumer.latency()));
+  }
+
+  private void consumerClosed(ConsumerReader consumer) {
+    metrics.consumers().remove(consumer);
+    latencies.remove(consumer);
   }
 
   /**
@@ -96,10 +134,9 @@ public abstract class BrokerMessaging implements Messaging {
     return DeadLetterSelection.all(source, name);
   }
 
-  /** Adds the broker's own statistics to {@link #health} and {@link #explain}. */
+  /** Adds the broker's own statistics to {@link #health}, {@link #explain} and {@link #metrics}. */
   protected final void useStatisticsReader(BrokerStatisticsReader statisticsReader) {
-    publishers.setStatisticsReader(statisticsReader);
-    consumers.setStatisticsReader(statisticsReader);
+    statistics.use(statisticsReader);
   }
 
   /** Writes an event to the log and passes it to the listener. Never blocks. */
@@ -155,8 +192,13 @@ public abstract class BrokerMessaging implements Messaging {
 
   @Override
   public final Health health() {
+    statistics.recordQuestion();
+    return health(explanation().parts());
+  }
+
+  private Health health(List<Explanation> parts) {
     List<Health.Finding> findings = ownFindings();
-    explanation().parts().forEach(part -> findings.addAll(part.healthFindings()));
+    parts.forEach(part -> findings.addAll(part.healthFindings()));
     return new Health(status(findings), findings);
   }
 
@@ -184,6 +226,7 @@ public abstract class BrokerMessaging implements Messaging {
 
   @Override
   public final String explain() {
+    statistics.recordQuestion();
     StringBuilder text = new StringBuilder(explanation().text());
     for (Health.Finding each : ownFindings()) {
       text.append(Printable.text(each.source()))
@@ -198,7 +241,38 @@ public abstract class BrokerMessaging implements Messaging {
 
   @Override
   public final List<Metric> metrics() {
-    return metrics.read();
+    hasMetricsReader = true;
+    statistics.recordQuestion();
+    return previewMetrics();
+  }
+
+  @Override
+  public final List<Metric> previewMetrics() {
+    List<Metric> all = new ArrayList<>(metrics.read());
+    if (!closed) {
+      // An explanation also reads the policies of queues from the management API.
+      List<Explanation> parts = statistics.isResting() ? List.of() : explanation().parts();
+      all.addAll(HealthMetrics.of(health(parts)));
+    }
+    return all;
+  }
+
+  private void refreshStatistics() {
+    Explanation unused = explanation();
+    if (hasMetricsReader) {
+      List<Metric> unusedToo = metrics.readBrokerSide();
+    }
+  }
+
+  @Override
+  public final void logLatencies(Path folder, Duration interval, long maxBytes) {
+    latencyLogger.start(folder, interval, maxBytes);
+  }
+
+  private void closeMonitoring() {
+    closed = true;
+    statistics.close();
+    latencyLogger.close();
   }
 
   @Override

@@ -3,7 +3,8 @@ package io.floatvalve.internal;
 import io.floatvalve.Metric;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.internal.consume.ConsumerReader;
-import io.floatvalve.internal.consume.Consumers;
+import io.floatvalve.internal.health.BrokerStatistics;
+import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.ConsumerStatus;
 import io.floatvalve.internal.health.PublisherStatus;
 import io.floatvalve.internal.latency.LatencySnapshot;
@@ -13,13 +14,14 @@ import io.floatvalve.internal.metrics.LatencyMetrics;
 import io.floatvalve.internal.metrics.MetricList;
 import io.floatvalve.internal.metrics.NameGroups;
 import io.floatvalve.internal.publish.PublisherEngine;
-import io.floatvalve.internal.publish.Publishers;
 import io.floatvalve.internal.rate.PeakSecond;
 import io.floatvalve.internal.rate.Usage;
+import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -45,9 +47,18 @@ final class EngineMetrics {
   /** The recent latencies of each publisher and consumer. This object's lock guards the map. */
   private final Map<Object, RecentLatency> recent = new WeakHashMap<>();
 
-  EngineMetrics(Publishers publishing, Consumers consuming) {
-    publishing.observe(publishers::add, publishers::remove);
-    consuming.observe(consumers::add, consumers::remove);
+  private final BrokerStatisticsReader statistics;
+
+  EngineMetrics(BrokerStatisticsReader statistics) {
+    this.statistics = statistics;
+  }
+
+  NameGroups<PublisherEngine> publishers() {
+    return publishers;
+  }
+
+  NameGroups<ConsumerReader> consumers() {
+    return consumers;
   }
 
   /** Returns the current metrics of all publishers and consumers. */
@@ -67,7 +78,45 @@ final class EngineMetrics {
       CONSUMER_LATENCY.addPercentiles(
           list, group.name(), LatencyView.ofConsumer(recentOfAll(group, ConsumerReader::latency)));
     }
+    readBrokerSide().forEach(list::add);
     return list.toList();
+  }
+
+  /** Returns the numbers from the broker's management API, or nothing if none is set. */
+  List<Metric> readBrokerSide() {
+    MetricList list = new MetricList();
+    for (NameGroups.Group<ConsumerReader> group : consumers.groups()) {
+      group.open().forEach(each -> addBrokerSide(list, each));
+    }
+    return list.toList();
+  }
+
+  private void addBrokerSide(MetricList list, ConsumerReader consumer) {
+    String name = consumer.name();
+    backlog(consumer.addresses(), consumer)
+        .ifPresent(count -> list.gauge(MetricList.BACKLOG, count, "consumer", name));
+    Address dead = consumer.deadLetter();
+    // An exchange stores nothing. On Pulsar, the consumer's subscription keeps its dead letters.
+    if (dead != null && dead.kind() != Address.Kind.EXCHANGE) {
+      backlog(List.of(dead), consumer)
+          .ifPresent(
+              count ->
+                  list.gauge(
+                      MetricList.DEAD_LETTERS,
+                      count,
+                      "consumer",
+                      name,
+                      "destination",
+                      dead.name()));
+    }
+  }
+
+  /** Returns NaN if the broker has not reported the number. */
+  private Optional<Double> backlog(List<Address> addresses, ConsumerReader consumer) {
+    return statistics
+        .of(addresses, consumer.group(), "")
+        .map(BrokerStatistics::backlog)
+        .map(count -> count.isPresent() ? (double) count.getAsLong() : Double.NaN);
   }
 
   private static List<Metric> ofPublisher(PublisherEngine publisher) {

@@ -24,15 +24,22 @@ final class Shutdown {
   private final Publishers publishers;
   private final Consumers consumers;
   private final EventLog log;
+  private final Runnable closeMonitoring;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean complete;
 
-  Shutdown(Broker broker, Publishers publishers, Consumers consumers, EventLog log) {
+  Shutdown(
+      Broker broker,
+      Publishers publishers,
+      Consumers consumers,
+      EventLog log,
+      Runnable closeMonitoring) {
     this.broker = broker;
     this.publishers = publishers;
     this.consumers = consumers;
     this.log = log;
+    this.closeMonitoring = closeMonitoring;
   }
 
   /**
@@ -65,6 +72,7 @@ final class Shutdown {
       boolean published = publishers.closeWithin(timeUntil(deadline));
       consumers.closeWithin(timeUntil(deadline));
       broker.close(timeUntil(deadline));
+      closeMonitoring.run();
       log.close();
       complete = handled && published;
     } finally {

@@ -4,6 +4,7 @@ import io.floatvalve.Messaging;
 import io.floatvalve.Metric;
 import io.floatvalve.internal.metrics.MetricList;
 import io.floatvalve.internal.metrics.MetricList.Series;
+import io.floatvalve.internal.metrics.MetricPreview;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -25,6 +26,7 @@ final class CombinedMetrics {
   private final Map<Series, Double> endedCounts = new HashMap<>();
   private Map<Series, Metric> combined = Map.of();
   private long readNanos;
+  private boolean isPreview;
   private long usedNanos = System.nanoTime() - MAX_AGE_NANOS;
 
   /**
@@ -34,20 +36,20 @@ final class CombinedMetrics {
   synchronized Map<Series, Metric> include(List<Messaging> sources) {
     boolean added = false;
     for (Messaging each : sources) {
-      if (!readings.containsKey(each) && !each.metrics().isEmpty()) {
+      if (!readings.containsKey(each) && !metricsOf(each, /* preview= */ true).isEmpty()) {
         readings.put(each, Map.of());
         added = true;
       }
     }
     if (added || !isInScrape() || isOld()) {
-      read();
+      read(/* preview= */ true);
     }
     return combined;
   }
 
   synchronized double value(Series key) {
-    if (isOld()) {
-      read();
+    if (isOld() || (isPreview && !isInScrape())) {
+      read(/* preview= */ false);
     }
     usedNanos = System.nanoTime();
     Metric metric = combined.get(key);
@@ -69,11 +71,16 @@ final class CombinedMetrics {
     return System.nanoTime() - readNanos > (isInScrape() ? MAX_AGE_IN_SCRAPE_NANOS : MAX_AGE_NANOS);
   }
 
-  private void read() {
+  /** A registry that nobody reads must cause no requests to the broker's API. */
+  private static List<Metric> metricsOf(Messaging source, boolean preview) {
+    return preview && source instanceof MetricPreview own ? own.previewMetrics() : source.metrics();
+  }
+
+  private void read(boolean preview) {
     MetricList all = new MetricList();
     readings.replaceAll(
         (source, before) -> {
-          Map<Series, Metric> now = byKey(source.metrics());
+          Map<Series, Metric> now = byKey(metricsOf(source, preview));
           keepEndedCounts(before, now);
           now.values().forEach(all::add);
           return now;
@@ -81,6 +88,7 @@ final class CombinedMetrics {
     readings.values().removeIf(Map::isEmpty);
     combined = byKey(all.toList());
     readNanos = System.nanoTime();
+    isPreview = preview;
   }
 
   private void keepEndedCounts(Map<Series, Metric> before, Map<Series, Metric> now) {

@@ -42,6 +42,10 @@ final class Descriptions {
       case "latency.buckets" -> "Latencies of at most 'le' seconds";
       case "latency.count" -> "Latencies that were recorded";
       case "latency.sum.seconds" -> "Sum of the recorded latencies";
+      case "backlog" -> "Messages at the broker that are not acknowledged yet";
+      case "dead.letters" -> "Messages in the dead-letter queue or topic";
+      case "floatvalve.health.status" -> "Messaging objects whose health has this status";
+      case "floatvalve.health.finding" -> "Current findings of the health check";
       default -> null;
     };
   }

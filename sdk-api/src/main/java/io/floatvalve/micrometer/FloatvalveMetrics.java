@@ -10,12 +10,12 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Registers all metrics of a {@link Messaging} in a Micrometer registry. Publishers and consumers
- * that are opened later appear within 10 seconds, and closed ones disappear. Names and tags are the
- * same as in {@link Messaging#metrics}.
+ * Registers all metrics of a {@link Messaging} in a Micrometer registry. Findings, and publishers
+ * and consumers that are opened later, appear within 10 seconds. Closed ones disappear. Names and
+ * tags are the same as in {@link Messaging#metrics}.
  *
  * <p>Several {@code Messaging} objects can share a registry. Metrics with the same name and tags
- * are then added. Of gauges that are times or ratios, the largest counts.
+ * are then added. Of gauges that are times, ratios or numbers of the broker, the largest counts.
  */
 public final class FloatvalveMetrics implements MeterBinder, AutoCloseable {
   private static final long REFRESH_SECONDS = 10;

@@ -64,6 +64,7 @@ final class ReleasedMetricsTest {
       COUNTER consumer.latency.count stage=transit,prefetch,handler,end_to_end
       COUNTER consumer.latency.sum.seconds stage=transit,prefetch,handler,end_to_end
       COUNTER consumer.latency.buckets stage=transit,prefetch,handler,end_to_end le=BOUNDS
+      GAUGE health.status status=up,degraded,down
       """;
 
   private static final String BOUNDS =
@@ -98,7 +99,11 @@ final class ReleasedMetricsTest {
     String[] words = line.replace("BOUNDS", BOUNDS).split("[ =]", -1);
     String owner = words[1].substring(0, words[1].indexOf('.'));
     List<Series> all =
-        List.of(new Series(words[0], "floatvalve." + words[1], Map.of(owner, "orders")));
+        List.of(
+            new Series(
+                words[0],
+                "floatvalve." + words[1],
+                owner.equals("health") ? Map.of() : Map.of(owner, "orders")));
     for (int i = 2; i < words.length; i += 2) {
       List<Series> tagged = new ArrayList<>();
       for (String value : words[i + 1].split(",", -1)) {

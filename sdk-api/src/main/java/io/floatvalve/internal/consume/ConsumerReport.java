@@ -14,9 +14,11 @@ import io.floatvalve.internal.health.Throttle;
 import io.floatvalve.internal.health.Timing;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.rate.Usage;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.ReceiveLink.Observation;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +53,21 @@ final class ConsumerReport implements ConsumerReader {
   @Override
   public String name() {
     return settings.name();
+  }
+
+  @Override
+  public List<Address> addresses() {
+    return settings.addresses();
+  }
+
+  @Override
+  public @Nullable String group() {
+    return settings.group();
+  }
+
+  @Override
+  public @Nullable Address deadLetter() {
+    return settings.deadLetter();
   }
 
   @Override

@@ -9,9 +9,14 @@ import java.util.TreeMap;
 
 /**
  * Collects metrics. If several publishers or consumers have the same name, the list contains the
- * sum of their values. For gauges that are times or ratios, it contains the largest value instead.
+ * sum of their values. For gauges that are times, ratios or numbers of the broker, it contains the
+ * largest value instead.
  */
 public final class MetricList {
+  // All consumers of a queue see the same messages, so these two must not be added.
+  public static final String BACKLOG = "floatvalve.consumer.backlog";
+  public static final String DEAD_LETTERS = "floatvalve.consumer.dead.letters";
+
   /** Identifies a time series. */
   public record Series(String name, Map<String, String> tags) {
     public static Series of(Metric metric) {
@@ -50,12 +55,16 @@ public final class MetricList {
   }
 
   private static Metric merged(Metric a, Metric b) {
-    if (Double.isNaN(a.value()) || Double.isNaN(b.value())) { // a percentile without messages
+    if (Double.isNaN(a.value())
+        || Double.isNaN(b.value())) { // such as a percentile without messages
       return Double.isNaN(a.value()) ? b : a;
     }
     boolean largest =
         a.type() == Metric.Type.GAUGE
-            && (a.name().endsWith(".seconds") || a.name().endsWith(".ratio"));
+            && (a.name().endsWith(".seconds")
+                || a.name().endsWith(".ratio")
+                || a.name().equals(BACKLOG)
+                || a.name().equals(DEAD_LETTERS));
     double value = largest ? Math.max(a.value(), b.value()) : a.value() + b.value();
     return new Metric(a.name(), a.type(), a.tags(), value);
   }

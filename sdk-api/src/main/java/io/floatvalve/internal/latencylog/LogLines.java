@@ -1,0 +1,49 @@
+package io.floatvalve.internal.latencylog;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.floatvalve.Latency;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.util.Locale;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.HistogramLogWriter;
+
+/** Collects lines of a latency log in memory. Not thread-safe. */
+public final class LogLines {
+  /** The log format shows the highest value of each line in milliseconds. */
+  private static final double NANOS_PER_MILLI = 1e6;
+
+  private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+  private final HistogramLogWriter writer =
+      new HistogramLogWriter(new PrintStream(bytes, true, UTF_8));
+
+  /** Returns the lines with which a file begins. */
+  public static byte[] header(long startMillis) {
+    LogLines lines = new LogLines();
+    lines.writer.outputLogFormatVersion();
+    lines.writer.outputStartTime(startMillis);
+    lines.writer.outputLegend();
+    return lines.toBytes();
+  }
+
+  /**
+   * Adds a line with the tag {@code NAME.STAGE} for each stage that has latencies.
+   *
+   * @param name must contain no commas and no white space
+   */
+  public void add(String name, Latency interval, long startMillis, long endMillis) {
+    for (Latency.Stage stage : Latency.Stage.values()) {
+      Histogram histogram = interval.histogram(stage);
+      if (histogram.getTotalCount() > 0) {
+        histogram.setTag(name + "." + stage.name().toLowerCase(Locale.ROOT));
+        writer.outputIntervalHistogram(
+            startMillis / 1e3, endMillis / 1e3, histogram, NANOS_PER_MILLI);
+      }
+    }
+  }
+
+  public byte[] toBytes() {
+    return bytes.toByteArray();
+  }
+}

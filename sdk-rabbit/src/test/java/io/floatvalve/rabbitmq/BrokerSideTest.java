@@ -1,0 +1,80 @@
+package io.floatvalve.rabbitmq;
+
+import static io.floatvalve.testkit.Readings.metric;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.floatvalve.testkit.AdminServer;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import io.floatvalve.testkit.Readings;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What the health and the metrics show of RabbitMQ's management API. */
+@NeedsRabbit(ownProcess = true)
+final class BrokerSideTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  @Test
+  @Tag("slow")
+  void rareQuestion_seesTheBrokersSide(RabbitNode node) throws Exception {
+    try (AdminServer admin = AdminServer.start();
+        var fixture =
+            new ConsumerFixture(
+                node, RabbitMessaging.builder().uri(node.uri()).managementUri(admin.url()))) {
+      var unused = fixture.messaging.publisher(fixture.queue("classic")).open();
+      assertThat(admin.authorizations()).isEmpty();
+      assertThat(fixture.messaging.health().findings()).isEmpty();
+
+      // Each turn has two requests: for the queue and for the alarms.
+      await().atMost(TIMEOUT).until(() -> admin.authorizations().size() >= 2);
+      admin.answer(200, "{\"messages\":4711,\"messages_unacknowledged\":0}");
+      await().atMost(TIMEOUT).until(() -> admin.authorizations().size() >= 6);
+
+      assertThat(fixture.messaging.explain()).contains("4711 messages");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void backlogAndDeadLetters_areMetrics() throws Exception {
+    try (RabbitNode node = RabbitNode.startManaged();
+        var fixture =
+            new ConsumerFixture(
+                node,
+                RabbitMessaging.builder().uri(node.uri()).managementUri(node.managementUrl()))) {
+      RabbitMessaging messaging = fixture.messaging;
+      String queue = fixture.queue("quorum");
+      CompletableFuture<Boolean> repaired = new CompletableFuture<>();
+      fixture.publish(queue, 0, 200);
+      messaging
+          .consumer(queue)
+          .deadLetter("dead")
+          .startNonBlocking(
+              delivery -> {
+                if (ConsumerFixture.number(delivery) >= 3) {
+                  return repaired;
+                }
+                delivery.deadLetter("bad");
+                return CompletableFuture.completedFuture(true);
+              });
+
+      await().atMost(TIMEOUT).until(() -> metric(messaging, "consumer.backlog", queue) == 197);
+      await().atMost(TIMEOUT).until(() -> metric(messaging, "consumer.dead.letters", "dead") == 3);
+      assertThat(fixture.receiveAll("dead")).hasSize(3);
+
+      repaired.complete(true);
+      await()
+          .atMost(TIMEOUT)
+          .until(
+              () -> {
+                assertThat(Readings.findings(messaging)).doesNotContain("broker-not-delivering");
+                return metric(messaging, "consumer.backlog") == 0
+                    && metric(messaging, "consumer.dead.letters") == 0;
+              });
+    }
+  }
+}
