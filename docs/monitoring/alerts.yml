@@ -5,6 +5,28 @@
 groups:
   - name: floatvalve
     rules:
+      - alert: FloatvalveDown
+        expr: floatvalve_health_status{status="down"} > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The health of {{ $labels.instance }} is DOWN"
+          description: The metric floatvalve_health_finding names the cause, and explain() says what to do.
+
+      # The codes that are left out have their own alerts below.
+      - alert: FloatvalveFinding
+        expr: |
+          max by (job, code, source) (
+            floatvalve_health_finding{code!~"not-connected|connection-blocked|messages-not-confirmed|rate-limit-near"}
+          ) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.code }}: {{ $labels.source }}"
+          description: Read explain(), which has the numbers and says what to do.
+
       - alert: FloatvalvePublisherDisconnected
         expr: floatvalve_publisher_disconnected > 0
         for: 1m
@@ -71,6 +93,25 @@ groups:
           summary: "Consumer '{{ $labels.consumer }}' has new dead letters"
           description: Read the reasons in their headers, fix the cause, and replay them.
 
+      # This rule and the next need managementUri (RabbitMQ) or adminUrl (Pulsar).
+      - alert: FloatvalveDeadLettersWaiting
+        expr: max by (job, destination) (floatvalve_consumer_dead_letters) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "Dead letters wait in '{{ $labels.destination }}': {{ $value }}"
+          description: Read them with floatvalve dead-letters list, then replay or delete them.
+
+      - alert: FloatvalveBacklog
+        expr: max by (job, consumer) (floatvalve_consumer_backlog) > 1000
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Consumer '{{ $labels.consumer }}' has a backlog of {{ $value }} messages"
+          description: The consumers are slower than the publishers, or paused. Read explain().
+
       - alert: FloatvalveMessagesDiscarded
         expr: |
           sum by (job, consumer) (
@@ -117,6 +158,21 @@ groups:
         annotations:
           summary: "Publisher '{{ $labels.publisher }}' needs {{ $value | humanizeDuration }} for a message (p99)"
           description: Compare the stages send_queue and confirm on the dashboard.
+
+      # The stage handler also covers messages that have no time of publishing.
+      - alert: FloatvalveSlowConsuming
+        expr: |
+          max by (job, consumer) (
+            histogram_quantile(0.99, sum by (job, consumer, stage, le) (
+              rate(floatvalve_consumer_latency_buckets_total{stage=~"end_to_end|handler"}[5m])
+            ))
+          ) > 10
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Consumer '{{ $labels.consumer }}' finishes a message after {{ $value | humanizeDuration }} (p99)"
+          description: Compare the stages transit, prefetch and handler on the dashboard, or in floatvalve report.
 
       - alert: FloatvalvePublisherNearRateLimit
         expr: floatvalve_publisher_rate_limit_used_ratio > 0.8

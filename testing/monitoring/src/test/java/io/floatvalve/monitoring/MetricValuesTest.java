@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Message;
 import io.floatvalve.Messaging;
+import io.floatvalve.Metric;
 import io.floatvalve.Publisher;
 import io.floatvalve.RateLimit;
 import io.floatvalve.micrometer.FloatvalveMetrics;
@@ -14,6 +15,7 @@ import io.floatvalve.test.InMemoryMessaging;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -77,6 +79,10 @@ final class MetricValuesTest {
     assertThat(metric(messaging, "publisher.latency.count", "publish")).isEqualTo(150);
 
     second.close();
+    assertThat(messaging.metrics())
+        .extracting(Metric::name)
+        .containsOnly("floatvalve.health.status");
+    messaging.close();
     assertThat(messaging.metrics()).isEmpty();
   }
 
@@ -136,5 +142,28 @@ final class MetricValuesTest {
       publish(messaging, 1);
       await().atMost(LIMIT).untilAsserted(() -> assertThat(confirmed.count()).isEqualTo(16));
     }
+  }
+
+  @Test
+  void health_hasItsStatus_andEachFindingByCode() {
+    assertThat(
+            Stream.of("up", "degraded", "down")
+                .map(each -> metric(messaging, "health.status", each)))
+        .containsExactly(1.0, 0.0, 0.0);
+
+    var publisher = messaging.publisher("orders").rateLimit(RateLimit.messagesPerSecond(1)).open();
+    publisher.publish(new byte[1]);
+    await().atMost(LIMIT).until(() -> metric(messaging, "health.status", "degraded") == 1);
+
+    assertThat(metric(messaging, "health.status", "up")).isZero();
+    assertThat(messaging.metrics())
+        .contains(
+            new Metric(
+                "floatvalve.health.finding",
+                Metric.Type.GAUGE,
+                Map.of("code", "rate-limit-near", "source", "publisher 'orders'"),
+                1));
+    publisher.close();
+    assertThat(messaging.metrics()).noneMatch(each -> each.tags().containsKey("code"));
   }
 }

@@ -29,11 +29,11 @@ final class MonitoredApplication {
   private MonitoredApplication() {}
 
   /**
-   * The arguments are the broker, the port for scrapes, a number of orders, and their latency in
-   * ms.
+   * The arguments are the broker, the port for scrapes, a number of orders, their latency in ms,
+   * and the management API.
    */
   public static void main(String[] args) throws IOException {
-    var messaging = RabbitMessaging.create(args[0]);
+    var messaging = RabbitMessaging.builder().uri(args[0]).managementUri(args[4]).build();
     messaging.declare(RabbitQueue.classic("orders"));
     messaging.consumer("orders").start(delivery -> {});
     var orders = messaging.publisher("orders").open();
@@ -72,6 +72,17 @@ final class MonitoredApplication {
       messaging.declare(RabbitQueue.classic(queue));
       try (var publisher = messaging.publisher(queue).open()) {
         publisher.publish(new byte[1]);
+      }
+    }
+    messaging.declare(RabbitQueue.classic("late"));
+    messaging
+        .consumer("late")
+        .startNonBlocking(
+            delivery ->
+                new CompletableFuture<Boolean>().completeOnTimeout(true, 11, TimeUnit.SECONDS));
+    try (var late = messaging.publisher("late").open()) {
+      for (int i = 0; i < 2_000; i++) {
+        var unused = late.publishAsync(new byte[1]);
       }
     }
     messaging.consumer("stuck").startNonBlocking(delivery -> new CompletableFuture<Void>());

@@ -1,9 +1,13 @@
 package io.floatvalve.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.micrometer.FloatvalveMetrics;
-import io.floatvalve.test.InMemoryMessaging;
+import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.testkit.AdminServer;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -13,19 +17,29 @@ import java.util.Objects;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
+@NeedsRabbit
 final class MonitoringFilesTest {
   private static final Pattern SELECTOR = Pattern.compile("(floatvalve_\\w+)(?:[{]([^}]*)[}])?");
 
-  private static List<String> scrape() {
+  private static List<String> lines = List.of();
+
+  @BeforeAll
+  static void scrape(RabbitNode node) throws IOException {
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    try (var messaging = InMemoryMessaging.create();
+    try (var admin = AdminServer.start();
+        var messaging =
+            RabbitMessaging.builder().uri(node.uri()).managementUri(admin.url()).build();
         var binder = new FloatvalveMetrics(messaging)) {
-      messaging.publisher("orders").open();
-      messaging.consumer("orders").start(delivery -> {});
+      messaging.declare("monitored");
+      messaging.consumer("monitored").deadLetter("monitored.dead").start(delivery -> {});
+      // The returned message causes a finding.
+      messaging.publisher("monitored.missing").open().publishAsync(new byte[1]).join();
+      await().until(() -> !messaging.health().findings().isEmpty());
       binder.bindTo(registry);
-      return registry.scrape().lines().toList();
+      lines = registry.scrape().lines().toList();
     }
   }
 
@@ -40,7 +54,6 @@ final class MonitoringFilesTest {
   }
 
   private static void assertSeriesExist(String queries) {
-    List<String> lines = scrape();
     assertThat(SELECTOR.matcher(queries).results())
         .isNotEmpty()
         .filteredOn(each -> lines.stream().noneMatch(line -> selects(each, line)))
@@ -54,15 +67,24 @@ final class MonitoringFilesTest {
     return line.startsWith(selector.group(1) + "{")
         && Stream.of(Objects.requireNonNullElse(selector.group(2), "").split(", ", -1))
             .filter(label -> !label.startsWith("job="))
-            .allMatch(label -> line.contains(label.replaceFirst("~.*", "")));
+            .allMatch(label -> line.contains(label.replaceFirst("[=!]~.*", "=")));
   }
 
   @Test
   void eachMetric_hasAHelpText() {
-    List<String> lines = scrape();
 
     assertThat(lines.stream().filter(line -> line.matches("# HELP \\w+ \\w.*")))
         .isNotEmpty()
         .hasSameSizeAs(lines.stream().filter(line -> line.startsWith("# TYPE")).toList());
+  }
+
+  @Test
+  void metricsPage_listsTheGaugesOfHealthAndBacklog() throws IOException {
+    String page = Files.readString(MonitoringFiles.ALERTS.resolveSibling("../metrics.md"));
+
+    assertThat(Pattern.compile("(?m)^[|] `(floatvalve[a-z.]+)`").matcher(page).results())
+        .hasSize(4)
+        .extracting(each -> "# TYPE " + each.group(1).replace('.', '_') + " gauge")
+        .isSubsetOf(lines);
   }
 }

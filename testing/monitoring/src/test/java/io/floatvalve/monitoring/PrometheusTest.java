@@ -60,7 +60,7 @@ final class PrometheusTest {
   @Test
   @Timeout(600)
   void eachQuery_hasData_andEachAlertFindsItsProblem() throws Exception {
-    try (RabbitNode node = RabbitNode.start()) {
+    try (RabbitNode node = RabbitNode.startManaged()) {
       int fastPort = freePort();
       int slowPort = freePort();
       Process fast = startApplication(node, fastPort, 90, 0);
@@ -76,7 +76,8 @@ final class PrometheusTest {
           List.of(
               "FloatvalvePublisherBlocked",
               "FloatvalvePublisherDisconnected",
-              "FloatvalveConsumerDisconnected");
+              "FloatvalveConsumerDisconnected",
+              "FloatvalveDown");
       List<String> ofApplication = new ArrayList<>(MonitoringFiles.alertNames());
       ofApplication.removeAll(ofBroker);
       eventually(() -> assertThat(activeAlerts()).hasSameElementsAs(ofApplication));
@@ -84,10 +85,15 @@ final class PrometheusTest {
         assertThat(query(each)).as(each).anyMatch(Double::isFinite);
       }
 
+      assertThat(query("max(floatvalve_consumer_dead_letters{destination='dead'})"))
+          .containsExactly(1.0);
+      assertThat(query("count(ALERTS{alertname='FloatvalveFinding', code='handlers-failing'})"))
+          .containsExactly(1.0);
+
       node.setMemoryAlarm(true);
       eventually(() -> assertThat(activeAlerts()).contains(ofBroker.get(0)));
       node.kill();
-      eventually(() -> assertThat(activeAlerts()).containsAll(ofBroker.subList(1, 3)));
+      eventually(() -> assertThat(activeAlerts()).containsAll(ofBroker.subList(1, 4)));
     }
   }
 
@@ -95,6 +101,8 @@ final class PrometheusTest {
   private void assertProcessesAreCombined() throws Exception {
     String buckets = "sum by (le) (floatvalve_publisher_latency_buckets_total{stage='publish'})";
     assertThat(query("sum(floatvalve_consumer_messages_total)")).containsExactly(100.0);
+    assertThat(query("sum(floatvalve_health_status{status='up'})")).containsExactly(2.0);
+    assertThat(query("floatvalve_consumer_backlog")).containsExactly(0.0, 0.0);
     assertThat(query("max(" + buckets + ")")).containsExactly(100.0);
     assertThat(query("histogram_quantile(0.89, " + buckets + ")").get(0)).isLessThan(10);
     assertThat(query("histogram_quantile(0.91, " + buckets + ")").get(0)).isBetween(30.0, 60.0);
@@ -153,7 +161,8 @@ final class PrometheusTest {
         node.uri(),
         String.valueOf(port),
         String.valueOf(orders),
-        String.valueOf(latencyMillis));
+        String.valueOf(latencyMillis),
+        node.managementUrl());
   }
 
   private Process start(String... command) throws IOException {
