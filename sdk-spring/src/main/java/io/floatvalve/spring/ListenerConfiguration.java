@@ -12,7 +12,9 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
-/** The beans for annotated listeners, JSON, and the properties of consumers and publishers. */
+/**
+ * The beans for annotated listeners, JSON, and the properties that apply to each Messaging bean.
+ */
 @Configuration(proxyBeanMethods = false)
 final class ListenerConfiguration {
   private static final String QUEUE_BEANS = "floatvalveQueueBeans";
@@ -20,6 +22,11 @@ final class ListenerConfiguration {
   @Bean
   static SettingOverrides floatvalveSettingOverrides(Environment environment) {
     return new SettingOverrides(environment);
+  }
+
+  @Bean
+  static LatencyLogStarter floatvalveLatencyLogStarter(Environment environment) {
+    return new LatencyLogStarter(environment);
   }
 
   @Bean
