@@ -88,7 +88,9 @@ final class QuotaTest {
     node.rest().createTopic(topic + "-dead");
     node.rest().topicLimits(topic + "-dead").setPublishRate(Rate.ofMessages(40));
     try (PulsarMessaging messaging = withDefaultTimeouts(node)) {
-      BrokerFixture.from(messaging, topic).deadLetter(topic + "-dead").start(each -> each.deadLetter("bad"));
+      BrokerFixture.from(messaging, topic)
+          .deadLetter(topic + "-dead")
+          .start(each -> each.deadLetter("bad"));
 
       watchUntil(messaging, () -> backlog(node, topic) == 0);
     }
@@ -150,7 +152,9 @@ final class QuotaTest {
                 .topic(topic)
                 .enableBatching(false)
                 .create()) {
-      BrokerFixture.from(messaging, topic).deadLetter(topic + "-dead").start(each -> each.deadLetter("bad"));
+      BrokerFixture.from(messaging, topic)
+          .deadLetter(topic + "-dead")
+          .start(each -> each.deadLetter("bad"));
       for (int i = 0; i < 64; i++) {
         producer.send("order");
       }

@@ -34,7 +34,7 @@ public record PublisherSnapshot(
    * publisher was opened.
    *
    * @param opened the channel was opened, or the connection was restored
-   * @param answered the broker confirmed, nacked or returned a message, or there was none
+   * @param answered the broker confirmed, nacked or returned a message, or the first one waited
    * @param blocked the broker blocked the connection; zero if it is not blocked
    * @param windowNotFull a message could be sent immediately, or there was none to send
    */
