@@ -8,7 +8,9 @@ import java.util.TreeMap;
 /** Places values on an axis. {@code min} and {@code max} are positions on the scale. */
 record Axis(Scale scale, double min, double max) {
   private static final int DAY = 86_400;
-  private static final int[] CLOCK_MINUTES = {1, 2, 5, 10, 15, 30, 60, 120, 180, 240, 360, 720};
+  private static final int[] CLOCK_STEPS = {
+    1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 14_400, 21_600, 43_200
+  };
 
   enum Scale {
     /** A linear axis that starts at 0. */
@@ -52,6 +54,9 @@ record Axis(Scale scale, double min, double max) {
   /** Returns values with their labels, which divide the axis into at most this many parts. */
   Map<Double, String> ticks(int parts) {
     double step = step((max - min) / parts);
+    if (scale == Scale.CLOCK && step < 60) {
+      step = step(1.4 * (max - min) / parts); // Labels with seconds are wider.
+    }
     Map<Double, String> ticks = new TreeMap<>();
     for (long i = (long) Math.ceil(min / step); i <= max / step + 1e-6; i++) {
       double value =
@@ -60,16 +65,16 @@ record Axis(Scale scale, double min, double max) {
             case LOG -> Math.pow(10, i * step);
             case NINES -> 100 - 100 * Math.pow(10, -i * step);
           };
-      ticks.put(value, label(value));
+      ticks.put(value, label(value, step));
     }
     return ticks;
   }
 
-  private String label(double value) {
+  private String label(double value, double step) {
     return switch (scale) {
       case LINEAR, LOG -> Html.axisNumber(value);
       case NINES -> Html.percentile(value);
-      case CLOCK -> Html.time(value % DAY == 0 ? "MMM d" : "HH:mm", value);
+      case CLOCK -> Html.time(step < 60 ? "HH:mm:ss" : value % DAY == 0 ? "MMM d" : "HH:mm", value);
     };
   }
 
@@ -78,8 +83,8 @@ record Axis(Scale scale, double min, double max) {
       case LINEAR -> roundUp(least);
       case LOG, NINES -> Math.ceil(least - 1e-6);
       case CLOCK ->
-          Arrays.stream(CLOCK_MINUTES)
-              .mapToDouble(minutes -> minutes * 60.0)
+          Arrays.stream(CLOCK_STEPS)
+              .asDoubleStream()
               .filter(step -> step >= least)
               .findFirst()
               .orElse(Math.ceil(least / DAY) * DAY);

@@ -2,9 +2,11 @@ package io.floatvalve.cli;
 
 import io.floatvalve.cli.Axis.Scale;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** A line chart that is written as SVG. The colours and fonts are in {@code report.css}. */
@@ -16,6 +18,8 @@ final class Chart {
 
   private record Point(double x, double y, boolean afterGap) {}
 
+  private record Readout(double reach, String heading) {}
+
   private final String title;
   private final String xUnit;
   private final String yUnit;
@@ -23,6 +27,7 @@ final class Chart {
   private final Scale yScale;
   private final List<Line> lines = new ArrayList<>();
   private final Map<Double, String> marks = new TreeMap<>();
+  private final Map<Double, Readout> readouts = new TreeMap<>();
   private final DoubleSummaryStatistics xValues = new DoubleSummaryStatistics();
   private final DoubleSummaryStatistics yValues = new DoubleSummaryStatistics();
 
@@ -43,6 +48,11 @@ final class Chart {
   /** Adds a vertical line with a label. */
   void mark(double x, String label) {
     marks.put(x, label);
+  }
+
+  /** Shows a heading, and each line's nearest value within {@code reach}, under the pointer. */
+  void readout(double x, double reach, String heading) {
+    readouts.put(x, new Readout(reach, heading));
   }
 
   /** Extends the horizontal axis to this value. */
@@ -75,6 +85,12 @@ final class Chart {
     void interrupt() {
       gap = true;
     }
+
+    private Optional<Point> nearest(double x, double reach) {
+      return points.stream()
+          .filter(point -> Math.abs(point.x() - x) <= reach)
+          .min(Comparator.comparingDouble(point -> Math.abs(point.x() - x)));
+    }
   }
 
   /**
@@ -94,10 +110,51 @@ final class Chart {
               line.style, line.name));
     }
     return html
-        + "</ul>\n"
+        + "</ul>\n<div class=\"plot\">"
         + new Drawing("wide", 520, 260).svg()
         + new Drawing("narrow", 340, 230).svg()
-        + "</figure>\n";
+        + readoutsHtml()
+        + "</div></figure>\n";
+  }
+
+  /**
+   * Returns a column for each readout, which the style sheet lays over the drawing. So the page
+   * needs no script. A column begins halfway from the previous one, and its content at its value.
+   */
+  private String readoutsHtml() {
+    Axis axis = Axis.exact(xScale, xValues);
+    StringBuilder html = new StringBuilder("<div class=\"readouts\" aria-hidden=\"true\">\n");
+    double previous = Double.NaN;
+    for (Map.Entry<Double, Readout> readout : readouts.entrySet()) {
+      String values = valuesAt(readout.getKey(), readout.getValue().reach());
+      if (!values.isEmpty()) {
+        double at = 100 * axis.share(readout.getKey());
+        double left = Double.isNaN(previous) ? 0 : (previous + at) / 2;
+        html.append(
+                Html.format(
+                    "<i%s style=\"left:%.2f%%;padding-left:%.2f%%\" data-v=\"%s",
+                    at > 50 ? " class=late" : "", left, at - left, readout.getValue().heading()))
+            .append(values)
+            .append("\"></i>");
+        previous = at;
+      }
+    }
+    return html + "</div>";
+  }
+
+  private String valuesAt(double x, double reach) {
+    StringBuilder values = new StringBuilder();
+    for (Line line : lines) {
+      line.nearest(x, reach)
+          .ifPresent(
+              point ->
+                  values.append(Html.format("\n%s: %s %s", line.name, number(point.y()), yUnit)));
+    }
+    return values.toString();
+  }
+
+  private static String number(double value) {
+    return value == 0 ? "0" : Html.millis(value);
   }
 
   /** Draws the chart in one size. */
@@ -144,10 +201,7 @@ final class Chart {
         path.append(each.afterGap() ? "M" + at + "h0" : "L" + at);
         dots.append('M').append(at).append("h0");
       }
-      svg.append(
-          Html.format(
-              "<path class=\"%s\" d=\"%s\"><title>%s</title></path>\n",
-              line.style, path, line.name));
+      svg.append(Html.format("<path class=\"%s\" d=\"%s\"/>\n", line.style, path));
       if (line.points.size() <= MAX_DOTS) {
         svg.append(Html.format("<path class=\"%s dots\" d=\"%s\"/>\n", line.style, dots));
       }

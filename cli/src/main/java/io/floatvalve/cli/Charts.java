@@ -3,6 +3,8 @@ package io.floatvalve.cli;
 import io.floatvalve.cli.Axis.Scale;
 import java.util.List;
 import java.util.Locale;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -11,17 +13,26 @@ record Charts(Recording run, Recording baseline) {
   private static final int SPECTRUM_POINTS = 150;
   private static final int MAX_NINES = 6;
 
+  /** The percentiles whose values the pointer shows. */
+  private static final List<Double> READOUTS =
+      List.of(25.0, 50.0, 75.0, 90.0, 95.0, 99.0, 99.5, 99.9, 99.95, 99.99, 99.999, 99.9999);
+
   static Chart emptySpectrum() {
-    return new Chart("Latency by percentile", "percentile", "ms", Scale.NINES, Scale.LOG);
+    Chart chart = new Chart("Latency by percentile", "percentile", "ms", Scale.NINES, Scale.LOG);
+    READOUTS.forEach(percentile -> chart.readout(percentile, 0, Html.percentile(percentile)));
+    return chart;
   }
 
   /** Draws up to the highest percentile that the number of messages supports. */
   static void drawSpectrum(Chart.Line line, Series series) {
     double nines = Math.min(MAX_NINES, Math.log10(Math.max(10, series.count() + 1.0)));
+    NavigableSet<Double> percentiles = new TreeSet<>();
     for (int i = 0; i <= SPECTRUM_POINTS; i++) {
-      double percentile = 100 - 100 * Math.pow(10, -nines * i / SPECTRUM_POINTS);
-      line.add(percentile, series.millisAt(percentile));
+      percentiles.add(100 - 100 * Math.pow(10, -nines * i / SPECTRUM_POINTS));
     }
+    double highest = percentiles.last() + 1e-9;
+    READOUTS.stream().filter(percentile -> percentile <= highest).forEach(percentiles::add);
+    percentiles.forEach(percentile -> line.add(percentile, series.millisAt(percentile)));
   }
 
   String spectrum(List<SeriesName> names) {
@@ -40,12 +51,12 @@ record Charts(Recording run, Recording baseline) {
       Chart.Line max = line(chart, each, "max", 1);
       Chart.Line p99 = line(chart, each, "p99", 0);
       Chart.Line p50 = line(chart, each, "p50", 2);
-      double previousEnd = each.start();
+      double previousEnd = each.span().start();
       for (Series.Sample sample : each.get(name).samples()) {
         if (sample.start() - previousEnd > 0.9 * each.get(name).periodSeconds()) {
           List.of(max, p99, p50).forEach(Chart.Line::interrupt);
         }
-        double x = x(each, (sample.start() + sample.end()) / 2);
+        double x = addPeriod(chart, name, each, new Span(sample.start(), sample.end()));
         max.add(x, sample.max());
         p99.add(x, sample.p99());
         p50.add(x, sample.p50());
@@ -59,9 +70,25 @@ record Charts(Recording run, Recording baseline) {
     Chart chart = timeChart("Throughput", "messages/s", Scale.LINEAR);
     for (Recording each : with(name)) {
       Chart.Line line = line(chart, each, name.shortLabel(), 0);
-      each.get(name).rates().forEach(rate -> line.add(x(each, rate.time()), rate.perSecond()));
+      for (Series.Rate rate : each.get(name).rates()) {
+        line.add(addPeriod(chart, name, each, rate.span()), rate.perSecond());
+      }
     }
     return chart.toHtml();
+  }
+
+  /**
+   * Returns the place of a period. The pointer shows the periods of the run, if it has the name.
+   */
+  private double addPeriod(Chart chart, SeriesName name, Recording of, Span period) {
+    double x = x(of, (period.start() + period.end()) / 2);
+    if (of == run || !run.has(name)) {
+      double longest =
+          with(name).stream().mapToDouble(each -> each.get(name).periodSeconds()).max().orElse(0);
+      double reach = (x(of, period.start() + longest) - x(of, period.start())) / 2;
+      chart.readout(x, reach, period.describeAsPartOf(of.span()));
+    }
+    return x;
   }
 
   private List<Recording> with(SeriesName name) {
@@ -78,20 +105,20 @@ record Charts(Recording run, Recording baseline) {
             ? new Chart(title, "UTC", unit, Scale.CLOCK, scale)
             : new Chart(
                 title, timeUnit().name().toLowerCase(Locale.ROOT), unit, Scale.LINEAR, scale);
-    chart.include(x(run, run.start()));
-    chart.include(x(run, run.start() + run.seconds()));
+    chart.include(x(run, run.span().start()));
+    chart.include(x(run, run.span().end()));
     return chart;
   }
 
   private boolean showsClock() {
-    return baseline.names().isEmpty() && run.hasDates() && timeUnit() != TimeUnit.SECONDS;
+    return baseline.names().isEmpty() && run.span().hasDates();
   }
 
   private TimeUnit timeUnit() {
-    return Html.unitFor(Math.max(run.seconds(), baseline.seconds()));
+    return Html.unitFor(Math.max(run.span().seconds(), baseline.span().seconds()));
   }
 
   private double x(Recording of, double time) {
-    return showsClock() ? time : (time - of.start()) / timeUnit().toSeconds(1);
+    return showsClock() ? time : (time - of.span().start()) / timeUnit().toSeconds(1);
   }
 }

@@ -41,7 +41,7 @@ final class IntervalWriter implements Closeable {
   /** Ends the current interval. */
   void write(Histogram fromPlannedTime) {
     long end = Math.max(startMillis + 1, System.currentTimeMillis());
-    writeLine(LatencyResult.PLANNED_TAG, fromPlannedTime, end);
+    writeLine(SeriesName.PLANNED.tag(), fromPlannedTime, end);
     published = writeStages("publisher.", publisher.latency(), published, end);
     consumed = writeStages("consumer.", consumer.latency(), consumed, end);
     startMillis = end;

@@ -97,6 +97,9 @@ final class LatencyCommand implements Callable<Integer> {
           "The page. A log for each rate is written beside it. Default: ${DEFAULT-VALUE}.")
   private Path out = Path.of("report.html");
 
+  @Option(names = "--csv", paramLabel = "FILE", description = "Also writes the numbers as CSV.")
+  private @Nullable Path csv;
+
   @Option(names = "--title", paramLabel = "TEXT", description = "The heading of the page.")
   private @Nullable String title;
 
@@ -104,7 +107,10 @@ final class LatencyCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException, ExecutionException {
     rates = rates.stream().sorted().distinct().toList();
     checkOptions();
-    Page.prepare(out);
+    OutputFile.PAGE.prepare(out);
+    if (csv != null) {
+      OutputFile.CSV.prepare(csv);
+    }
     PrintWriter err = command.commandLine().getErr();
     Problems problems = new Problems();
     List<LatencyResult> results = new ArrayList<>();
@@ -120,6 +126,7 @@ final class LatencyCommand implements Callable<Integer> {
         results.add(result);
         printResult(result);
         writePage(destination, results); // after each rate, so that Ctrl-C keeps the earlier ones
+        writeCsv(results);
         if (!result.counts().isComplete()) {
           break;
         }
@@ -193,13 +200,21 @@ final class LatencyCommand implements Callable<Integer> {
             destination.kind(),
             bytes,
             seconds,
-            Html.date(results.get(0).recording().start())));
+            Html.date(results.get(0).recording().span().start())));
     failures(results).forEach(failure -> page.paragraph("bad", failure));
     new RatesPage(results).addTo(page);
     page.write(
         out,
         "The latency of a message starts at its planned send time. So a stall counts for each message that was due during it."
             + " Transit starts at a timestamp in whole milliseconds, so it is up to 1 ms too long.");
+  }
+
+  private void writeCsv(List<LatencyResult> results) throws IOException {
+    if (csv != null) {
+      CsvTable table = new CsvTable();
+      results.forEach(result -> table.add(String.valueOf(result.rate()), result.recording()));
+      table.write(csv);
+    }
   }
 
   private void printResult(LatencyResult result) {
@@ -214,6 +229,9 @@ final class LatencyCommand implements Callable<Integer> {
             Html.millis(latency.millisAt(99)),
             Html.millis(latency.millisAt(100))));
     result.notes().forEach(note -> print("  " + note));
+    if (!result.keptUp()) {
+      Summary.of(result.recording()).forEach(line -> print("  " + line));
+    }
   }
 
   private void print(String line) {

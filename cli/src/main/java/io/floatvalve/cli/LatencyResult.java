@@ -13,21 +13,25 @@ record LatencyResult(
     Recording recording,
     Map<Event.Type, String> problems,
     double cpuLoad) {
-  /** The tag of the time from the planned send time of a message until the call of its handler. */
-  static final String PLANNED_TAG = "planned.end_to_end";
-
-  static final SeriesName PLANNED = SeriesName.of(PLANNED_TAG);
-
   private static final double KEPT_UP_SHARE = 0.95;
   private static final double BUSY_CPU = 0.9;
 
   Series latency() {
-    return recording.get(PLANNED);
+    return recording.get(SeriesName.PLANNED);
   }
 
   boolean keptUp() {
+    return reachedRate(0) && !stalled();
+  }
+
+  private boolean stalled() {
+    return counts.pauseSeconds() * 1e3 >= Stall.MIN_MILLIS;
+  }
+
+  private boolean reachedRate(double ignoredSeconds) {
+    double seconds = counts.planned() / Math.min(counts.confirmedRate(), counts.handledRate());
     return counts.isComplete()
-        && Math.min(counts.confirmedRate(), counts.handledRate()) >= KEPT_UP_SHARE * rate;
+        && counts.planned() >= KEPT_UP_SHARE * rate * (seconds - ignoredSeconds);
   }
 
   String verdict() {
@@ -38,16 +42,20 @@ record LatencyResult(
         || problems.containsKey(Event.Type.CONNECTION_BLOCKED)) {
       return "throttled";
     }
-    return problems.containsKey(Event.Type.CONNECTION_LOST)
-            || problems.containsKey(Event.Type.NOT_CONFIRMED)
-        ? "failed"
-        : "saturated";
+    if (problems.containsKey(Event.Type.CONNECTION_LOST)
+        || problems.containsKey(Event.Type.NOT_CONFIRMED)) {
+      return "failed";
+    }
+    return stalled() && reachedRate(counts.pauseSeconds()) ? "stalled" : "saturated";
   }
 
   /** Returns what a reader must know to judge the numbers. */
   List<String> notes() {
     List<String> notes = new ArrayList<>();
-    if (!keptUp()) {
+    if (stalled()) {
+      notes.add("No message was handled for " + Html.duration(counts.pauseSeconds()) + ".");
+    }
+    if (!reachedRate(0)) {
       notes.add(
           String.format(
               Locale.ROOT,

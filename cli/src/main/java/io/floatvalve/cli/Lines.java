@@ -18,6 +18,7 @@ final class Lines {
   private int position;
   private int limit;
   private long number;
+  private boolean afterCarriageReturn;
 
   /** Reads UTF-8, or UTF-16 with a byte order mark. */
   Lines(InputStream file) throws IOException {
@@ -35,12 +36,16 @@ final class Lines {
     number++;
     line.setLength(0);
     while (position < limit || fill()) {
+      if (afterCarriageReturn && buffer[position] == '\n') {
+        position++;
+      }
       int end = position;
-      while (end < limit && buffer[end] != '\n') {
+      while (end < limit && buffer[end] != '\n' && buffer[end] != '\r') {
         end++;
       }
       line.append(String.valueOf(buffer, position, end - position));
       position = end + 1;
+      afterCarriageReturn = end < limit && buffer[end] == '\r';
       if (end < limit) {
         return text();
       }
@@ -53,7 +58,8 @@ final class Lines {
 
   private boolean fill() throws IOException {
     position = 0;
-    limit = reader.read(buffer);
+    // What a writer appends after the end was reached would begin in the middle of a line.
+    limit = isCut() ? limit : reader.read(buffer);
     return limit > 0;
   }
 

@@ -1,13 +1,16 @@
 package io.floatvalve.cli;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.Objects;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
+import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 import java.util.zip.DataFormatException;
 import org.HdrHistogram.DoubleHistogram;
@@ -20,50 +23,71 @@ import org.jspecify.annotations.Nullable;
  * line as the end of the file.
  */
 final class LogReader {
-  private static final Pattern TIME = Pattern.compile("#\\[(Start|Base)Time: *(\\d+(\\.\\d+)?)");
   private static final int DOUBLE_HISTOGRAM_COOKIE = 0x0c72124f;
-  private static final double YEAR_SECONDS = 365 * 86_400;
-  private static final double MAX_SECONDS = 1e14;
+  private static final Pattern PERCENTILES =
+      Pattern.compile("\"?Value\\W+Percentile\\W+TotalCount");
 
   private final Path file;
   private final double nanosPerValue;
   private final Consumer<String> warnings;
-  private double startTime;
-  private double baseTime = Double.NaN;
+  private final IntervalTimes times;
+  private BiPredicate<String, Span> selection = (tag, span) -> true;
+  private LongConsumer progress = bytes -> {};
   private boolean isLog;
-  private boolean afterInterval;
 
   LogReader(Path file, double nanosPerValue, Consumer<String> warnings) {
     this.file = file;
     this.nanosPerValue = nanosPerValue;
     this.warnings = warnings;
+    times = new IntervalTimes(doubt -> warnings.accept(file + ": " + doubt));
+  }
+
+  /** Decodes only the intervals with a tag and a time that pass this test. */
+  LogReader select(BiPredicate<String, Span> selection) {
+    this.selection = selection;
+    return this;
+  }
+
+  /** Reports the number of bytes of each read from the file. */
+  LogReader onProgress(LongConsumer progress) {
+    this.progress = progress;
+    return this;
   }
 
   void read(Consumer<Interval> intervals) throws IOException {
-    if (Files.isDirectory(file)) {
-      throw new IOException(file + " is a folder. Name its logs: " + file + "/*.hlog");
-    }
     try (InputStream in = Files.newInputStream(file)) {
-      Lines lines = new Lines(in);
-      try {
-        for (String line = lines.next(); line != null; line = lines.next()) {
-          Interval interval = parseUnlessCut(line, lines);
-          if (interval != null) {
-            intervals.accept(interval);
-          }
-        }
-      } catch (IllegalArgumentException e) {
-        throw new IOException(file + ", line " + lines.number() + ": " + e.getMessage(), e);
-      }
+      read(in, intervals);
     }
     if (!isLog) {
       warnings.accept(file + " contains no intervals.");
     }
   }
 
+  private void read(InputStream in, Consumer<Interval> intervals) throws IOException {
+    Lines lines = null;
+    try (LogStream log = new LogStream(in, progress)) {
+      lines = new Lines(log);
+      for (String line = lines.next(); line != null; line = lines.next()) {
+        Interval interval = parseUnlessCut(line, lines);
+        if (interval != null) {
+          intervals.accept(interval);
+        }
+      }
+      if (log.isCut()) {
+        warnings.accept(file + ": the compressed data is cut, so the rest of the log is missing.");
+      }
+    } catch (IOException | IllegalArgumentException e) {
+      String place = lines == null ? "" : ", line " + lines.number();
+      String cause = e instanceof EOFException ? "the compressed data is cut" : e.getMessage();
+      throw new IOException(file + place + ": " + Objects.requireNonNullElse(cause, e), e);
+    }
+  }
+
   private @Nullable Interval parseUnlessCut(String line, Lines lines) {
-    if (line.isEmpty() || line.startsWith("#") || line.startsWith("\"StartTimestamp\"")) {
-      readHeader(line);
+    if (line.isEmpty()
+        || line.startsWith("#")
+        || line.startsWith("StartTimestamp", line.startsWith("\"") ? 1 : 0)) {
+      isLog |= times.readHeader(line);
       return null;
     }
     try {
@@ -71,7 +95,9 @@ final class LogReader {
     } catch (DataFormatException | RuntimeException e) { // HdrHistogram throws many kinds
       if (!isLog || !lines.isCut()) {
         throw new IllegalArgumentException(
-            "not an interval of an HdrHistogram log: expected [Tag=NAME,]START,LENGTH,MAX,HISTOGRAM",
+            PERCENTILES.matcher(line).lookingAt()
+                ? "this is a percentile distribution (.hgrm), which has no intervals. Pass the interval log (.hlog) from which it was made"
+                : "not an interval of an HdrHistogram log: expected [Tag=NAME,]START,LENGTH,MAX,HISTOGRAM",
             e);
       }
       warnings.accept(
@@ -80,62 +106,36 @@ final class LogReader {
     }
   }
 
-  private void readHeader(String line) {
-    Matcher time = TIME.matcher(line);
-    if (!time.lookingAt()) {
-      return;
-    }
-    if (time.group(1).equals("Base")) {
-      baseTime = seconds(time.group(2));
-    } else {
-      startTime = seconds(time.group(2));
-      if (afterInterval) { // Another log was appended to this one.
-        baseTime = Double.NaN;
-      }
-    }
-    isLog = true;
-    afterInterval = false;
-  }
-
-  private Interval parse(String line) throws DataFormatException {
-    String[] fields = line.split(",", 6);
+  private @Nullable Interval parse(String line) throws DataFormatException {
+    String[] fields = line.split(",", 9);
     int first = line.startsWith("Tag=") ? 1 : 0;
-    if (fields.length != first + 4) {
-      throw new DataFormatException("wrong number of fields");
+    String histogram = fields[fields.length - 1].strip();
+    int numbers = fields.length - first - 1;
+    boolean decimalCommas = numbers == 6;
+    if ((numbers != 3 && !decimalCommas)
+        || !(histogram.startsWith("HIST") || histogram.startsWith("DHIS"))) {
+      throw new DataFormatException("wrong fields");
     }
     String tag = first == 1 ? fields[0].substring("Tag=".length()) : "untagged";
-    double start = absolute(seconds(fields[first]));
-    double end = start + Math.max(0.001, seconds(fields[first + 1]));
-    ByteBuffer bytes = ByteBuffer.wrap(Base64.getDecoder().decode(fields[first + 3].strip()));
-    Interval interval =
-        bytes.getInt(0) == DOUBLE_HISTOGRAM_COOKIE
-            ? new Interval(
-                tag,
-                start,
-                end,
-                inNanos(DoubleHistogram.decodeFromCompressedByteBuffer(bytes, 0)),
-                1)
-            : new Interval(
-                tag, start, end, Histogram.decodeFromCompressedByteBuffer(bytes, 0), nanosPerValue);
+    Span span =
+        decimalCommas
+            ? times.span(
+                fields[first] + "." + fields[first + 1],
+                fields[first + 2] + "." + fields[first + 3])
+            : times.span(fields[first], fields[first + 1]);
+    Interval interval = selection.test(tag, span) ? decode(tag, span, histogram) : null;
     isLog = true;
-    afterInterval = true;
     return interval;
   }
 
-  /** As in HdrHistogram's tools, a time more than a year before the start is relative to it. */
-  private double absolute(double time) {
-    if (Double.isNaN(baseTime)) {
-      baseTime = time < startTime - YEAR_SECONDS ? startTime : 0;
-    }
-    return baseTime + time;
-  }
-
-  private static double seconds(String text) {
-    double seconds = Double.parseDouble(text);
-    if (Double.isNaN(seconds) || Math.abs(seconds) > MAX_SECONDS) {
-      throw new IllegalArgumentException("the time is out of range");
-    }
-    return seconds;
+  private Interval decode(String tag, Span span, String histogram) throws DataFormatException {
+    ByteBuffer bytes = ByteBuffer.wrap(Base64.getDecoder().decode(histogram));
+    boolean doubles = bytes.getInt(0) == DOUBLE_HISTOGRAM_COOKIE;
+    Histogram values =
+        doubles
+            ? inNanos(DoubleHistogram.decodeFromCompressedByteBuffer(bytes, 0))
+            : Histogram.decodeFromCompressedByteBuffer(bytes, 0);
+    return new Interval(tag, span.start(), span.end(), values, doubles ? 1 : nanosPerValue);
   }
 
   private Histogram inNanos(DoubleHistogram values) {

@@ -31,20 +31,11 @@ final class Page {
         Html.format("</style>\n<title>%s</title>\n</head>\n<body>\n<h1>%s</h1>\n", title, title));
   }
 
-  /**
-   * Creates the folder of a page. Fails early if the page cannot be written or would replace a log.
-   */
-  static void prepare(Path file) throws IOException {
-    if (Files.isDirectory(file) || !file.toString().matches("(?is).*\\.html?")) {
-      throw new IOException("--out must name a file that ends in .html, was " + file);
-    }
-    Path folder = Objects.requireNonNull(file.toAbsolutePath().getParent());
-    if (!Files.exists(folder)) {
-      Files.createDirectories(folder);
-    }
-    if (!Files.isDirectory(folder) || !Files.isWritable(Files.exists(file) ? file : folder)) {
-      throw new IOException("Cannot write " + file + ". Choose another place with --out");
-    }
+  /** Adds the sentences that a reader should see first. */
+  void summary(List<String> paragraphs) {
+    html.append("<section class=\"summary\">\n");
+    paragraphs.forEach(text -> html.append(Html.format("<p>%s</p>\n", text)));
+    html.append("</section>\n");
   }
 
   void heading(String text) {

@@ -1,6 +1,7 @@
 package io.floatvalve.cli;
 
 import io.floatvalve.cli.Axis.Scale;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -10,11 +11,25 @@ record RatesPage(List<LatencyResult> results) {
   private static final String PLANNED_RATE = "planned messages per second";
 
   void addTo(Page page) {
+    page.summary(summary());
     page.addHtml(table());
     if (results.size() > 1) {
       page.addCharts(List.of(latencyByRate(), spectrum()));
     }
     results.forEach(result -> addRate(page, result));
+  }
+
+  /** Describes the first rate that did not keep up, or else the highest. */
+  private List<String> summary() {
+    LatencyResult result =
+        results.stream()
+            .filter(each -> !each.keptUp())
+            .findFirst()
+            .orElse(results.get(results.size() - 1));
+    List<String> sentences = new ArrayList<>(Summary.of(result.recording()));
+    sentences.set(
+        0, "At " + Html.count(result.rate()) + "/s: " + result.verdict() + ". " + sentences.get(0));
+    return sentences;
   }
 
   private String table() {
@@ -43,6 +58,7 @@ record RatesPage(List<LatencyResult> results) {
     drawByRate(chart.line("max", 1, false), 100);
     drawByRate(chart.line("p99", 0, false), 99);
     drawByRate(chart.line("p50", 2, false), 50);
+    results.forEach(result -> chart.readout(result.rate(), 0, Html.count(result.rate()) + "/s"));
     results.stream()
         .filter(result -> !result.keptUp())
         .findFirst()
@@ -90,7 +106,7 @@ record RatesPage(List<LatencyResult> results) {
     page.addCharts(
         List.of(
             charts.spectrum(stages),
-            charts.overTime(LatencyResult.PLANNED),
+            charts.overTime(SeriesName.PLANNED),
             charts.throughput(SeriesName.of("consumer.handler")),
             charts.overTime(SeriesName.of("publisher.confirm"))));
   }

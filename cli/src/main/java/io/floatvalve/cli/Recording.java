@@ -8,23 +8,30 @@ import java.util.TreeMap;
 /** The series of one run, from any number of logs. */
 final class Recording {
   private static final int MAX_SERIES = 200;
+  private static final int MAX_PERIODS = 240;
+
+  /** Limits the memory, and the size of the page. */
+  private static final int MAX_PERIODS_OF_ALL = 4800;
 
   private final NavigableMap<SeriesName, Series> series = new TreeMap<>();
-  private double start = Double.POSITIVE_INFINITY;
-  private double end = Double.NEGATIVE_INFINITY;
+  private Span span = Span.NEVER;
 
   void add(Interval interval) {
-    start = Math.min(start, interval.start());
-    end = Math.max(end, interval.end());
-    if (interval.values().getTotalCount() > 0) {
-      series
-          .computeIfAbsent(SeriesName.of(interval.tag()), name -> new Series(interval))
-          .add(interval);
+    span = span.including(new Span(interval.start(), interval.end()));
+    if (interval.values().getTotalCount() == 0) {
+      return;
     }
-    if (series.size() > MAX_SERIES) {
-      throw new IllegalArgumentException(
-          "there are more than " + MAX_SERIES + " tags. Select some with --tag");
+    SeriesName name = SeriesName.of(interval.tag());
+    if (!has(name)) {
+      if (series.size() == MAX_SERIES) {
+        throw new IllegalArgumentException(
+            "there are more than " + MAX_SERIES + " tags. Select some with --tag");
+      }
+      series.put(name, new Series(interval));
+      int periods = Math.min(MAX_PERIODS, MAX_PERIODS_OF_ALL / series.size());
+      series.values().forEach(each -> each.limitPeriods(periods));
     }
+    get(name).add(interval);
   }
 
   Set<SeriesName> names() {
@@ -39,16 +46,7 @@ final class Recording {
     return Objects.requireNonNull(series.get(name));
   }
 
-  double start() {
-    return start;
-  }
-
-  double seconds() {
-    return end - start;
-  }
-
-  /** Returns false if the logs count their seconds from 0. */
-  boolean hasDates() {
-    return start > 1e8;
+  Span span() {
+    return span;
   }
 }

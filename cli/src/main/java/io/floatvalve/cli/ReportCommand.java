@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -20,14 +21,12 @@ import picocli.CommandLine.Spec;
     name = "report",
     description = "Writes one HTML page with charts of HdrHistogram interval logs.")
 final class ReportCommand implements Callable<Integer> {
-  private static final int NAMED_FILES = 3;
-
   @Spec private CommandSpec command = CommandSpec.create();
 
   @Parameters(
       arity = "1..*",
       paramLabel = "FILE",
-      description = "The logs of one run. Histograms with the same tag are added.")
+      description = "The logs of one run, or their folder. Histograms with the same tag are added.")
   private List<Path> files = new ArrayList<>();
 
   @Option(
@@ -42,6 +41,25 @@ final class ReportCommand implements Callable<Integer> {
       paramLabel = "FILE",
       description = "The page. Default: ${DEFAULT-VALUE}.")
   private Path out = Path.of("report.html");
+
+  @Option(names = "--csv", paramLabel = "FILE", description = "Also writes the numbers as CSV.")
+  private @Nullable Path csv;
+
+  @Option(
+      names = "--from",
+      paramLabel = "TIME",
+      converter = LogTime.class,
+      description =
+          "Leaves out earlier intervals, but not of the baseline. Examples: 2026-03-01T10:05,"
+              + " 10:05 (today), 30m (ago). A time without a zone is UTC.")
+  private double from = Double.NEGATIVE_INFINITY;
+
+  @Option(
+      names = "--to",
+      paramLabel = "TIME",
+      converter = LogTime.class,
+      description = "Leaves out later intervals, but not of the baseline.")
+  private double to = Double.POSITIVE_INFINITY;
 
   @Option(names = "--title", paramLabel = "TEXT", description = "The heading of the page.")
   private String title = "Latency report";
@@ -62,61 +80,87 @@ final class ReportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    Page.prepare(out);
-    Recording run = read(files);
-    Recording baseline = read(baselineFiles);
+    if (from >= to) {
+      throw new ParameterException(command.commandLine(), "--from must be before --to");
+    }
+    OutputFile.PAGE.prepare(out);
+    LogFiles logs = LogFiles.of(files);
+    LogFiles baselineLogs = LogFiles.of(baselineFiles);
+    if (csv != null) {
+      OutputFile.CSV.prepare(csv);
+      if (logs.contains(csv) || baselineLogs.contains(csv)) {
+        throw new IOException("--csv would replace the log " + csv + ". Choose another name");
+      }
+    }
+    Recording run = read(logs, new Span(from, to));
+    Recording baseline = read(baselineLogs, Span.ALWAYS);
+    checkUnit(run, baseline);
+    warnings.forEach(warning -> command.commandLine().getErr().println(Terminal.safe(warning)));
+    List<String> summary = Summary.of(run);
+
     Page page = new Page(title);
-    page.paragraph("soft", describe(files, run));
+    page.paragraph("soft", describe(logs, run) + " · values read as " + unit.word());
     if (!baselineFiles.isEmpty()) {
-      page.paragraph("soft", "Baseline: " + describe(baselineFiles, baseline));
+      page.paragraph("soft", "Baseline: " + describe(baselineLogs, baseline));
     }
-    for (String warning : warnings) {
-      page.paragraph("bad", warning);
-      command.commandLine().getErr().println(Terminal.safe(warning));
-    }
+    warnings.forEach(warning -> page.paragraph("bad", warning));
+    page.summary(summary);
     new ReportPage(run, baseline).addTo(page);
     page.write(
         out, "Each percentile comes from a sum of histograms. No percentiles were averaged.");
-    printSummary(run, command.commandLine().getOut());
+    writeCsv(run, baseline);
+    printSummary(run, summary, command.commandLine().getOut());
     return 0;
   }
 
-  private Recording read(List<Path> logs) throws IOException {
-    Recording recording = new Recording();
-    for (Path log : logs.stream().map(Path::normalize).distinct().toList()) {
-      new LogReader(log, unit.nanos(), warnings::add)
-          .read(
-              interval -> {
-                if (tags.matcher(interval.tag()).find()) {
-                  recording.add(interval);
-                }
-              });
-    }
-    if (!logs.isEmpty() && recording.names().isEmpty()) {
-      throw new IOException(
-          "There are no latencies in "
-              + names(logs)
-              + (tags.pattern().isEmpty() ? "" : " that match --tag"));
-    }
-    return recording;
+  private Recording read(LogFiles logs, Span window) throws IOException {
+    Progress progress = new Progress(command.commandLine().getErr());
+    return new RunReader(logs, tags, window, progress, warnings::add).read(unit);
   }
 
-  private static String describe(List<Path> logs, Recording recording) {
-    return names(logs)
+  /** A log does not state its unit. Only the tags of Floatvalve's own logs imply one. */
+  private void checkUnit(Recording run, Recording baseline) {
+    boolean isChosen = command.commandLine().getParseResult().hasMatchedOption("--unit");
+    for (Recording recording : List.of(run, baseline)) {
+      for (SeriesName name : recording.names()) {
+        if (name.stage().isEmpty() && !isChosen) {
+          double p99 = recording.get(name).millisAt(99);
+          warnings.add(
+              String.format(
+                  "The log of '%s' does not state its unit. Read as nanoseconds, its p99 is %s ms;"
+                      + " as microseconds, it would be %s ms. Pass --unit ns, us, ms or s.",
+                  name.tag(), Html.millis(p99), Html.millis(1e3 * p99)));
+          return;
+        }
+        if (!name.stage().isEmpty() && unit != Unit.NS) {
+          warnings.add(
+              String.format(
+                  "'%s' was read as %s, but Floatvalve writes such tags in nanoseconds.",
+                  name.tag(), unit.word()));
+          return;
+        }
+      }
+    }
+  }
+
+  private static String describe(LogFiles logs, Recording recording) {
+    Span span = recording.span();
+    return logs.names()
         + " · "
-        + Html.duration(recording.seconds())
-        + (recording.hasDates() ? " from " + Html.date(recording.start()) : "");
+        + Html.duration(span.seconds())
+        + (span.hasDates() ? " from " + Html.date(span.start()) : "");
   }
 
-  private static String names(List<Path> logs) {
-    return logs.stream()
-            .limit(NAMED_FILES)
-            .map(log -> String.valueOf(log.getFileName()))
-            .collect(Collectors.joining(", "))
-        + (logs.size() > NAMED_FILES ? " and " + (logs.size() - NAMED_FILES) + " more" : "");
+  private void writeCsv(Recording run, Recording baseline) throws IOException {
+    if (csv != null) {
+      CsvTable table = new CsvTable();
+      table.add("run", run);
+      table.add("baseline", baseline);
+      table.write(csv);
+    }
   }
 
-  private void printSummary(Recording run, PrintWriter terminal) {
+  private void printSummary(Recording run, List<String> summary, PrintWriter terminal) {
     terminal.printf(
         "%14s %10s %10s %10s %10s  %s%n",
         "messages", "p50 ms", "p99 ms", "p99.9 ms", "max ms", "stage");
@@ -132,6 +176,7 @@ final class ReportCommand implements Callable<Integer> {
           series.millisAt(100),
           Terminal.safe(name.label()));
     }
+    summary.forEach(sentence -> terminal.println(Terminal.safe(sentence)));
     terminal.println("The results are in " + Terminal.safe(out.toString()));
   }
 }

@@ -1,9 +1,9 @@
 package io.floatvalve.cli;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
@@ -14,7 +14,7 @@ record ReportPage(Recording run, Recording baseline) {
     names.addAll(baseline.names());
     page.addHtml(table(names));
     names.stream()
-        .collect(Collectors.groupingBy(SeriesName::source, TreeMap::new, Collectors.toList()))
+        .collect(Collectors.groupingBy(SeriesName::source, LinkedHashMap::new, Collectors.toList()))
         .forEach((source, stages) -> addSource(page, source, stages));
   }
 

@@ -10,8 +10,18 @@ final class Schedule {
   /** A payload starts with the start time of its schedule and its own number. */
   static final int MIN_BYTES = Long.BYTES + Integer.BYTES;
 
-  /** The rates count from the start until the last message, or the planned end if that is later. */
-  record Counts(int planned, int confirmed, int handled, double confirmedRate, double handledRate) {
+  /**
+   * The rates count from the start until the last message, or the planned end if that is later.
+   *
+   * @param pauseSeconds the longest time in which a message was due, but none was handled
+   */
+  record Counts(
+      int planned,
+      int confirmed,
+      int handled,
+      double confirmedRate,
+      double handledRate,
+      double pauseSeconds) {
     boolean isComplete() {
       return confirmed == planned && handled == planned;
     }
@@ -29,6 +39,7 @@ final class Schedule {
   private int handled;
   private long lastConfirmed;
   private long lastHandled;
+  private long longestPause;
   private boolean ended;
 
   Schedule(int rate, int seconds, long start) {
@@ -71,9 +82,15 @@ final class Schedule {
     if (!arrived.get(number)) {
       arrived.set(number);
       latencies.recordValue(Math.max(0, now - dueTime(number)));
+      notePause(number, now);
       handled++;
       lastHandled = now;
     }
+  }
+
+  private void notePause(int waitingMessage, long now) {
+    longestPause =
+        Math.max(longestPause, Math.min(now - lastHandled, now - dueTime(waitingMessage)));
   }
 
   synchronized boolean hasMessagesInFlight() {
@@ -83,6 +100,9 @@ final class Schedule {
   /** Records each missing message with the time that it has waited, so that it keeps its weight. */
   synchronized Counts end(long now) {
     ended = true;
+    if (arrived.length() < planned) {
+      notePause(arrived.length(), now);
+    }
     for (int i = arrived.nextClearBit(0); i < planned; i = arrived.nextClearBit(i + 1)) {
       latencies.recordValue(Math.max(0, now - dueTime(i)));
     }
@@ -91,7 +111,8 @@ final class Schedule {
         confirmed,
         handled,
         perSecond(confirmed, lastConfirmed),
-        perSecond(handled, lastHandled));
+        perSecond(handled, lastHandled),
+        longestPause / 1e9);
   }
 
   private double perSecond(int messages, long last) {

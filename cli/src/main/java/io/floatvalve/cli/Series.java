@@ -1,34 +1,44 @@
 package io.floatvalve.cli;
 
+import io.floatvalve.Latency.Stage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.zip.DataFormatException;
+import java.util.function.DoubleUnaryOperator;
 import org.HdrHistogram.Histogram;
 
 /**
  * The sum of all intervals with one tag, in total and by period of time.
  *
  * <p>Its memory does not depend on the length of a log. When there are too many periods, each two
- * are joined. Only the current period has a whole histogram; the others are compressed.
+ * are joined. Only the current period has a whole histogram; the others are encoded.
  */
 final class Series {
-  private static final int MAX_PERIODS = 240;
   private static final int PERIOD_DIGITS = 2;
 
   /** The latencies of a period in milliseconds. */
-  record Sample(double start, double end, double p50, double p99, double max) {}
+  record Sample(
+      double start,
+      double end,
+      long count,
+      double p50,
+      double p90,
+      double p99,
+      double p999,
+      double max) {}
 
-  record Rate(double time, double perSecond) {}
+  record Rate(Span span, double perSecond) {}
 
   private final double nanosPerValue;
   private final double origin;
   private final Histogram total;
   private final Histogram current; // not yet in `total` or in its period
+  private final Timeline timeline;
   private NavigableMap<Long, Period> periods = new TreeMap<>();
+  private int maxPeriods = Integer.MAX_VALUE;
   private long currentIndex;
   private double width;
   private double start;
@@ -45,6 +55,15 @@ final class Series {
     total.setAutoResize(true);
     current = total.copy();
     current.setAutoResize(true);
+    timeline = new Timeline(SeriesName.of(first.tag()).is(Stage.HANDLER));
+  }
+
+  /** Joins periods, now and later, so that there are about this many at most. */
+  void limitPeriods(int max) {
+    maxPeriods = max;
+    while (end - start > maxPeriods * width) {
+      joinPeriods();
+    }
   }
 
   void add(Interval interval) {
@@ -53,9 +72,7 @@ final class Series {
     }
     start = Math.min(start, interval.start());
     end = Math.max(end, interval.end());
-    while (end - start > MAX_PERIODS * width) {
-      joinPeriods();
-    }
+    limitPeriods(maxPeriods);
     long index = index((interval.start() + interval.end()) / 2);
     if (index != currentIndex) {
       flush();
@@ -64,6 +81,7 @@ final class Series {
     current.add(interval.values());
     period(index).cover(interval.start(), interval.end());
     spreadCount(interval);
+    timeline.add(interval);
   }
 
   /** The intervals of several processes begin at different times, so they overlap periods. */
@@ -91,7 +109,7 @@ final class Series {
   private void flush() {
     if (current.getTotalCount() > 0) {
       total.add(current);
-      period(currentIndex).add(current);
+      period(currentIndex).add(current, current.getMaxValue());
       current.reset();
     }
   }
@@ -121,6 +139,30 @@ final class Series {
     return width;
   }
 
+  Timeline timeline() {
+    return timeline;
+  }
+
+  /** Returns the latencies of the whole series. */
+  Sample total() {
+    flush();
+    return sample(start, end, total, millis(total, 100));
+  }
+
+  /** A period has fewer digits than the total, which must not raise a value above its maximum. */
+  private Sample sample(double from, double to, Histogram values, double max) {
+    DoubleUnaryOperator at = percentile -> Math.min(max, millis(values, percentile));
+    return new Sample(
+        from,
+        to,
+        values.getTotalCount(),
+        at.applyAsDouble(50),
+        at.applyAsDouble(90),
+        at.applyAsDouble(99),
+        at.applyAsDouble(99.9),
+        max);
+  }
+
   /** Returns the periods that have latencies. */
   List<Sample> samples() {
     flush();
@@ -128,13 +170,7 @@ final class Series {
     for (Period period : periods.values()) {
       Histogram values = period.values();
       if (values.getTotalCount() > 0) {
-        samples.add(
-            new Sample(
-                period.start,
-                period.end,
-                millis(values, 50),
-                millis(values, 99),
-                millis(values, 100)));
+        samples.add(sample(period.start, period.end, values, period.max * nanosPerValue / 1e6));
       }
     }
     return samples;
@@ -146,14 +182,17 @@ final class Series {
     for (long i = index(start); i <= index(end); i++) {
       double seconds = overlap(i, start, end);
       if (seconds >= width / 2) {
-        rates.add(new Rate(origin + (i + 0.5) * width, period(i).count / seconds));
+        rates.add(
+            new Rate(
+                new Span(origin + i * width, origin + (i + 1) * width), period(i).count / seconds));
       }
     }
     return rates;
   }
 
   private static final class Period {
-    private byte[] compressed = {};
+    private byte[] encoded = {};
+    private long max;
     private double count;
     private double start = Double.POSITIVE_INFINITY;
     private double end = Double.NEGATIVE_INFINITY;
@@ -164,29 +203,26 @@ final class Series {
     }
 
     Period join(Period other) {
-      add(other.values());
+      add(other.values(), other.max);
       cover(other.start, other.end);
       count += other.count;
       return this;
     }
 
-    void add(Histogram added) {
+    void add(Histogram added, long addedMax) {
+      max = Math.max(max, addedMax);
       Histogram sum = values();
       sum.setAutoResize(true);
       sum.add(added);
       ByteBuffer buffer = ByteBuffer.allocate(sum.getNeededByteBufferCapacity());
-      int length = sum.encodeIntoCompressedByteBuffer(buffer, 1);
-      compressed = Arrays.copyOf(buffer.array(), length);
+      int length = sum.encodeIntoByteBuffer(buffer);
+      encoded = Arrays.copyOf(buffer.array(), length);
     }
 
     Histogram values() {
-      try {
-        return compressed.length == 0
-            ? new Histogram(PERIOD_DIGITS)
-            : Histogram.decodeFromCompressedByteBuffer(ByteBuffer.wrap(compressed), 0);
-      } catch (DataFormatException e) {
-        throw new IllegalStateException(e);
-      }
+      return encoded.length == 0
+          ? new Histogram(PERIOD_DIGITS)
+          : Histogram.decodeFromByteBuffer(ByteBuffer.wrap(encoded), 0);
     }
   }
 }

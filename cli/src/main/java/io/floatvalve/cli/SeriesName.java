@@ -1,13 +1,25 @@
 package io.floatvalve.cli;
 
+import io.floatvalve.Latency.Stage;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 
 /** A tag, split into a publisher or consumer and a stage. Tags of other tools have no stage. */
 record SeriesName(String source, String stage) implements Comparable<SeriesName> {
   /** Each sum precedes its parts. */
   private static final List<String> STAGES =
       List.of("end_to_end", "publish", "send_queue", "confirm", "transit", "prefetch", "handler");
+
+  /** The time from the planned send time of a message until the call of its handler. */
+  static final SeriesName PLANNED = new SeriesName("planned", "end_to_end");
+
+  /** The planned time is first, because only it includes the whole of a stall. */
+  private static final Comparator<SeriesName> ORDER =
+      Comparator.comparing((SeriesName name) -> !name.source.equals(PLANNED.source))
+          .thenComparing(SeriesName::source)
+          .thenComparingInt(SeriesName::rank)
+          .thenComparing(SeriesName::stage);
 
   static SeriesName of(String tag) {
     int dot = tag.lastIndexOf('.');
@@ -16,9 +28,22 @@ record SeriesName(String source, String stage) implements Comparable<SeriesName>
         : new SeriesName(tag, "");
   }
 
+  /** Returns the name of another stage of the same publisher or consumer. */
+  SeriesName with(Stage other) {
+    return new SeriesName(source, other.name().toLowerCase(Locale.ROOT));
+  }
+
+  boolean is(Stage other) {
+    return equals(with(other));
+  }
+
   /** Returns the position of the stage in tables. A stage has the same colour in all charts. */
   int rank() {
     return Math.max(0, STAGES.indexOf(stage));
+  }
+
+  String tag() {
+    return stage.isEmpty() ? source : source + "." + stage;
   }
 
   String shortLabel() {
@@ -31,9 +56,6 @@ record SeriesName(String source, String stage) implements Comparable<SeriesName>
 
   @Override
   public int compareTo(SeriesName other) {
-    return Comparator.comparing(SeriesName::source)
-        .thenComparingInt(SeriesName::rank)
-        .thenComparing(SeriesName::stage)
-        .compare(this, other);
+    return ORDER.compare(this, other);
   }
 }

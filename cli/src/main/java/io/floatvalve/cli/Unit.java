@@ -8,15 +8,21 @@ import picocli.CommandLine.TypeConversionException;
 
 /** A unit of latencies on the command line. */
 enum Unit {
-  NS(1),
-  US(1e3),
-  MS(1e6),
-  S(1e9);
+  NS(1, "nanoseconds"),
+  US(1e3, "microseconds"),
+  MS(1e6, "milliseconds"),
+  S(1e9, "seconds");
 
   private final double nanos;
+  private final String word;
 
-  Unit(double nanos) {
+  Unit(double nanos, String word) {
     this.nanos = nanos;
+    this.word = word;
+  }
+
+  String word() {
+    return word;
   }
 
   double nanos() {

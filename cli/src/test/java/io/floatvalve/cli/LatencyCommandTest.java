@@ -1,18 +1,24 @@
 package io.floatvalve.cli;
 
+import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +44,42 @@ final class LatencyCommandTest {
       assertThatThrownBy(() -> rabbit.withChannel(channel -> channel.queueDeclarePassive(queue)))
           .hasStackTraceContaining("NOT_FOUND");
     }
+  }
+
+  @Test
+  @NeedsRabbit
+  void frozenBroker_isNamedByTheCommandAndByTheReport(RabbitNode node) throws Exception {
+    StringWriter out = new StringWriter();
+    StringWriter progress = new StringWriter();
+    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port())) {
+      String[] args = {
+        "latency",
+        node.uri().replace(node.host() + ":" + node.port(), proxy.host() + ":" + proxy.port()),
+        "--seconds=6",
+        "--warmup=0",
+        "--drain=90",
+        "--out=" + folder.resolve("run.html"),
+        "--csv=" + folder.resolve("run.csv")
+      };
+      CompletableFuture<Integer> code =
+          CompletableFuture.supplyAsync(
+              () -> Main.run(Map.of(), new PrintWriter(out), new PrintWriter(progress), args));
+      await().atMost(1, MINUTES).until(() -> progress.toString().contains("handled, p50"));
+      proxy.stall();
+      await()
+          .atMost(1, MINUTES)
+          .until(() -> progress.toString().split("nothing handled", -1).length > 3);
+      proxy.unstall();
+
+      assertThat(code.get()).as(progress.toString()).isZero();
+    }
+    assertThat(out.toString()).contains("No message was handled for").doesNotContain("kept up");
+    assertThat(folder.resolve("run.csv"))
+        .content(StandardCharsets.UTF_8)
+        .containsPattern("1000,planned,end_to_end,total,[^,]+,[^,]+,6000,");
+    assertThat(new Logs(folder).output(folder.toString()))
+        .containsSubsequence("planned: end to end", "consumer: end to end")
+        .contains("a wait for the broker", "What to try: Look at the broker");
   }
 
   @Test

@@ -18,7 +18,7 @@ final class ScheduleTest {
       deliver(i, i >= 300 && i < 500 ? 5 * SECOND : schedule.dueTime(i));
     }
 
-    assertThat(verdict(Map.of())).isEqualTo("kept up");
+    assertThat(verdict(Map.of())).isEqualTo("stalled");
     assertThat(schedule.nextInterval().getValueAtPercentile(90))
         .isCloseTo(SECOND, withinPercentage(2));
   }

@@ -1,0 +1,155 @@
+package io.floatvalve.cli;
+
+import io.floatvalve.Latency.Stage;
+import io.floatvalve.cli.Timeline.Step;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * Why messages were slow in a stage. In the send queue, in transit and in the prefetch, a message
+ * waits for something else, so the cause is another stage that was slow at the same time.
+ *
+ * @param evidence a space and a sentence about that stage; empty if there is none
+ * @param advice empty for the tags of other tools
+ */
+record Cause(String evidence, String advice) {
+  /** Below this, not even a single handler is the limit. A log does not state the concurrency. */
+  private static final double BUSY_HANDLERS = 0.7;
+
+  private static final String BROKER =
+      "Look at the broker's disk, load and alarms, and at the network. A pause of the publisher's"
+          + " process looks the same.";
+  private static final String OUTAGE =
+      "Look for a broker that was down or frozen, and for a lost or blocked connection.";
+  private static final String CONSUMER =
+      "a consumer that was paused, rate-limited, backing off or disconnected";
+  private static final String HANDLER =
+      "Look at what the handler waits for, such as a database or another service.";
+
+  boolean isBroker() {
+    return advice.equals(BROKER) || advice.equals(OUTAGE);
+  }
+
+  /** Explains the steps in which a stage, or a sum of stages, was slow. */
+  static Cause of(Recording run, SeriesName stage, List<Step> slow) {
+    if (stage.stage().isEmpty()) {
+      return new Cause("", "");
+    }
+    if (stage.is(Stage.CONFIRM)) {
+      return new Cause("", BROKER);
+    }
+    if (stage.is(Stage.HANDLER)) {
+      return new Cause("", HANDLER);
+    }
+    if (stage.is(Stage.PREFETCH)) {
+      return handlers(run, stage, slow)
+          .orElse(new Cause("", "Look for too little concurrency, or " + CONSUMER + "."));
+    }
+    if (stage.is(Stage.SEND_QUEUE) || stage.is(Stage.PUBLISH)) {
+      return confirms(run, stage.with(Stage.CONFIRM), slow)
+          .or(() -> missingConfirms(run, stage.with(Stage.CONFIRM), slow))
+          .orElse(
+              new Cause(
+                  "",
+                  "Look at what kept messages from being sent: a rate limit, a lost or blocked"
+                      + " connection, or a broker that confirms fewer than you publish."));
+    }
+    return run.names().stream()
+        .filter(name -> name.is(Stage.CONFIRM))
+        .flatMap(name -> confirms(run, name, slow).stream())
+        .findFirst()
+        .or(() -> handlers(run, stage, slow))
+        .orElse(new Cause("", "Look for a slow broker, clocks that differ, or " + CONSUMER + "."));
+  }
+
+  private static Optional<Cause> confirms(Recording run, SeriesName confirm, List<Step> slow) {
+    if (!run.has(confirm) || !wasAsSlow(run.get(confirm).timeline(), slow)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Cause(
+            " Meanwhile, the slowest confirms for "
+                + confirm.source()
+                + " took about "
+                + usualMax(run.get(confirm).timeline(), slow)
+                + ".",
+            BROKER));
+  }
+
+  /** A confirm that comes after its timeout, or never, leaves no latency. */
+  private static Optional<Cause> missingConfirms(
+      Recording run, SeriesName confirm, List<Step> slow) {
+    if (!run.has(confirm) || slow.isEmpty()) {
+      return Optional.empty();
+    }
+    // It must be all steps: the first one of a burst also follows a time without confirms.
+    return run.get(confirm).timeline().gaps(run.span().end()).stream()
+        .filter(
+            gap ->
+                slow.stream()
+                    .allMatch(
+                        step -> gap.sharedSeconds(step.wholeWait()) * 1e3 >= step.maxMillis() / 2))
+        .findFirst()
+        .map(
+            gap ->
+                new Cause(
+                    " No message of "
+                        + confirm.source()
+                        + " was confirmed from "
+                        + gap.describe()
+                        + ".",
+                    OUTAGE));
+  }
+
+  private static Optional<Cause> handlers(Recording run, SeriesName stage, List<Step> slow) {
+    SeriesName handler = stage.with(Stage.HANDLER);
+    if (!run.has(handler)) {
+      return Optional.empty();
+    }
+    Timeline calls = run.get(handler).timeline();
+    String evidence =
+        " Meanwhile, the slowest calls of the handler took about " + usualMax(calls, slow);
+    if (wasAsSlow(calls, slow)) {
+      return Optional.of(new Cause(evidence + ".", HANDLER));
+    }
+    double running =
+        slow.stream()
+            .mapToDouble(step -> calls.messagesInStage(step.wholeWait()))
+            .average()
+            .orElse(0);
+    if (running < BUSY_HANDLERS) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Cause(
+            evidence
+                + String.format(
+                    Locale.ROOT, ", and it worked on about %,.1f messages at once.", running),
+            "If concurrency allows no more messages at once, they waited for the handler: raise"
+                + " concurrency, or make the handler faster. Otherwise, look for "
+                + CONSUMER
+                + "."));
+  }
+
+  /** Returns whether another stage was at least half as slow in most of the steps. */
+  private static boolean wasAsSlow(Timeline other, List<Step> slow) {
+    long explained =
+        slow.stream()
+            .filter(step -> other.maxMillis(step.wholeWait()) >= step.maxMillis() / 2)
+            .count();
+    return 2 * explained > slow.size();
+  }
+
+  /** Returns the median of the maxima, so that one peak does not stand for a whole day. */
+  private static String usualMax(Timeline other, List<Step> slow) {
+    double millis =
+        slow.stream()
+            .mapToDouble(step -> other.maxMillis(step.wholeWait()))
+            .sorted()
+            .skip(slow.size() / 2)
+            .findFirst()
+            .orElse(0);
+    return Html.millis(millis) + " ms";
+  }
+}

@@ -1,0 +1,127 @@
+package io.floatvalve.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+
+/**
+ * The highest latency of a series over time, in much finer steps than its histograms. A step is a
+ * second, or a power of two of seconds if the log is long.
+ */
+final class Timeline {
+  private static final int MAX_STEPS = 8192;
+
+  record Step(Span span, double maxMillis) {
+    /** A latency is recorded at its end, so the slowest message may have begun before the step. */
+    Span wholeWait() {
+      return new Span(span.start() - maxMillis / 1e3, span.end());
+    }
+  }
+
+  private final boolean countsMessages;
+
+  // Both arrays are rings, with the number of a step since the time 0 as its index.
+  private float[] maxMillis = new float[MAX_STEPS];
+  private float[] messages;
+  private double width = 1;
+  private Span span = Span.NEVER;
+
+  /** {@link #messagesInStage} needs a pass through each histogram, so it is optional. */
+  Timeline(boolean countsMessages) {
+    this.countsMessages = countsMessages;
+    messages = new float[countsMessages ? MAX_STEPS : 0];
+  }
+
+  void add(Interval interval) {
+    Span added = new Span(interval.start(), interval.end());
+    Span all = span.including(added);
+    while (last(all) - first(all) >= MAX_STEPS) {
+      joinSteps();
+    }
+    span = all;
+    double millisPerValue = interval.nanosPerValue() / 1e6;
+    float max = (float) (interval.values().getMaxValue() * millisPerValue);
+    double secondsInStage =
+        countsMessages
+            ? interval.values().getMean() * interval.values().getTotalCount() * millisPerValue / 1e3
+            : 0;
+    for (long step = first(added); step <= last(added); step++) {
+      maxMillis[slot(step)] = Math.max(maxMillis[slot(step)], max);
+      if (countsMessages) {
+        double overlap = added.sharedSeconds(spanOf(step));
+        messages[slot(step)] += (float) (secondsInStage * overlap / added.seconds() / width);
+      }
+    }
+  }
+
+  private void joinSteps() {
+    float[] joinedMax = new float[MAX_STEPS];
+    float[] joinedMessages = new float[messages.length];
+    for (long step : stepsOf(span).toArray()) {
+      int joined = slot(step >> 1);
+      joinedMax[joined] = Math.max(joinedMax[joined], maxMillis[slot(step)]);
+      if (countsMessages) {
+        joinedMessages[joined] += messages[slot(step)] / 2;
+      }
+    }
+    maxMillis = joinedMax;
+    messages = joinedMessages;
+    width *= 2;
+  }
+
+  /** Returns the steps that have latencies, in the order of time. */
+  List<Step> steps() {
+    return stepsOf(span)
+        .filter(step -> maxMillis[slot(step)] > 0)
+        .mapToObj(step -> new Step(spanOf(step), maxMillis[slot(step)]))
+        .toList();
+  }
+
+  /** Returns the times without latencies, from the first latency until {@code end}. */
+  List<Span> gaps(double end) {
+    List<Span> gaps = new ArrayList<>();
+    double covered = Double.POSITIVE_INFINITY;
+    for (Step step : steps()) {
+      gaps.add(new Span(covered, step.span().start()));
+      covered = step.span().end();
+    }
+    gaps.add(new Span(covered, end));
+    gaps.removeIf(gap -> gap.seconds() <= 0);
+    return gaps;
+  }
+
+  private Span spanOf(long step) {
+    return new Span(Math.max(span.start(), step * width), Math.min(span.end(), (step + 1) * width));
+  }
+
+  double maxMillis(Span during) {
+    return stepsOf(during).mapToDouble(step -> maxMillis[slot(step)]).max().orElse(0);
+  }
+
+  /** Returns how many messages were in the stage at once in the busiest step (Little's law). */
+  double messagesInStage(Span during) {
+    return stepsOf(during)
+        .mapToDouble(step -> messages[slot(step)] * width / spanOf(step).seconds())
+        .max()
+        .orElse(0);
+  }
+
+  private LongStream stepsOf(Span during) {
+    return during.overlaps(span)
+        ? LongStream.rangeClosed(
+            Math.max(first(during), first(span)), Math.min(last(during), last(span)))
+        : LongStream.empty();
+  }
+
+  private long first(Span of) {
+    return (long) Math.floor(of.start() / width);
+  }
+
+  private long last(Span of) {
+    return (long) Math.ceil(of.end() / width) - 1;
+  }
+
+  private static int slot(long step) {
+    return Math.floorMod(step, MAX_STEPS);
+  }
+}
