@@ -1,6 +1,5 @@
 package io.floatvalve.internal.consume;
 
-import io.floatvalve.internal.event.Printable;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -57,16 +56,16 @@ record Decision(Kind kind, @Nullable Duration delay, String reason, @Nullable Th
   }
 
   static Decision failed(Throwable cause) {
-    return new Decision(Kind.RETRY, null, Printable.describeRaw(cause), cause);
+    return new Decision(Kind.RETRY, null, FailureReason.of(cause), cause);
   }
 
   static Decision refused(Throwable cause, @Nullable Duration retryAfter) {
-    return new Decision(Kind.BACK_OFF, retryAfter, Printable.describeRaw(cause), cause);
+    return new Decision(Kind.BACK_OFF, retryAfter, FailureReason.of(cause), cause);
   }
 
   static Decision unreadable(Throwable cause) {
     return new Decision(
-        Kind.UNREADABLE, null, "cannot be decoded: " + Printable.describeRaw(cause), cause);
+        Kind.UNREADABLE, null, "cannot be decoded: " + FailureReason.of(cause), cause);
   }
 
   static Decision retry(@Nullable Duration delay) {
