@@ -7,15 +7,16 @@ import java.util.function.Predicate;
  * A selection of the messages in a dead-letter queue or topic. Immutable: each setting returns a
  * new selection.
  *
- * <p>{@link #forEach} and {@link #replay} read only the messages that are there when they start.
- * They block until they are done, and run filters and actions on the calling thread. They throw a
- * {@link MessagingException} if the broker refuses, or does not answer within 30 seconds. After a
- * failure or a crash, no message is lost, but some can exist twice.
+ * <p>{@link #forEach}, {@link #replay()} and {@link #delete} read only the messages that are there
+ * when they start. They block until they are done, and run filters and actions on the calling
+ * thread. They throw a {@link MessagingException} if the broker refuses, or is silent for 30
+ * seconds. After a failure or a crash, no message is lost, but some can exist twice.
  */
 public interface DeadLetters {
   /**
-   * Pulsar: names the subscription of the consumer that failed. Required there, and without effect
-   * elsewhere.
+   * Pulsar: names the subscription that keeps the dead letters. It is that of the consumer that
+   * failed, or the {@code initialSubscriptionName} of its {@code DeadLetterPolicy}. Required there,
+   * and without effect elsewhere.
    */
   DeadLetters subscription(String name);
 
@@ -33,6 +34,32 @@ public interface DeadLetters {
   DeadLetters defaultOrigin(String name);
 
   /**
+   * Replays to this queue or topic, whatever the origin is. On Pulsar, every subscription of the
+   * topic receives the messages. Default: the origin, or on Pulsar its retry topic.
+   */
+  default DeadLetters replayTo(String name) {
+    throw unsupported("replayTo");
+  }
+
+  /** Lists, replays or deletes the selected dead letters at most at this rate. Default: none. */
+  default DeadLetters rateLimit(RateLimit limit) {
+    throw unsupported("rateLimit");
+  }
+
+  /**
+   * RabbitMQ: reads the queue even if it does not look like a dead-letter queue. That can change
+   * the order in which its consumers receive messages. Without effect elsewhere.
+   */
+  default DeadLetters anyQueue() {
+    throw unsupported("anyQueue");
+  }
+
+  /** Sets the listener that follows a call. It replaces an earlier one. */
+  default DeadLetters listener(Listener listener) {
+    throw unsupported("listener");
+  }
+
+  /**
    * Passes each selected dead letter to an action, and returns their number. All of them stay.
    *
    * <p>A quorum queue of RabbitMQ counts each requeue against its delivery limit. So its messages
@@ -47,4 +74,43 @@ public interface DeadLetters {
    * @throws MessagingException at the end, if some could not be replayed. Those stay dead letters
    */
   long replay();
+
+  /**
+   * Like {@link #replay()}, but sends these dead letters instead of the stored ones, which stay.
+   * Use it for messages that you have repaired or saved. Filters and the limit apply.
+   *
+   * @throws MessagingException at the first that is refused. The later ones are not sent
+   */
+  default long replay(Iterable<DeadLetter> letters) {
+    throw unsupported("replay");
+  }
+
+  /**
+   * Deletes the selected dead letters, and returns their number.
+   *
+   * @param before receives each one before it is deleted, for example to save it. If it throws,
+   *     this dead letter and the later ones stay
+   */
+  default long delete(Consumer<? super DeadLetter> before) {
+    throw unsupported("delete");
+  }
+
+  private UnsupportedOperationException unsupported(String method) {
+    return new UnsupportedOperationException(getClass().getName() + " has no " + method);
+  }
+
+  /** Follows a call, on its thread. An exception of the listener is logged and ignored. */
+  interface Listener {
+    /** The broker has confirmed a copy in this queue or topic. */
+    default void replayed(String destination) {}
+
+    /** A dead letter was deleted. */
+    default void deleted() {}
+
+    /** Pulsar: a dead letter was left out, because it belongs to this other subscription. */
+    default void skipped(String subscription) {}
+
+    /** The result may be incomplete, or a check was not possible. The text is also logged. */
+    default void warning(String text) {}
+  }
 }

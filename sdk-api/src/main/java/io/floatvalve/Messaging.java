@@ -16,7 +16,8 @@ public interface Messaging extends AutoCloseable {
   ConsumerBuilder<byte[]> consumer(String source);
 
   /**
-   * Selects all messages of a dead-letter queue or topic, to list or replay them. Does not wait.
+   * Selects all messages of a dead-letter queue or topic, to list, replay or delete them. Does not
+   * wait.
    */
   default DeadLetters deadLetters(String name) {
     throw new UnsupportedOperationException(getClass().getName() + " cannot read dead letters");

@@ -2,29 +2,62 @@ package io.floatvalve.internal;
 
 import io.floatvalve.DeadLetter;
 import io.floatvalve.DeadLetters;
-import io.floatvalve.MessagingException;
-import io.floatvalve.internal.event.Printable;
+import io.floatvalve.RateLimit;
+import io.floatvalve.internal.rate.EvenRateLimit;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.DeadLetterReader;
+import io.floatvalve.internal.spi.DeadLetterReader.Request;
+import io.floatvalve.internal.spi.DeadLetterReader.Route;
+import java.util.Iterator;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Applies filters and a limit to the dead letters that an adapter reads. */
-record DeadLetterSelection(
-    DeadLetterReader.Source source,
-    String name,
-    @Nullable String group,
-    Predicate<DeadLetter> wanted,
-    long max,
-    @Nullable String origin)
-    implements DeadLetters {
+/** Applies filters, a limit and a rate to the dead letters that an adapter reads. */
+final class DeadLetterSelection implements DeadLetters {
+  private static final long RESERVE_AGAIN_NANOS = 100_000_000;
+
+  private final DeadLetterReader.Source source;
+  private final String name;
+  private final Settings settings;
+
+  /** Changed only before a selection receives it. */
+  private static final class Settings {
+    @Nullable String subscription;
+    Predicate<DeadLetter> wanted = letter -> true;
+    long max = Long.MAX_VALUE;
+    @Nullable String origin;
+    @Nullable String destination;
+    @Nullable EvenRateLimit rate;
+    boolean anyQueue;
+    Listener listener = new Listener() {};
+
+    Settings copy() {
+      Settings copy = new Settings();
+      copy.subscription = subscription;
+      copy.wanted = wanted;
+      copy.max = max;
+      copy.origin = origin;
+      copy.destination = destination;
+      copy.rate = rate;
+      copy.anyQueue = anyQueue;
+      copy.listener = listener;
+      return copy;
+    }
+  }
+
+  private DeadLetterSelection(DeadLetterReader.Source source, String name, Settings settings) {
+    this.source = source;
+    this.name = name;
+    this.settings = settings;
+  }
 
   static DeadLetters all(DeadLetterReader.Source source, String name) {
-    return new DeadLetterSelection(
-        source, requireName("name", name), null, letter -> true, Long.MAX_VALUE, null);
+    return new DeadLetterSelection(source, requireName("name", name), new Settings());
   }
 
   private static String requireName(String what, String value) {
@@ -34,16 +67,20 @@ record DeadLetterSelection(
     return value;
   }
 
+  private DeadLetters with(Consumer<Settings> change) {
+    Settings changed = settings.copy();
+    change.accept(changed);
+    return new DeadLetterSelection(source, name, changed);
+  }
+
   @Override
   public DeadLetters subscription(String subscription) {
-    return new DeadLetterSelection(
-        source, name, requireName("subscription", subscription), wanted, max, origin);
+    return with(s -> s.subscription = requireName("subscription", subscription));
   }
 
   @Override
   public DeadLetters filter(Predicate<? super DeadLetter> filter) {
-    Objects.requireNonNull(filter, "filter");
-    return new DeadLetterSelection(source, name, group, wanted.and(filter), max, origin);
+    return with(s -> s.wanted = s.wanted.and(Objects.requireNonNull(filter, "filter")));
   }
 
   @Override
@@ -51,66 +88,128 @@ record DeadLetterSelection(
     if (count < 1) {
       throw new IllegalArgumentException("limit must be at least 1, was " + count);
     }
-    return new DeadLetterSelection(source, name, group, wanted, count, origin);
+    return with(s -> s.max = count);
   }
 
   @Override
   public DeadLetters defaultOrigin(String defaultOrigin) {
-    return new DeadLetterSelection(
-        source, name, group, wanted, max, requireName("defaultOrigin", defaultOrigin));
+    return with(s -> s.origin = requireName("defaultOrigin", defaultOrigin));
+  }
+
+  @Override
+  public DeadLetters replayTo(String destination) {
+    return with(s -> s.destination = requireName("replayTo", destination));
+  }
+
+  @Override
+  public DeadLetters rateLimit(RateLimit limit) {
+    if (!(Objects.requireNonNull(limit, "limit") instanceof EvenRateLimit rate)
+        || rate.isByPartition()) {
+      throw new IllegalArgumentException(
+          "rateLimit must come from RateLimit.messagesPerSecond or bytesPerSecond, without"
+              + " perPartition");
+    }
+    return with(s -> s.rate = rate);
+  }
+
+  @Override
+  public DeadLetters anyQueue() {
+    return with(s -> s.anyQueue = true);
+  }
+
+  @Override
+  public DeadLetters listener(Listener listener) {
+    return with(s -> s.listener = Objects.requireNonNull(listener, "listener"));
   }
 
   @Override
   public long forEach(Consumer<? super DeadLetter> action) {
     Objects.requireNonNull(action, "action");
-    try (DeadLetterReader reader = source.open(name, group, new Outcomes())) {
-      return select(reader, action);
+    try (DeadLetterReader reader = source.open(request(false), outcomes("Listed"))) {
+      return select(reader, reader::next, action);
     }
   }
 
   @Override
   public long replay() {
-    Outcomes outcomes = new Outcomes();
-    try (DeadLetterReader reader = source.open(name, group, outcomes)) {
-      select(reader, letter -> replay(reader, letter.origin(), outcomes));
-    } catch (BrokerException e) {
-      throw outcomes.replayed == 0 ? e : incomplete(outcomes, "then stopped: " + e.getMessage(), e);
-    }
-    if (outcomes.refused > 0) {
-      throw incomplete(
-          outcomes,
-          "but not "
-              + outcomes.refused
-              + " more, which stay there. First cause: "
-              + outcomes.firstRefusal,
-          null);
-    }
-    return outcomes.replayed;
+    DeadLetterOutcomes outcomes = outcomes("Replayed");
+    return run(
+        outcomes,
+        reader -> select(reader, reader::next, letter -> route(letter, outcomes, reader::replay)));
   }
 
-  private static void replay(DeadLetterReader reader, @Nullable String to, Outcomes outcomes) {
-    if (to == null) {
+  /** Sends one at a time, so that the caller knows where to continue after a failure. */
+  @Override
+  public long replay(Iterable<DeadLetter> letters) {
+    Iterator<DeadLetter> given = Objects.requireNonNull(letters, "letters").iterator();
+    DeadLetterOutcomes outcomes = outcomes("Replayed");
+    return run(
+        outcomes,
+        reader ->
+            select(
+                reader,
+                () -> given.hasNext() ? Objects.requireNonNull(given.next(), "letter") : null,
+                letter -> {
+                  route(letter, outcomes, route -> reader.send(letter.message(), route));
+                  reader.flush();
+                  outcomes.stopIfRefused();
+                }));
+  }
+
+  @Override
+  public long delete(Consumer<? super DeadLetter> before) {
+    Objects.requireNonNull(before, "before");
+    return run(
+        outcomes("Deleted"),
+        reader ->
+            select(
+                reader,
+                reader::next,
+                letter -> {
+                  before.accept(letter);
+                  reader.delete();
+                }));
+  }
+
+  private Request request(boolean removes) {
+    boolean unmarked = settings.origin != null || settings.destination != null;
+    return new Request(name, settings.subscription, settings.anyQueue, unmarked, removes);
+  }
+
+  private DeadLetterOutcomes outcomes(String verb) {
+    return new DeadLetterOutcomes(verb, name, settings.listener);
+  }
+
+  private long run(DeadLetterOutcomes outcomes, Consumer<DeadLetterReader> work) {
+    try (DeadLetterReader reader = source.open(request(true), outcomes)) {
+      work.accept(reader);
+    } catch (BrokerException e) {
+      throw outcomes.stoppedBy(e);
+    }
+    return outcomes.result();
+  }
+
+  private void route(DeadLetter letter, DeadLetterOutcomes outcomes, Consumer<Route> sender) {
+    String origin = letter.origin() == null ? settings.destination : letter.origin();
+    if (origin == null) {
       outcomes.refused("the message does not name its origin. Set a default origin");
     } else {
-      reader.replay(to);
+      sender.accept(new Route(origin, settings.destination));
     }
   }
 
-  private MessagingException incomplete(Outcomes outcomes, String why, @Nullable Throwable cause) {
-    return new MessagingException(
-        Printable.text(
-            "Replayed " + outcomes.replayed + " of the dead letters in '" + name + "', " + why),
-        cause);
-  }
-
-  private long select(DeadLetterReader reader, Consumer<? super DeadLetter> action) {
+  private long select(
+      DeadLetterReader reader,
+      Supplier<@Nullable DeadLetter> letters,
+      Consumer<? super DeadLetter> action) {
     long count = 0;
-    while (count < max) {
-      DeadLetter letter = next(reader);
+    while (count < settings.max) {
+      DeadLetter letter = next(letters);
       if (letter == null) {
         break;
       }
-      if (wanted.test(letter)) {
+      if (settings.wanted.test(letter)) {
+        awaitRate(reader, letter.message().payload().length);
         action.accept(letter);
         count++;
       }
@@ -118,32 +217,49 @@ record DeadLetterSelection(
     return count;
   }
 
-  private @Nullable DeadLetter next(DeadLetterReader reader) {
+  private @Nullable DeadLetter next(Supplier<@Nullable DeadLetter> letters) {
     if (Thread.currentThread().isInterrupted()) {
-      throw new BrokerException(Kind.CLOSED, "interrupted while reading '" + name + "'", null);
+      throw interrupted();
     }
-    DeadLetter letter = reader.next();
+    DeadLetter letter = letters.get();
     return letter == null || letter.origin() != null
         ? letter
         : new DeadLetter(
-            letter.message(), origin, letter.reason(), letter.attempts(), letter.failedAt());
+            letter.message(),
+            settings.origin,
+            letter.reason(),
+            letter.attempts(),
+            letter.failedAt());
   }
 
-  private static final class Outcomes implements DeadLetterReader.Listener {
-    private long replayed;
-    private long refused;
-    private String firstRefusal = "";
-
-    @Override
-    public void replayed() {
-      replayed++;
-    }
-
-    @Override
-    public void refused(String reason) {
-      if (refused++ == 0) {
-        firstRefusal = reason;
+  /** A reader collects copies. Without the flush, they would leave in bursts. */
+  private void awaitRate(DeadLetterReader reader, int bytes) {
+    EvenRateLimit rate = settings.rate;
+    for (long wait = -1; rate != null && wait < 0; ) {
+      wait = rate.reserve(bytes, "");
+      if (wait != 0) {
+        long due = System.nanoTime() + (wait < 0 ? RESERVE_AGAIN_NANOS : wait);
+        reader.flush();
+        sleep(due - System.nanoTime());
       }
     }
+  }
+
+  private void sleep(long nanos) {
+    try {
+      TimeUnit.NANOSECONDS.sleep(nanos);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw interrupted();
+    }
+  }
+
+  private BrokerException interrupted() {
+    return new BrokerException(Kind.CLOSED, "interrupted while reading '" + name + "'", null);
+  }
+
+  @Override
+  public String toString() {
+    return "DeadLetters[" + name + "]";
   }
 }

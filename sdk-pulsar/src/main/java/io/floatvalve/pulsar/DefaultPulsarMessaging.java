@@ -117,8 +117,7 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
   private DeadLetters deadLettersWithKeys(String topic, @Nullable CryptoKeyReader keys) {
     return allDeadLetters(
         Objects.requireNonNull(topic, "topic"),
-        (from, subscription, listener) ->
-            broker.openDeadLetters(from, subscription, keys, listener));
+        (request, listener) -> broker.openDeadLetters(request, keys, listener));
   }
 
   @Override

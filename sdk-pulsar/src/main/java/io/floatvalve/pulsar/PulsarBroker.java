@@ -253,12 +253,11 @@ final class PulsarBroker implements Broker {
   }
 
   DeadLetterReader openDeadLetters(
-      String topic,
-      @Nullable String subscription,
+      DeadLetterReader.Request request,
       @Nullable CryptoKeyReader keys,
       DeadLetterReader.Listener listener) {
-    String what = DeadLetterTopicReader.describeReading(topic);
-    if (subscription == null) {
+    String what = DeadLetterTopicReader.describeReading(request.name());
+    if (request.subscription() == null) {
       throw new BrokerException(
           Kind.INVALID,
           "Cannot " + what + ": set the subscription of the consumer that failed",
@@ -269,12 +268,7 @@ final class PulsarBroker implements Broker {
         DeadLetterReader.TIMEOUT,
         deadline ->
             new DeadLetterTopicReader(
-                client(Purpose.COPY),
-                client(Purpose.CONSUME),
-                topic,
-                subscription,
-                keys,
-                listener));
+                client(Purpose.COPY), client(Purpose.CONSUME), request, keys, listener));
   }
 
   static <T> T await(CompletableFuture<T> future, long deadline)

@@ -1,5 +1,7 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.pulsar.internal.client.TopicNames.full;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -10,18 +12,43 @@ import io.floatvalve.Message;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
 import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarLimits;
 import io.floatvalve.testkit.PulsarNode;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.apache.pulsar.client.api.Consumer;
+import org.apache.pulsar.client.api.DeadLetterPolicy;
+import org.apache.pulsar.client.api.SubscriptionType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @NeedsPulsar(ownProcess = true)
 @Timeout(180)
 final class DeadLettersTest {
   private final String topic = BrokerFixture.topic("replay");
   private final String dead = topic + "-dead";
+  private final Notes notes = new Notes();
+
+  private static final class Notes implements DeadLetters.Listener {
+    final List<String> lines = new ArrayList<>();
+
+    @Override
+    public void replayed(String destination) {
+      lines.add("to " + destination);
+    }
+
+    @Override
+    public void skipped(String subscription) {
+      lines.add("skipped " + subscription);
+    }
+  }
 
   private static Delivery<byte[]> next(PullConsumer<byte[]> consumer) throws Exception {
     return Objects.requireNonNull(consumer.poll(BrokerFixture.TIMEOUT));
@@ -48,8 +75,14 @@ final class DeadLettersTest {
           .ignoreExceptions()
           .until(() -> BrokerFixture.backlog(node, dead) == 2);
 
-      assertThat(messaging.deadLetters(dead).subscription("s").replay()).isEqualTo(1);
+      assertThat(messaging.deadLetters(dead).subscription("s").listener(notes).replay())
+          .isEqualTo(1);
 
+      assertThat(notes.lines).containsExactly("skipped other", "to " + full(topic) + "-s-RETRY");
+      await().atMost(BrokerFixture.TIMEOUT).until(() -> BrokerFixture.backlog(node, dead) == 0);
+      List<String> kept = new ArrayList<>();
+      messaging.deadLetters(dead).subscription("other").forEach(each -> kept.add(each.reason()));
+      assertThat(kept).containsExactly("theirs");
       assertThat(BrokerFixture.numberOf(next(ours))).isEqualTo(1);
       assertThat(node.rest().topicStats(topic).number("msgInCounter")).isEqualTo(2);
     }
@@ -84,10 +117,136 @@ final class DeadLettersTest {
       assertThatThrownBy(messaging.deadLetters(dead + "-typo").subscription("s")::replay)
           .hasMessageContaining("the topic does not exist");
       assertThatThrownBy(messaging.deadLetters(dead).subscription("typo")::replay)
-          .hasMessageContaining("does not exist");
+          .hasMessageContainingAll("does not exist", "initialSubscriptionName");
       await()
           .atMost(BrokerFixture.TIMEOUT)
           .until(() -> node.rest().topicStats(dead).names("subscriptions").isEmpty());
     }
+  }
+
+  private static long backlog(PulsarNode node, String topic, String subscription) {
+    return node.rest().topicStats(topic).number("subscriptions", subscription, "msgBacklog");
+  }
+
+  /**
+   * Lets a consumer of Pulsar's client fail on 5 messages, which the subscription "audit" keeps.
+   */
+  private Consumer<byte[]> failPlainly(PulsarNode node, boolean retry) throws Exception {
+    Consumer<byte[]> plain =
+        BrokerFixture.pulsarClient(node)
+            .newConsumer()
+            .topic(topic)
+            .subscriptionName("s")
+            .subscriptionType(SubscriptionType.Shared)
+            .enableRetry(retry)
+            .negativeAckRedeliveryDelay(1, TimeUnit.MILLISECONDS)
+            .deadLetterPolicy(
+                DeadLetterPolicy.builder()
+                    .maxRedeliverCount(1)
+                    .deadLetterTopic(dead)
+                    .initialSubscriptionName("audit")
+                    .build())
+            .subscribe();
+    BrokerFixture.send(node, topic, 0, 5);
+    for (int i = 0; i < 10; i++) {
+      plain.negativeAcknowledge(plain.receive());
+    }
+    await()
+        .atMost(BrokerFixture.TIMEOUT)
+        .ignoreExceptions()
+        .until(() -> backlog(node, dead, "audit") == 5 && backlog(node, topic, "s") == 0);
+    return plain;
+  }
+
+  private static void assertReceivesAll(Consumer<byte[]> plain) throws Exception {
+    List<String> received = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      received.add(new String(plain.receive().getData(), UTF_8));
+    }
+    assertThat(received).containsExactlyInAnyOrder("0", "1", "2", "3", "4");
+  }
+
+  @Test
+  void plainLettersOfAnotherSubscription_areReplayed(PulsarNode node) throws Exception {
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node);
+        Consumer<byte[]> plain = failPlainly(node, true)) {
+      DeadLetters letters = messaging.deadLetters(dead).subscription("audit");
+
+      assertThat(letters.filter(each -> each.failedAt() != null).replay()).isEqualTo(5);
+
+      assertReceivesAll(plain);
+    }
+  }
+
+  @Test
+  void plainConsumerWithoutRetries_needsAChosenTopic(PulsarNode node) throws Exception {
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node);
+        Consumer<byte[]> plain = failPlainly(node, false)) {
+      DeadLetters letters = messaging.deadLetters(dead).subscription("audit").listener(notes);
+      node.rest().createTopic(topic + "-unread");
+
+      assertThatThrownBy(letters::replay)
+          .hasMessageContainingAll("not 5 more", "nobody reads " + full(topic) + "-s-RETRY");
+      assertThatThrownBy(letters.replayTo(topic + "-unread")::replay)
+          .hasMessageContainingAll("not 5 more", "no subscription 's'");
+      assertThat(letters.replayTo(topic).replay()).isEqualTo(5);
+
+      assertThat(notes.lines).containsOnly("to " + full(topic));
+      assertReceivesAll(plain);
+    }
+  }
+
+  @Test
+  void subscriptionThatMayLackTheLetters_drainsNothing(PulsarNode node) throws Exception {
+    failPlainly(node, false).close();
+    node.rest().createSubscription(dead, "s");
+    node.rest().createSubscription(topic, "audit");
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      assertThat(messaging.deadLetters(dead).subscription("audit").listener(notes).replay())
+          .isZero();
+    }
+
+    assertThat(notes.lines).hasSize(5).containsOnly("skipped s");
+    assertThat(backlog(node, dead, "audit")).isEqualTo(5);
+  }
+
+  @Test
+  void archiveOfADeadLetterTopic_isNotDrained(PulsarNode node) throws Exception {
+    SubscriptionKeeper.create(BrokerFixture.pulsarClient(node), dead, "archive").get();
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node);
+        var consumer = BrokerFixture.from(messaging, topic).deadLetter(dead).pull()) {
+      BrokerFixture.send(node, topic, 0, 1);
+      next(consumer).deadLetter("bad");
+      await().atMost(BrokerFixture.TIMEOUT).until(() -> backlog(node, dead, "archive") == 1);
+
+      assertThat(messaging.deadLetters(dead).subscription("archive").replay()).isZero();
+    }
+
+    assertThat(backlog(node, dead, "archive")).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @Tag("slow")
+  @CsvSource({"1,-1,45", "-1,60000,26"})
+  void publishRateOfTheNamespace_slowsAReplayDown(
+      int messages, long bytes, int count, PulsarNode node) throws Exception {
+    String namespace = "public/" + topic.substring(topic.lastIndexOf('/') + 1);
+    String origin = namespace + "/orders";
+    node.rest().createNamespace(namespace);
+    node.rest().namespaceLimits(namespace).setPublishRate(new PulsarLimits.Rate(messages, bytes));
+    for (String name : List.of(origin, dead)) {
+      SubscriptionKeeper.create(BrokerFixture.pulsarClient(node), name, "s").get();
+    }
+    byte[] incompressible = new byte[100_000];
+    new Random(1).nextBytes(incompressible);
+
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      messaging.publisher(dead).open().publishAll(Collections.nCopies(count, incompressible));
+      assertThat(messaging.deadLetters(dead).subscription("s").defaultOrigin(origin).replay())
+          .isEqualTo(count);
+    }
+
+    assertThat(BrokerFixture.backlog(node, origin + "-s-RETRY")).isEqualTo(count);
+    assertThat(BrokerFixture.backlog(node, dead)).isZero();
   }
 }

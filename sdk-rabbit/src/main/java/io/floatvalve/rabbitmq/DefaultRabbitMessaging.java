@@ -271,9 +271,7 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
 
   @Override
   public DeadLetters deadLetters(String queue) {
-    return allDeadLetters(
-        AmqpLimits.requireName("queue", queue),
-        (from, subscription, listener) -> broker.openDeadLetters(from, listener));
+    return allDeadLetters(AmqpLimits.requireName("queue", queue), broker::openDeadLetters);
   }
 
   @Override

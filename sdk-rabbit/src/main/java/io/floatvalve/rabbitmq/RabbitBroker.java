@@ -139,8 +139,9 @@ final class RabbitBroker implements Broker {
     }
   }
 
-  DeadLetterReader openDeadLetters(String queue, DeadLetterReader.Listener listener) {
-    return DeadLetterQueueReader.open(deadLetterConnection, queue, listener);
+  DeadLetterReader openDeadLetters(
+      DeadLetterReader.Request request, DeadLetterReader.Listener listener) {
+    return DeadLetterQueueReader.open(deadLetterConnection, request, policies, listener);
   }
 
   /** Uses a separate connection, because a wrong command can close or block it. */

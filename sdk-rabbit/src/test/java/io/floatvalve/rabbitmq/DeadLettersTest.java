@@ -6,18 +6,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Envelope;
 import io.floatvalve.Codec;
 import io.floatvalve.DeadLetters;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @NeedsRabbit(ownProcess = true)
@@ -50,7 +55,7 @@ final class DeadLettersTest {
     f.node.ctl("set_policy", queue, "^" + queue + "$", "{\"delivery-limit\":3}");
     f.declare(queue, "quorum", Map.of());
     f.publish(queue, 0, 30);
-    DeadLetters dead = f.messaging.deadLetters(queue);
+    DeadLetters dead = f.messaging.deadLetters(queue).anyQueue();
 
     for (int i = 0; i < 5; i++) {
       assertThat(dead.limit(2).forEach(each -> {})).isEqualTo(2);
@@ -76,7 +81,7 @@ final class DeadLettersTest {
     f.publish(queue, 0, 30); // a quorum queue accepts one more than its limit
 
     for (int i = 0; i < 3; i++) {
-      assertThat(f.messaging.deadLetters(queue).forEach(each -> {})).isEqualTo(30);
+      assertThat(f.messaging.deadLetters(queue).anyQueue().forEach(each -> {})).isEqualTo(30);
     }
 
     assertThat(f.broker.stored(queue)).isEqualTo(numbers(30));
@@ -91,6 +96,7 @@ final class DeadLettersTest {
 
     f.messaging
         .deadLetters(queue)
+        .anyQueue()
         .forEach(each -> listed.add(ConsumerFixture.text(each.message().payload())));
 
     assertThat(listed).containsExactlyInAnyOrderElementsOf(numbers(40));
@@ -157,5 +163,255 @@ final class DeadLettersTest {
     }
     assertThat(f.broker.stored(other)).containsExactly("a");
     assertThat(f.broker.stored(dead)).isEmpty();
+  }
+
+  /** Rejects the ready messages of a queue like a plain consumer, and returns their keys. */
+  private List<String> reject(String queue, int count) throws Exception {
+    awaitReady(queue, count);
+    return f.broker.withChannel(
+        channel -> {
+          List<String> keys = new ArrayList<>();
+          for (int i = 0; i < count; i++) {
+            Envelope envelope = channel.basicGet(queue, false).getEnvelope();
+            keys.add(envelope.getRoutingKey());
+            channel.basicReject(envelope.getDeliveryTag(), false);
+          }
+          channel.messageCount(queue);
+          return keys;
+        });
+  }
+
+  /** Returns a queue whose 5 rejected messages have reached {@code dead} by their own key. */
+  private String rejectedByKey(String type, String key, String dead) throws Exception {
+    String origin = f.queue(type, Map.of("x-dead-letter-exchange", "amq.topic"));
+    f.messaging.bind(origin, "amq.direct", key);
+    f.messaging.bind(dead, "amq.topic", key);
+    f.messaging.exchangePublisher("amq.direct", key, Codec.text()).open().publishAll(numbers(5));
+    reject(origin, 5);
+    awaitReady(dead, 5);
+    return origin;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void replayThatIsRejectedAgain_isADeadLetterAgain(String type) throws Exception {
+    String key = ConsumerFixture.newName("key");
+    String dead = f.queue(type);
+    String origin = rejectedByKey(type, key, dead);
+
+    for (int round = 0; round < 2; round++) {
+      assertThat(f.messaging.deadLetters(dead).forEach(each -> {})).isEqualTo(5);
+      assertThat(f.messaging.deadLetters(dead).replay()).isEqualTo(5);
+      assertThat(reject(origin, 5)).containsOnly(key);
+      awaitReady(dead, 5);
+    }
+
+    assertThat(f.broker.stored(dead)).isEqualTo(numbers(5));
+  }
+
+  @Test
+  void keyThatNamesAnotherQueue_needsAChosenDestination() throws Exception {
+    String other = f.queue("classic");
+    String dead = f.queue("classic");
+    String origin = rejectedByKey("classic", other, dead);
+
+    assertThatThrownBy(f.messaging.deadLetters(dead)::replay)
+        .hasMessageContainingAll("not 5 more", "routing key '" + other, "replayTo");
+    assertThat(f.messaging.deadLetters(dead).replayTo(origin).replay()).isEqualTo(5);
+
+    assertThat(f.broker.stored(origin)).isEqualTo(numbers(5));
+    assertThat(f.broker.stored(other)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"classic,x-max-length,40", "quorum,x-max-length,40", "classic,x-max-length-bytes,80"})
+  void replay_stopsAtTheLengthLimit(String type, String argument, int limit) throws Exception {
+    String origin = f.queue(type, Map.of(argument, limit));
+    String dead = f.queue("classic");
+    f.publish(origin, 10, 20);
+    f.publish(dead, 20, 100);
+
+    assertThatThrownBy(f.messaging.deadLetters(dead).defaultOrigin(origin)::replay)
+        .hasMessageContainingAll("Replayed 30", "not 50 more", "limit of " + limit);
+
+    assertThat(f.broker.stored(origin)).isEqualTo(numbers(50).subList(10, 50));
+    assertThat(f.broker.stored(dead)).isEqualTo(numbers(100).subList(50, 100));
+  }
+
+  @Test
+  void limitedQueueWithAConsumer_receivesAll() throws Exception {
+    String origin = f.queue("classic", Map.of("x-max-length", 3));
+    String dead = f.queue("classic");
+    f.publish(dead, 0, 20);
+    List<String> received = new ArrayList<>();
+
+    try (var consumer = f.messaging.consumer(origin).ordered().prefetch(1).pull()) {
+      await().atMost(ConsumerFixture.TIMEOUT).until(() -> f.consumers(origin) > 0);
+      var replay =
+          CompletableFuture.supplyAsync(
+              f.messaging.deadLetters(dead).defaultOrigin(origin)::replay);
+      awaitReady(origin, 3);
+      while (!received.contains("19")) {
+        var next = ConsumerFixture.next(consumer);
+        received.add(ConsumerFixture.text(next.value()));
+        next.ack();
+      }
+      assertThat(replay.get()).isEqualTo(20);
+    }
+
+    assertThat(received).isEqualTo(numbers(20));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void queueInUse_isNotTouched(String type) throws Exception {
+    String queue = f.queue(type);
+    f.addBusyConsumer(queue);
+    f.publish(queue, 0, 30);
+
+    assertThatThrownBy(() -> f.messaging.deadLetters(queue).limit(1).forEach(each -> {}))
+        .hasMessageContainingAll("has consumers", "anyQueue");
+
+    assertThat(f.receiveAll(queue)).hasSize(30).noneMatch(each -> each.getEnvelope().isRedeliver());
+  }
+
+  @Test
+  void ordinaryMessages_areRepublishedOnlyInADeadQueue() throws Exception {
+    String queue = f.queue("quorum");
+    f.declare(queue + ".dead", "quorum", Map.of());
+    f.publish(queue, 0, 30);
+    f.publish(queue + ".dead", 0, 30);
+
+    assertThatThrownBy(() -> f.messaging.deadLetters(queue).forEach(each -> {}))
+        .hasMessageContainingAll("is no dead letter", "anyQueue");
+    assertThat(f.messaging.deadLetters(queue + ".dead").forEach(each -> {})).isEqualTo(30);
+
+    awaitReady(queue, 30);
+    assertThat(f.receiveAll(queue))
+        .hasSize(30)
+        .noneMatch(each -> String.valueOf(each.getProps().getHeaders()).contains("floatvalve"));
+  }
+
+  @Test
+  void letterOfSpring_hasItsReasonAndOrigin() throws Exception {
+    String origin = f.queue("classic");
+    String dead = f.queue("quorum");
+    Map<String, Object> headers =
+        Map.of(
+            "x-exception-message",
+            "cannot bill",
+            "x-exception-stacktrace",
+            "a.ListenerExecutionFailedException: Listener threw\n\tat a.B\nCaused by: a.Billing:"
+                + " cannot bill\n\tat a.C\nCaused by: java.io.IOException: reset\n\t... 3 more",
+            "x-original-exchange",
+            "",
+            "x-original-routingKey",
+            origin,
+            "tenant",
+            7);
+    f.publish(dead, new BasicProperties.Builder().headers(headers).build(), new byte[0]);
+    List<String> reasons = new ArrayList<>();
+
+    f.messaging.deadLetters(dead).filter(each -> reasons.add(each.reason())).replay();
+
+    assertThat(reasons).containsExactly("java.io.IOException: reset (cannot bill)");
+    assertThat(f.receiveAll(origin).get(0).getProps().getHeaders())
+        .containsEntry("tenant", 7)
+        .doesNotContainKeys("x-exception-message", "x-exception-stacktrace");
+  }
+
+  @Test
+  void letterThatHasWaited_returnsToTheQueueThatRejectedIt() throws Exception {
+    String dead = f.queue("classic");
+    String waiting =
+        f.queue(
+            "classic",
+            Map.of(
+                "x-message-ttl",
+                1,
+                "x-dead-letter-exchange",
+                "",
+                "x-dead-letter-routing-key",
+                dead));
+    String origin =
+        f.queue(
+            "classic", Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", waiting));
+    f.publish(origin, 0, 1);
+    reject(origin, 1);
+    awaitReady(dead, 1);
+
+    assertThat(
+            f.messaging
+                .deadLetters(dead)
+                .filter(each -> each.reason().equals("rejected") && each.attempts() == 1)
+                .replay())
+        .isEqualTo(1);
+
+    assertThat(f.broker.stored(origin)).containsExactly("0");
+  }
+
+  @Test
+  void twoReaders_areBothWarned() throws Exception {
+    String dead = f.queue("classic");
+    f.publish(dead, 0, 10);
+    List<String> warnings = new ArrayList<>();
+    DeadLetters.Listener listener =
+        new DeadLetters.Listener() {
+          @Override
+          public void warning(String text) {
+            warnings.add(text);
+          }
+        };
+
+    try (RabbitMessaging other = RabbitMessaging.create(f.node.uri())) {
+      assertThat(other.deadLetters(dead).listener(listener).forEach(each -> {})).isEqualTo(10);
+      assertThat(warnings).isEmpty();
+      awaitReady(dead, 10);
+      f.messaging
+          .deadLetters(dead)
+          .listener(listener)
+          .forEach(each -> other.deadLetters(dead).listener(listener).delete(letter -> {}));
+    }
+
+    assertThat(warnings).hasSize(2);
+    assertThat(warnings.get(0)).contains("Another call is reading");
+    assertThat(warnings.get(1)).contains("only 1 of the 10");
+  }
+
+  @Test
+  @Tag("slow")
+  void confirmsThatTakeLongerThanTheTimeout_areNoFailure() throws Exception {
+    String origin = f.queue("classic");
+    String dead = f.queue("classic");
+    for (int i = 0; i < 20; i++) {
+      f.publish(dead, null, new byte[100_000]);
+    }
+
+    try (FaultProxy proxy = FaultProxy.to(f.node.host(), f.node.port());
+        RabbitMessaging slow = ConsumerFixture.through(f.node, proxy).build()) {
+      proxy.rate(FaultProxy.Direction.TO_BROKER, 55_000);
+      assertThat(slow.deadLetters(dead).defaultOrigin(origin).replay()).isEqualTo(20);
+    }
+
+    assertThat(f.broker.stored(origin)).hasSize(20);
+    assertThat(f.broker.stored(dead)).isEmpty();
+  }
+
+  @Test
+  @Tag("slow")
+  void brokerThatSendsNoConfirm_endsTheReplay() throws Exception {
+    String origin = f.queue("classic");
+    String dead = f.queue("classic");
+    f.publish(dead, 0, 3);
+
+    f.node.setMemoryAlarm(true);
+    try {
+      assertThatThrownBy(f.messaging.deadLetters(dead).defaultOrigin(origin)::replay)
+          .hasMessageContaining("blocks publishers");
+    } finally {
+      f.node.setMemoryAlarm(false);
+    }
+
+    awaitReady(dead, 3);
   }
 }

@@ -129,6 +129,11 @@ class MemoryBroker implements Broker {
     return removed;
   }
 
+  /** Deletes a dead letter. Returns false if somebody else has received it. */
+  synchronized boolean delete(String name, StoredMessage letter) {
+    return queue(name).removeIfReady(letter);
+  }
+
   private synchronized void endDelay(MemoryQueue queue, StoredMessage message) {
     queue.endDelay(message);
   }

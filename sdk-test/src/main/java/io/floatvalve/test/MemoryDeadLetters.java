@@ -3,13 +3,17 @@ package io.floatvalve.test;
 import io.floatvalve.DeadLetter;
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.DeadLetterReader;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the dead letters of a queue in memory, except those that a consumer has received. */
 final class MemoryDeadLetters implements DeadLetterReader {
   private static final String ORIGIN = "x-floatvalve-origin-queue";
+  private static final Set<String> HISTORY =
+      Set.of(ORIGIN, "x-floatvalve-reason", "x-floatvalve-attempts", "x-floatvalve-failed-at");
 
   private final MemoryBroker broker;
   private final String queue;
@@ -36,11 +40,28 @@ final class MemoryDeadLetters implements DeadLetterReader {
   }
 
   @Override
-  public void replay(String origin) {
-    if (broker.replay(queue, Objects.requireNonNull(current), origin)) {
-      listener.replayed();
+  public void replay(Route route) {
+    if (broker.replay(queue, Objects.requireNonNull(current), route.name())) {
+      listener.replayed(route.name());
     }
   }
+
+  @Override
+  public void send(Message letter, Route route) {
+    broker.store(
+        route.name(), DeadLetterReader.withoutHeaders(letter, HISTORY::contains), Duration.ZERO);
+    listener.replayed(route.name());
+  }
+
+  @Override
+  public void delete() {
+    if (broker.delete(queue, Objects.requireNonNull(current))) {
+      listener.deleted();
+    }
+  }
+
+  @Override
+  public void flush() {}
 
   @Override
   public void close() {}

@@ -62,7 +62,7 @@ final class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging
   @Override
   public DeadLetters deadLetters(String name) {
     return allDeadLetters(
-        name, (queue, subscription, listener) -> new MemoryDeadLetters(broker, queue, listener));
+        name, (request, listener) -> new MemoryDeadLetters(broker, request.name(), listener));
   }
 
   /** Does nothing, because a queue is created when it is first used. */

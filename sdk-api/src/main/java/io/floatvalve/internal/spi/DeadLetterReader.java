@@ -1,10 +1,13 @@
 package io.floatvalve.internal.spi;
 
 import io.floatvalve.DeadLetter;
+import io.floatvalve.DeadLetters;
 import io.floatvalve.Message;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,28 +18,64 @@ public interface DeadLetterReader extends AutoCloseable {
   /** The longest wait for one answer of the broker. */
   Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** Returns the next dead letter, or null at the end. It stays unless {@link #replay} follows. */
+  /**
+   * Returns the next dead letter, or null at the end. It stays unless {@link #replay} or {@link
+   * #delete} follows.
+   */
   @Nullable DeadLetter next();
 
   /**
    * Replays the last result of {@link #next}. The listener learns the outcome during this or a
    * later call.
    */
-  void replay(String origin);
+  void replay(Route route);
 
-  /** Completes the replays, and releases the other dead letters. */
+  /** Like {@link #replay}, for a message that is not stored. */
+  void send(Message letter, Route route);
+
+  /** Like {@link #replay}, but sends no copy. */
+  void delete();
+
+  /** Waits for all outcomes. */
+  void flush();
+
+  /** Waits for all outcomes, and releases the other dead letters. */
   @Override
   void close();
 
-  /** Opens readers. */
-  interface Source {
-    DeadLetterReader open(String name, @Nullable String subscription, Listener listener);
+  /**
+   * Where a copy goes.
+   *
+   * @param origin the queue or topic in which the message failed
+   * @param chosen the destination that the application has chosen instead, or null
+   */
+  record Route(String origin, @Nullable String chosen) {
+    public String name() {
+      return chosen == null ? origin : chosen;
+    }
   }
 
-  /** Receives the outcome of each replay, on the thread that uses the reader. */
-  interface Listener {
-    void replayed();
+  /**
+   * What to read.
+   *
+   * @param anyQueue whether the application allows a queue that is in use
+   * @param unmarked whether the application expects messages that name no origin
+   * @param removes whether the call removes dead letters
+   */
+  record Request(
+      String name,
+      @Nullable String subscription,
+      boolean anyQueue,
+      boolean unmarked,
+      boolean removes) {}
 
+  /** Opens readers. */
+  interface Source {
+    DeadLetterReader open(Request request, Listener listener);
+  }
+
+  /** Receives the outcomes, on the thread that uses the reader. Never throws. */
+  interface Listener extends DeadLetters.Listener {
     void refused(String reason);
   }
 
@@ -51,5 +90,30 @@ public interface DeadLetterReader extends AutoCloseable {
         headers.get("x-floatvalve-reason") instanceof String reason ? reason : "",
         headers.get("x-floatvalve-attempts") instanceof Number count ? count.intValue() : 0,
         headers.get("x-floatvalve-failed-at") instanceof Instant time ? time : null);
+  }
+
+  /** Returns a message to replay, without the headers that describe its failure. */
+  static Message withoutHeaders(Message letter, Predicate<String> removed) {
+    Message.Builder copy =
+        letter.isTombstone()
+            ? Message.tombstone(null).toBuilder()
+            : Message.builder(letter.payload());
+    letter.headers().keySet().stream()
+        .filter(removed.negate())
+        .forEach(name -> copy.header(name, Objects.requireNonNull(letter.headers().get(name))));
+    return copy.key(letter.key())
+        .routingKey(letter.routingKey())
+        .contentType(letter.contentType())
+        .contentEncoding(letter.contentEncoding())
+        .type(letter.type())
+        .appId(letter.appId())
+        .messageId(letter.messageId())
+        .correlationId(letter.correlationId())
+        .replyTo(letter.replyTo())
+        .timestamp(letter.timestamp())
+        .priority(letter.priority())
+        .expiration(letter.expiration())
+        .persistent(letter.persistent())
+        .build();
   }
 }

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -28,6 +29,7 @@ import org.apache.pulsar.client.api.PulsarClientException;
 import org.apache.pulsar.client.api.SubscriptionInitialPosition;
 import org.apache.pulsar.client.api.SubscriptionType;
 import org.apache.pulsar.client.api.TopicMessageId;
+import org.apache.pulsar.common.schema.SchemaInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,12 +60,14 @@ final class Backlog {
       BY_ENTRY.thenComparingInt(MessageIdAdv::getBatchIndex);
 
   private final Consumer<byte[]> consumer;
+  private final EncodedSchema schemas;
   private final Map<String, MessageIdAdv> ends = new HashMap<>(); // of the unfinished partitions
   private final Map<String, MessageIdAdv> positions = new HashMap<>();
 
-  private Backlog(Consumer<byte[]> consumer)
+  private Backlog(Consumer<byte[]> consumer, EncodedSchema schemas)
       throws ExecutionException, TimeoutException, InterruptedException {
     this.consumer = consumer;
+    this.schemas = schemas;
     for (TopicMessageId last : await(consumer.getLastMessageIdsAsync())) {
       MessageIdAdv end = (MessageIdAdv) last;
       if (end.getEntryId() >= 0) {
@@ -76,10 +80,11 @@ final class Backlog {
   static Backlog open(
       PulsarClient client, String topic, String subscription, @Nullable CryptoKeyReader keys)
       throws ExecutionException, TimeoutException, InterruptedException {
-    await(Seek.requireSubscription(client, topic, subscription));
+    await(Seek.requireSubscription(client, topic, subscription).exceptionally(Backlog::explain));
+    EncodedSchema schemas = EncodedSchema.unregistered(null);
     ConsumerBuilder<byte[]> builder =
         client
-            .newConsumer(EncodedSchema.unregistered(null))
+            .newConsumer(schemas)
             .topic(topic)
             .subscriptionName(subscription)
             .subscriptionType(SubscriptionType.Exclusive)
@@ -101,11 +106,23 @@ final class Backlog {
     CompletableFuture<Consumer<byte[]>> opening =
         subscribe(builder, System.nanoTime() + BUSY_NANOS);
     try {
-      return new Backlog(await(opening));
+      return new Backlog(await(opening), schemas);
     } catch (ExecutionException | TimeoutException | InterruptedException | RuntimeException e) {
       var unused = opening.thenCompose(Consumer::closeAsync);
       throw e;
     }
+  }
+
+  private static Void explain(Throwable failure) {
+    if (Failures.cause(failure) instanceof BrokerException missing
+        && String.valueOf(missing.getMessage()).startsWith("the subscription does not exist")) {
+      throw new BrokerException(
+          Kind.NOT_FOUND,
+          "the subscription does not exist on this topic. Name that of the consumer that failed, or"
+              + " the initialSubscriptionName of its DeadLetterPolicy",
+          null);
+    }
+    throw new CompletionException(Failures.cause(failure));
   }
 
   /** A {@link SubscriptionKeeper} occupies the subscription for moments. */
@@ -175,6 +192,11 @@ final class Backlog {
     }
     positions.put(partition, id);
     return true;
+  }
+
+  /** Looks up a schema of the topic. The result is null for an empty version. */
+  CompletableFuture<@Nullable SchemaInfo> schema(byte[] version) {
+    return version.length == 0 ? CompletableFuture.completedFuture(null) : schemas.lookUp(version);
   }
 
   CompletableFuture<Void> acknowledge(MessageId id) {

@@ -7,36 +7,52 @@ import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.message.CopyProperties;
+import io.floatvalve.pulsar.internal.message.EncodedSchema;
 import io.floatvalve.pulsar.internal.message.MessageMapper;
 import io.floatvalve.pulsar.internal.retry.CopyRefusal;
 import io.floatvalve.pulsar.internal.retry.CopySender;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.apache.pulsar.client.api.CryptoKeyReader;
 import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.PulsarClientException;
+import org.apache.pulsar.client.api.TypedMessageBuilder;
+import org.apache.pulsar.common.schema.SchemaType;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the dead letters of one subscription. */
 public final class DeadLetterTopicReader implements DeadLetterReader {
-  private static final int BATCH_SIZE = 25;
-  private static final int BATCH_BYTES = 8 << 20;
+  private static final int MAX_WINDOW = 25;
+  private static final int MAX_WINDOW_BYTES = 8 << 20;
+  private static final long QUICK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private record Replay(MessageId letter, String origin, CompletableFuture<MessageId> confirm) {}
+  /** The ID is null for a message that is not stored. */
+  private record Replay(
+      @Nullable MessageId letter, String topic, CompletableFuture<MessageId> confirm) {}
 
   private final String failurePrefix;
   private final String subscription;
+  private final boolean removes;
+  private final boolean decrypts;
   private final Listener listener;
   private final ReplayProducers producers;
+  private final OtherSubscriptions others;
   private final Backlog backlog;
   private final List<Replay> batch = new ArrayList<>();
+  private final List<CompletableFuture<Void>> deletions = new ArrayList<>();
+  private int window = 1;
   private long batchBytes;
   private @Nullable Producer<byte[]> batchProducer;
   private @Nullable Message<byte[]> current;
@@ -45,16 +61,19 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
   public DeadLetterTopicReader(
       PulsarClient copyClient,
       PulsarClient consumeClient,
-      String topic,
-      String subscription,
+      Request request,
       @Nullable CryptoKeyReader keys,
       Listener listener)
       throws ExecutionException, TimeoutException, InterruptedException {
-    failurePrefix = "Cannot " + describeReading(topic) + ": ";
-    this.subscription = subscription;
+    String topic = TopicNames.persistent(request.name());
+    failurePrefix = "Cannot " + describeReading(request.name()) + ": ";
+    subscription = Objects.requireNonNull(request.subscription());
+    removes = request.removes();
+    decrypts = keys != null;
     this.listener = listener;
-    producers = new ReplayProducers(copyClient, subscription, keys);
-    backlog = Backlog.open(consumeClient, TopicNames.persistent(topic), subscription, keys);
+    producers = new ReplayProducers(copyClient, topic, subscription, keys);
+    others = new OtherSubscriptions(consumeClient, topic, subscription);
+    backlog = Backlog.open(consumeClient, topic, subscription, keys);
   }
 
   /** Returns the words that follow "Cannot" in the message of an exception. */
@@ -68,7 +87,7 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
     try {
       do {
         letter = backlog.next();
-      } while (letter != null && !CopyProperties.belongsTo(letter, subscription));
+      } while (letter != null && skips(letter));
     } catch (PulsarClientException
         | ExecutionException
         | TimeoutException
@@ -80,49 +99,169 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
     }
     current = letter;
     data = letter.getData();
-    return DeadLetterReader.describe(
-        MessageMapper.fromPulsar(letter, data), CopyProperties.origin(letter));
+    return describe(letter);
+  }
+
+  private boolean skips(Message<byte[]> letter) throws TimeoutException, InterruptedException {
+    String keeper = others.keeperOf(letter);
+    if (keeper == null) {
+      return false;
+    }
+    if (removes) {
+      others.noteSurplus(letter, keeper);
+    }
+    listener.skipped(keeper);
+    return true;
+  }
+
+  private DeadLetter describe(Message<byte[]> letter) {
+    io.floatvalve.Message message = details(letter).addTo(MessageMapper.fromPulsar(letter, data));
+    String origin = CopyProperties.origin(letter);
+    DeadLetter described = DeadLetterReader.describe(message, origin);
+    return described.failedAt() == null && origin != null
+        ? new DeadLetter(
+            message,
+            origin,
+            described.reason(),
+            described.attempts(),
+            Instant.ofEpochMilli(letter.getPublishTime()))
+        : described;
+  }
+
+  private LetterDetails details(Message<byte[]> letter) {
+    return LetterDetails.of(letter, subscription, decrypts);
   }
 
   @Override
-  public void replay(String origin) {
+  public void replay(Route route) {
     Message<byte[]> letter = Objects.requireNonNull(current);
-    CompletableFuture<Producer<byte[]>> opening = producers.forLetter(letter, origin);
-    if (!succeeds(opening, origin)) {
+    Map<String, String> properties = letter.getProperties();
+    publish(
+        producers.forLetter(
+            properties, details(letter), () -> EncodedSchema.writerOf(letter), route),
+        route,
+        letter.getMessageId(),
+        producer ->
+            CopySender.newCopy(producer, letter, data).properties(forCopy(properties, route)));
+    batchBytes += data == null ? 0 : data.length;
+  }
+
+  @Override
+  public void send(io.floatvalve.Message letter, Route route) {
+    Map<String, String> properties = new HashMap<>();
+    letter.headers().forEach((name, value) -> properties.put(name, value.toString()));
+    Map<String, String> copied = forCopy(properties, route);
+    io.floatvalve.Message message =
+        DeadLetterReader.withoutHeaders(letter, name -> !copied.containsKey(name));
+    copied.keySet().removeAll(message.headers().keySet());
+    String refusal = MessageMapper.refusal(message, SchemaType.BYTES);
+    if (refusal != null) {
+      listener.refused(refusal);
+      return;
+    }
+    LetterDetails details = LetterDetails.of(letter);
+    // A saved dead letter of Floatvalve does not repeat the subscription that has read it.
+    if (!CopyProperties.isOfPlainClient(properties)) {
+      properties.put(CopyProperties.SUBSCRIPTION, subscription);
+    }
+    publish(
+        producers.forLetter(
+            properties, details, () -> backlog.schema(details.schemaVersion()), route),
+        route,
+        null,
+        producer -> details.newCopy(producer, message).properties(copied));
+  }
+
+  private static Map<String, String> forCopy(Map<String, String> letter, Route route) {
+    Map<String, String> copy =
+        route.chosen() == null
+            ? CopyProperties.forReplay(letter, route.origin())
+            : CopyProperties.withoutHistory(letter);
+    copy.remove(LetterDetails.HEADER);
+    return copy;
+  }
+
+  private void publish(
+      CompletableFuture<Producer<byte[]>> opening,
+      Route route,
+      @Nullable MessageId letter,
+      Function<Producer<byte[]>, TypedMessageBuilder<byte[]>> copy) {
+    if (!succeeds(opening, route.name() + (route.chosen() == null ? " or its retry topic" : ""))) {
       return;
     }
     Producer<byte[]> producer = opening.join();
     // The messages of two producers could overtake each other.
     if (!producer.equals(batchProducer)
-        || batch.size() >= BATCH_SIZE
-        || batchBytes >= BATCH_BYTES) {
-      settleBatch();
+        || batch.size() >= window
+        || batchBytes >= MAX_WINDOW_BYTES) {
+      flush();
     }
     batchProducer = producer;
-    CompletableFuture<MessageId> confirm =
-        CopySender.newCopy(producer, letter, data)
-            .properties(CopyProperties.forReplay(letter, origin))
-            .sendAsync();
-    batch.add(new Replay(letter.getMessageId(), origin, confirm));
-    batchBytes += data == null ? 0 : data.length;
+    batch.add(new Replay(letter, producer.getTopic(), copy.apply(producer).sendAsync()));
   }
 
+  @Override
+  public void delete() {
+    Message<byte[]> letter = Objects.requireNonNull(current);
+    if (details(letter).isUndecrypted()) {
+      listener.refused(ReplayProducers.ENCRYPTED); // what was saved of it could never be read
+      return;
+    }
+    deletions.add(backlog.acknowledge(letter.getMessageId()));
+    if (deletions.size() >= MAX_WINDOW) {
+      flush();
+    }
+  }
+
+  @Override
+  public void flush() {
+    settleBatch();
+    List<CompletableFuture<Void>> receipts = List.copyOf(deletions);
+    deletions.clear();
+    for (CompletableFuture<Void> receipt : receipts) {
+      await(receipt);
+      listener.deleted();
+    }
+  }
+
+  /**
+   * Under a rate limit, the broker admits a whole window and then is silent until the limit has
+   * caught up. So the window grows only while the confirms are quick.
+   */
   private void settleBatch() {
     List<Replay> sent = List.copyOf(batch);
     batch.clear();
     batchBytes = 0;
+    long start = System.nanoTime();
     List<CompletableFuture<Void>> receipts = new ArrayList<>();
     for (Replay replay : sent) {
-      if (succeeds(replay.confirm(), replay.origin())) {
-        receipts.add(backlog.acknowledge(replay.letter()));
-        listener.replayed();
+      if (succeeds(replay.confirm(), replay.topic())) {
+        if (replay.letter() != null) {
+          receipts.add(backlog.acknowledge(replay.letter()));
+        }
+        listener.replayed(replay.topic());
       }
+    }
+    if (System.nanoTime() - start > QUICK_NANOS) {
+      window = Math.max(1, window / 2);
+    } else if (sent.size() >= window) {
+      window = Math.min(MAX_WINDOW, window + 1);
     }
     receipts.forEach(this::await);
   }
 
+  private void acknowledgeSurplus() {
+    List<MessageId> surplus = others.surplus();
+    for (int from = 0; from < surplus.size(); from += MAX_WINDOW) {
+      surplus.subList(from, Math.min(surplus.size(), from + MAX_WINDOW)).stream()
+          .map(backlog::acknowledge)
+          .toList()
+          .forEach(this::await);
+    }
+  }
+
   /** Reports a refusal to the listener. Throws if the broker does not answer. */
-  private boolean succeeds(CompletableFuture<?> step, String origin) {
+  private boolean succeeds(CompletableFuture<?> step, String destination) {
     try {
       Backlog.await(step);
       return true;
@@ -134,10 +273,7 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
           && Failures.openFailureKind(cause) == Kind.UNREACHABLE) {
         throw failure(e);
       }
-      listener.refused(
-          origin
-              + " or its retry topic: "
-              + (refusal == null ? Failures.describe(cause) : refusal));
+      listener.refused(destination + ": " + (refusal == null ? Failures.describe(cause) : refusal));
       return false;
     } catch (TimeoutException | InterruptedException e) {
       throw failure(e);
@@ -149,7 +285,8 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
     boolean interrupted = Thread.interrupted();
     CompletableFuture<Void> closed;
     try {
-      settleBatch();
+      flush();
+      acknowledgeSurplus();
     } finally {
       producers.close();
       closed = backlog.close();

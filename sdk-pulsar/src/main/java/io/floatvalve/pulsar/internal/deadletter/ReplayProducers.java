@@ -1,20 +1,23 @@
 package io.floatvalve.pulsar.internal.deadletter;
 
-import io.floatvalve.internal.spi.DeadLetterReader;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.spi.DeadLetterReader.Route;
 import io.floatvalve.pulsar.internal.admin.Seek;
 import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
+import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.client.TopicNames;
-import io.floatvalve.pulsar.internal.message.EncodedSchema;
-import io.floatvalve.pulsar.internal.message.Undecryptable;
+import io.floatvalve.pulsar.internal.message.CopyProperties;
 import io.floatvalve.pulsar.internal.retry.CopyRefusal;
 import io.floatvalve.pulsar.internal.retry.CopySender;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.pulsar.client.api.CryptoKeyReader;
-import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.ProducerBuilder;
 import org.apache.pulsar.client.api.PulsarClient;
@@ -22,52 +25,131 @@ import org.apache.pulsar.common.schema.SchemaInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens the producers that replay dead letters. They publish to retry topics, because no other
- * subscription reads those. Used by one thread.
+ * Opens the producers that replay dead letters. By default they publish to retry topics, because no
+ * other subscription reads those. Used by one thread.
  */
 final class ReplayProducers {
-  private record Target(String origin, String schemaVersion, Set<String> keys) {}
+  static final String ENCRYPTED =
+      "the message is encrypted. Pass its keys to PulsarMessaging.deadLetters";
+
+  /** A send timeout would count the time in which a rate limit admits the earlier copies. */
+  private static final Duration NO_SEND_TIMEOUT = Duration.ZERO;
+
+  /** The subscription is the one that failed; null if the dead letter names none. */
+  private record Target(
+      Route route,
+      @Nullable String subscription,
+      boolean plain,
+      String schemaVersion,
+      Set<String> keys) {}
 
   private final PulsarClient client;
-  private final String subscription;
+  private final String deadLetterTopic;
+  private final String ownSubscription;
   private final @Nullable CryptoKeyReader keyReader;
   private final Map<Target, CompletableFuture<Producer<byte[]>>> producers = new HashMap<>();
 
-  ReplayProducers(PulsarClient client, String subscription, @Nullable CryptoKeyReader keyReader) {
+  ReplayProducers(
+      PulsarClient client,
+      String deadLetterTopic,
+      String ownSubscription,
+      @Nullable CryptoKeyReader keyReader) {
     this.client = client;
-    this.subscription = subscription;
+    this.deadLetterTopic = deadLetterTopic;
+    this.ownSubscription = ownSubscription;
     this.keyReader = keyReader;
   }
 
   /** Returns a producer with the schema and the encryption keys of a dead letter. */
-  CompletableFuture<Producer<byte[]>> forLetter(Message<byte[]> letter, String origin) {
-    Set<String> keys =
-        letter.getEncryptionCtx().map(context -> context.getKeys().keySet()).orElse(Set.of());
-    if (!keys.isEmpty() && (keyReader == null || Undecryptable.count(letter) > 0)) {
-      return CompletableFuture.failedFuture(
-          new CopyRefusal(
-              "the message is encrypted. Pass its keys to PulsarMessaging.deadLetters"));
+  CompletableFuture<Producer<byte[]>> forLetter(
+      Map<String, String> properties,
+      LetterDetails details,
+      Supplier<CompletableFuture<@Nullable SchemaInfo>> schema,
+      Route route) {
+    Set<String> keys = details.encryptionKeys();
+    if (details.isUndecrypted() || (!keys.isEmpty() && keyReader == null)) {
+      return refuse(ENCRYPTED);
     }
+    String named = details.subscription();
     return producers.computeIfAbsent(
-        new Target(origin, Arrays.toString(letter.getSchemaVersion()), keys),
-        target -> EncodedSchema.writerOf(letter).thenCompose(schema -> open(target, schema)));
+        new Target(
+            route,
+            named == null ? CopyProperties.subscription(properties) : named,
+            CopyProperties.isOfPlainClient(properties),
+            Arrays.toString(details.schemaVersion()),
+            keys),
+        target -> schema.get().thenCompose(info -> open(target, info)));
   }
 
-  /** Without the subscription on the origin, nobody would ever read the retry topic. */
   private CompletableFuture<Producer<byte[]>> open(Target target, @Nullable SchemaInfo schema) {
-    String origin = TopicNames.persistent(target.origin());
-    String topic = TopicNames.retryTopic(origin, subscription);
+    String chosen = target.route().chosen();
+    return (chosen == null ? prepareRetryTopic(target) : checkChosen(chosen, target.subscription()))
+        .thenCompose(topic -> builder(target, schema).topic(topic).createAsync());
+  }
+
+  private ProducerBuilder<byte[]> builder(Target target, @Nullable SchemaInfo schema) {
     ProducerBuilder<byte[]> builder =
-        CopySender.newProducer(client, schema, DeadLetterReader.TIMEOUT)
-            .topic(topic)
-            .enableChunking(true);
+        CopySender.newProducer(client, schema, NO_SEND_TIMEOUT).enableChunking(true);
     if (keyReader != null && !target.keys().isEmpty()) {
       builder.cryptoKeyReader(keyReader);
       target.keys().forEach(builder::addEncryptionKey);
     }
+    return builder;
+  }
+
+  /**
+   * Without the subscription on the origin, nobody would ever read the retry topic. A consumer of
+   * Pulsar's own client that reads it has subscribed there at its start.
+   */
+  private CompletableFuture<String> prepareRetryTopic(Target target) {
+    String subscription = Objects.requireNonNullElse(target.subscription(), ownSubscription);
+    String origin = TopicNames.persistent(target.route().origin());
+    String topic = TopicNames.retryTopic(origin, subscription);
+    String unread =
+        "nobody reads "
+            + topic
+            + ". Give the consumer enableRetry(true), or name a topic with --to"
+            + " (replayTo in Java). Every subscription of that topic receives the message";
     return Seek.requireSubscription(client, origin, subscription)
-        .thenCompose(nothing -> SubscriptionKeeper.create(client, topic, subscription))
-        .thenCompose(nothing -> builder.createAsync());
+        .thenCompose(
+            nothing ->
+                target.plain()
+                    ? refuseIfMissing(Seek.requireSubscription(client, topic, subscription), unread)
+                    : SubscriptionKeeper.create(client, topic, subscription))
+        .thenApply(nothing -> topic);
+  }
+
+  /** A topic without a subscription confirms a message, and drops it. */
+  private CompletableFuture<String> checkChosen(String chosen, @Nullable String subscription) {
+    String topic = TopicNames.persistent(chosen);
+    if (TopicNames.withoutPartition(topic).equals(TopicNames.withoutPartition(deadLetterTopic))) {
+      return refuse("the destination must be another topic");
+    }
+    CompletableFuture<Void> checked =
+        subscription == null
+            ? refuseIfMissing(
+                client.getPartitionsForTopic(topic, false).thenAccept(partitions -> {}),
+                "the topic does not exist. Correct its name")
+            : refuseIfMissing(
+                Seek.requireSubscription(client, topic, subscription),
+                "the topic has no subscription '"
+                    + subscription
+                    + "'. Correct its name, or create"
+                    + " the subscription");
+    return checked.thenApply(nothing -> topic);
+  }
+
+  private static CompletableFuture<Void> refuseIfMissing(
+      CompletableFuture<Void> check, String why) {
+    return check.exceptionallyCompose(
+        failure ->
+            Failures.openFailureKind(Failures.cause(failure)) == Kind.NOT_FOUND
+                ? refuse(why)
+                : check);
+  }
+
+  private static <T> CompletableFuture<T> refuse(String why) {
+    return CompletableFuture.failedFuture(new CopyRefusal(why));
   }
 
   /** Does not wait. */

@@ -1,4 +1,4 @@
-/** Reads the dead letters of a subscription, and replays them to its retry topics. */
+/** Reads, replays and deletes the dead letters of a subscription. */
 @NullMarked
 package io.floatvalve.pulsar.internal.deadletter;
 

@@ -47,7 +47,7 @@ public final class CopyProperties {
    * A property of dead letters: the subscription that failed. Several can share a dead-letter
    * topic.
    */
-  private static final String SUBSCRIPTION = HeaderProperties.PREFIX + "origin-subscription";
+  public static final String SUBSCRIPTION = HeaderProperties.PREFIX + "origin-subscription";
 
   /** A property of a copy without its schema: the version in the original topic, in hexadecimal. */
   private static final String ORIGIN_SCHEMA = HeaderProperties.PREFIX + "origin-schema-version";
@@ -111,15 +111,32 @@ public final class CopyProperties {
   }
 
   /** Returns the properties with which a dead letter starts again in the retry topic. */
-  public static Map<String, String> forReplay(Message<byte[]> letter, String origin) {
-    Map<String, String> properties = new HashMap<>(letter.getProperties());
+  public static Map<String, String> forReplay(Map<String, String> letter, String origin) {
+    Map<String, String> properties = new HashMap<>(letter);
     String originId = properties.get(ORIGIN_ID);
     removeHistory(properties);
+    properties.keySet().removeAll(Set.of(PLAIN_ATTEMPTS, PLAIN_DELAY));
     properties.put(MessageMapper.ATTEMPTS, "0");
     properties.put(RETRY_ORIGIN_TOPIC, origin);
     if (originId != null) {
       properties.put(RETRY_ORIGIN_ID, originId);
     }
+    return properties;
+  }
+
+  /** Returns the properties with which a dead letter becomes a new message of any topic. */
+  public static Map<String, String> withoutHistory(Map<String, String> letter) {
+    Map<String, String> properties = new HashMap<>(letter);
+    removeHistory(properties);
+    properties
+        .keySet()
+        .removeAll(
+            Set.of(
+                PLAIN_ATTEMPTS,
+                PLAIN_DELAY,
+                PLAIN_ORIGIN_TOPIC,
+                PLAIN_ORIGIN_ID,
+                PLAIN_SUBSCRIPTION));
     return properties;
   }
 
@@ -145,11 +162,14 @@ public final class CopyProperties {
     return letter.getProperty(letter.hasProperty(ORIGIN_TOPIC) ? ORIGIN_TOPIC : PLAIN_ORIGIN_TOPIC);
   }
 
-  /** Returns false if a dead letter names another subscription. */
-  public static boolean belongsTo(Message<byte[]> letter, String subscription) {
-    String named =
-        letter.getProperty(letter.hasProperty(ORIGIN_TOPIC) ? SUBSCRIPTION : PLAIN_SUBSCRIPTION);
-    return named == null || named.equals(subscription);
+  /** Returns the subscription in which a dead letter failed, or null. */
+  public static @Nullable String subscription(Map<String, String> letter) {
+    return letter.get(letter.containsKey(ORIGIN_TOPIC) ? SUBSCRIPTION : PLAIN_SUBSCRIPTION);
+  }
+
+  /** Returns whether Pulsar's own client has stored a dead letter. */
+  public static boolean isOfPlainClient(Map<String, String> letter) {
+    return !letter.containsKey(ORIGIN_TOPIC) && letter.containsKey(PLAIN_ORIGIN_TOPIC);
   }
 
   private static String shorten(String reason) {

@@ -88,6 +88,14 @@ public final class EncodedSchema implements Schema<byte[]> {
         : from.getSchemaByVersion(version);
   }
 
+  /** Like {@link #writerOf}, for a version in the topic whose consumer has this object. */
+  public CompletableFuture<@Nullable SchemaInfo> lookUp(byte[] version) {
+    SchemaInfoProvider from = versions;
+    return from == null
+        ? CompletableFuture.completedFuture(null)
+        : from.getSchemaByVersion(version);
+  }
+
   /** Returns whether the consumer of a message has no schema. */
   public static boolean isReadAsBytes(Message<byte[]> message) {
     return message.getReaderSchema().orElse(null) instanceof EncodedSchema reader

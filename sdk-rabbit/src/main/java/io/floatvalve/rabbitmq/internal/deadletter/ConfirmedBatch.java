@@ -26,13 +26,19 @@ import java.util.concurrent.TimeoutException;
 final class ConfirmedBatch {
   /** The copy of a delivery, and its destination. */
   @SuppressWarnings("ArrayRecordComponent") // copies are never compared
-  record Copy(long deliveryTag, String queue, BasicProperties properties, byte[] body) {}
+  record Copy(
+      long deliveryTag, String queue, String routingKey, BasicProperties properties, byte[] body) {
+    Copy(long deliveryTag, String queue, BasicProperties properties, byte[] body) {
+      this(deliveryTag, queue, queue, properties, body);
+    }
+  }
 
   private final ConcurrentNavigableMap<Long, Copy> unconfirmed = new ConcurrentSkipListMap<>();
   private final Map<Long, String> refusals = new ConcurrentHashMap<>();
-  private final Set<String> missingQueues = ConcurrentHashMap.newKeySet();
+  private final Set<String> returnedKeys = ConcurrentHashMap.newKeySet();
   private final CompletableFuture<Void> answered = new CompletableFuture<>();
   private volatile boolean allSent;
+  private volatile long answeredNanos = System.nanoTime();
 
   private ConfirmedBatch() {}
 
@@ -73,20 +79,31 @@ final class ConfirmedBatch {
 
   private void listen(AmqpConnection connection, Channel channel) throws IOException {
     channel.confirmSelect();
-    channel.addReturnListener(returned -> missingQueues.add(returned.getRoutingKey()));
+    channel.addReturnListener(returned -> returnedKeys.add(returned.getRoutingKey()));
     channel.addConfirmListener(
         (tag, multiple) -> answer(tag, multiple, true),
         (tag, multiple) -> answer(tag, multiple, false));
     connection.addShutdownListener(channel, answered::completeExceptionally);
-    var unused =
-        answered
-            .orTimeout(DeadLetterReader.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-            .whenComplete(
-                (nothing, failure) -> {
-                  if (failure instanceof TimeoutException) {
-                    connection.socket().abort(); // nothing else ends a blocked write
-                  }
-                });
+    failIfSilent(connection);
+  }
+
+  /** Each confirm renews the deadline, so a slow broker is no failure. */
+  private void failIfSilent(AmqpConnection connection) {
+    long left = answeredNanos + DeadLetterReader.TIMEOUT.toNanos() - System.nanoTime();
+    if (left > 0) {
+      var unused =
+          answered
+              .copy()
+              .orTimeout(left, TimeUnit.NANOSECONDS)
+              .whenComplete(
+                  (nothing, failure) -> {
+                    if (!answered.isDone()) {
+                      failIfSilent(connection);
+                    }
+                  });
+    } else if (answered.completeExceptionally(new TimeoutException())) {
+      connection.socket().abort(); // nothing else ends a blocked write
+    }
   }
 
   private void publish(Channel channel, List<Copy> copies) throws IOException {
@@ -94,7 +111,7 @@ final class ConfirmedBatch {
     for (Copy copy : copies) {
       unconfirmed.put(tag, copy);
       try {
-        channel.basicPublish("", copy.queue(), true, copy.properties(), copy.body());
+        channel.basicPublish("", copy.routingKey(), true, copy.properties(), copy.body());
         tag++;
       } catch (IllegalArgumentException e) {
         unconfirmed.remove(tag);
@@ -106,12 +123,13 @@ final class ConfirmedBatch {
   }
 
   private void answer(long tag, boolean multiple, boolean ack) {
+    answeredNanos = System.nanoTime();
     Map<Long, Copy> copies = unconfirmed.subMap(multiple ? 0 : tag, true, tag, true);
     for (Copy copy : copies.values()) {
       if (!ack) {
         refusals.put(
             copy.deliveryTag(), "queue '" + copy.queue() + "' refused the message. It may be full");
-      } else if (missingQueues.contains(copy.queue())) {
+      } else if (returnedKeys.contains(copy.routingKey())) {
         refusals.put(copy.deliveryTag(), "queue '" + copy.queue() + "' does not exist");
       }
     }

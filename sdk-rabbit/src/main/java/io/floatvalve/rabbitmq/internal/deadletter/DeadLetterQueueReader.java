@@ -5,25 +5,24 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.floatvalve.DeadLetter;
+import io.floatvalve.Message;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
-import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import io.floatvalve.rabbitmq.internal.deadletter.ConfirmedBatch.Copy;
+import io.floatvalve.rabbitmq.internal.management.HarmfulPolicies;
+import io.floatvalve.rabbitmq.internal.message.MessageMapper;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads a dead-letter queue.
@@ -34,8 +33,6 @@ import org.slf4j.LoggerFactory;
  * restore their order.
  */
 public final class DeadLetterQueueReader implements DeadLetterReader {
-  private static final Logger LOG = LoggerFactory.getLogger(DeadLetterQueueReader.class);
-
   /**
    * With 32 open commands, a channel buffers acknowledgements for a quorum queue, and can lose them
    * when it closes.
@@ -49,26 +46,38 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   private final String queue;
   private final Listener listener;
   private final boolean countsDeliveries;
+  private final LiveQueueCheck check;
+  private final ReplayRoutes routes;
+  private final OtherReaders others;
   private final Channel channel;
   private final List<StoredDeadLetter> batch = new ArrayList<>();
   private final List<Copy> replays = new ArrayList<>();
-  private final Map<String, Boolean> streams = new HashMap<>();
   private long remaining = Long.MAX_VALUE; // until the first message tells the number
+  private int received; // since the last batch was settled
+  private long receivedBytes;
+  private boolean started;
   private boolean reordered;
   private boolean failed;
 
-  private DeadLetterQueueReader(AmqpConnection connection, String queue, Listener listener)
+  private DeadLetterQueueReader(
+      AmqpConnection connection,
+      Request request,
+      @Nullable HarmfulPolicies policies,
+      Listener listener)
       throws IOException {
     this.connection = connection;
-    this.queue = queue;
+    this.queue = request.name();
     this.listener = listener;
-    // The count in this answer is of no use: it is 0 if a quorum queue answers slowly.
-    connection.onNewChannel(c -> c.queueDeclarePassive(queue));
+    // The message count in this answer is of no use: it is 0 if a quorum queue answers slowly.
+    int consumers = connection.onNewChannel(c -> c.queueDeclarePassive(queue)).getConsumerCount();
     QueueType type = QueueType.of(connection, queue);
     if (type == QueueType.STREAM) {
       throw new BrokerException(Kind.INVALID, "it is a stream. Read it with a consumer", null);
     }
     countsDeliveries = type != QueueType.CLASSIC;
+    check = new LiveQueueCheck(request, consumers, countsDeliveries);
+    routes = new ReplayRoutes(connection, queue, policies, listener);
+    others = new OtherReaders(connection, queue, listener);
     if (countsDeliveries) {
       // No queue receives this message. It reveals an alarm or a missing permission before any
       // delivery counts.
@@ -78,10 +87,27 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   }
 
   public static DeadLetterReader open(
-      SharedConnection connection, String queue, Listener listener) {
+      SharedConnection connection,
+      Request request,
+      @Nullable HarmfulPolicies policies,
+      Listener listener) {
     try {
-      return new DeadLetterQueueReader(connection.get(TIMEOUT), queue, listener);
+      return new DeadLetterQueueReader(connection.get(TIMEOUT), request, policies, listener);
     } catch (IOException | ShutdownSignalException | BrokerException e) {
+      throw failure(request.name(), e);
+    }
+  }
+
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  /** After a failure, {@link #close} only releases the messages. */
+  private void attempt(Step step) {
+    try {
+      step.run();
+    } catch (IOException | ShutdownSignalException | BrokerException e) {
+      failed = true;
       throw failure(queue, e);
     }
   }
@@ -89,7 +115,7 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   @Override
   public @Nullable DeadLetter next() {
     try {
-      StoredDeadLetter letter = receive();
+      StoredDeadLetter letter = started ? receive() : receiveFirst();
       return letter == null ? null : letter.describe();
     } catch (IOException | ShutdownSignalException | BrokerException e) {
       failed = true;
@@ -97,9 +123,19 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
     }
   }
 
+  private @Nullable StoredDeadLetter receiveFirst() throws IOException {
+    started = true;
+    check.requireUnused();
+    others.announce();
+    StoredDeadLetter first = receive();
+    if (first != null) {
+      check.requireDeadLetter(first);
+    }
+    return first;
+  }
+
   private @Nullable StoredDeadLetter receive() throws IOException {
-    if (batch.size() >= BATCH_SIZE
-        || batch.stream().mapToLong(each -> each.body().length).sum() >= BATCH_BYTES) {
+    if (received >= BATCH_SIZE || receivedBytes >= BATCH_BYTES) {
       settleBatch();
     }
     while (remaining > 0) {
@@ -107,7 +143,10 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
       StoredDeadLetter letter = response == null ? null : new StoredDeadLetter(response);
       if (letter != null && !letter.wasMovedBy(id)) {
         remaining = Math.min(remaining - 1, letter.messagesBehind());
+        others.received(letter.messagesBehind());
         batch.add(letter);
+        received++;
+        receivedBytes += letter.body().length;
         return letter;
       }
       // Only a message with a priority can come again before the older ones.
@@ -119,49 +158,64 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   }
 
   @Override
-  public void replay(String origin) {
-    String refusal = refusal(origin);
-    if (refusal != null) {
+  public void replay(Route route) {
+    replay(batch.get(batch.size() - 1), route);
+  }
+
+  @Override
+  public void send(Message letter, Route route) {
+    String refusal = MessageMapper.refusal(letter, connection.clientConnection().getFrameMax());
+    if (refusal == null) {
+      replay(StoredDeadLetter.notStored(letter), route);
+    } else {
       listener.refused(refusal);
-      return;
     }
-    StoredDeadLetter letter = batch.get(batch.size() - 1);
-    replays.add(new Copy(letter.tag(), origin, letter.forReplay(origin, id), letter.body()));
   }
 
-  private @Nullable String refusal(String origin) {
-    if (origin.isEmpty() || origin.equals(queue)) {
-      return "the origin must be another queue, was '" + origin + "'";
-    }
-    String invalid = AmqpLimits.shortStringRefusal("the origin", origin);
-    return invalid == null && streams.computeIfAbsent(origin, this::isStream)
-        ? "'" + origin + "' is a stream, so all its consumers would receive the message again"
-        : invalid;
-  }
-
-  private boolean isStream(String origin) {
+  private void replay(StoredDeadLetter letter, Route route) {
     try {
-      return QueueType.of(connection, origin) == QueueType.STREAM;
+      Copy copy = routes.copyOf(letter, route, id, this::flush);
+      if (copy != null) {
+        replays.add(copy);
+      }
     } catch (IOException | ShutdownSignalException e) {
       throw failure(queue, e);
     }
   }
 
-  private void settleBatch() throws IOException {
+  @Override
+  public void delete() {
+    attempt(() -> channel.basicAck(batch.remove(batch.size() - 1).tag(), false));
+    listener.deleted();
+  }
+
+  @Override
+  public void flush() {
+    attempt(this::settleReplays);
+  }
+
+  private void settleReplays() throws IOException {
     Map<Long, String> refusals = move(replays);
     for (Copy copy : replays) {
       String refusal = refusals.get(copy.deliveryTag());
       if (refusal == null) {
-        listener.replayed();
+        listener.replayed(copy.queue());
       } else {
         listener.refused(refusal);
       }
     }
     replays.clear();
+    routes.settled();
+  }
+
+  private void settleBatch() throws IOException {
+    settleReplays();
     if (countsDeliveries && !batch.isEmpty()) {
       moveBatchToEnd();
     }
     batch.clear();
+    received = 0;
+    receivedBytes = 0;
   }
 
   /** A refused message is requeued to the front, where the next reader moves it first. */
@@ -173,10 +227,10 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
                 .map(each -> new Copy(each.tag(), queue, each.forMoveToEnd(id), each.body()))
                 .toList());
     if (!refusals.isEmpty()) {
-      LOG.warn(
-          "{} dead letters are requeued, which counts as a delivery: {}",
-          refusals.size(),
-          BrokerErrors.printable(refusals.values().iterator().next()));
+      listener.warning(
+          refusals.size()
+              + " dead letters are requeued, which counts as a delivery: "
+              + refusals.values().iterator().next());
     }
   }
 
@@ -187,7 +241,8 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   private Map<Long, String> move(List<Copy> copies) throws IOException {
     Map<Long, String> refusals = ConfirmedBatch.send(connection, copies);
     for (Copy copy : copies) {
-      if (!refusals.containsKey(copy.deliveryTag())) {
+      if (copy.deliveryTag() != StoredDeadLetter.NO_TAG
+          && !refusals.containsKey(copy.deliveryTag())) {
         channel.basicAck(copy.deliveryTag(), false);
         batch.removeIf(each -> each.tag() == copy.deliveryTag());
       }
@@ -207,11 +262,15 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
         }
         settleBatch();
         channel.close();
+        if (remaining == 0) {
+          others.warnIfAnyIsMissing();
+        }
       }
     } catch (IOException | TimeoutException | ShutdownSignalException | BrokerException e) {
       throw failure(queue, e);
     } finally {
       AmqpConnection.abort(channel);
+      others.close();
       if (interrupted) {
         Thread.currentThread().interrupt();
       }

@@ -1,6 +1,7 @@
 package io.floatvalve.rabbitmq.internal.deadletter;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.Envelope;
 import com.rabbitmq.client.GetResponse;
 import io.floatvalve.DeadLetter;
 import io.floatvalve.Message;
@@ -8,23 +9,38 @@ import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.rabbitmq.internal.message.CopyProperties;
 import io.floatvalve.rabbitmq.internal.message.MessageMapper;
 import io.floatvalve.rabbitmq.internal.message.StoredHeaders;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A message of a dead-letter queue. Floatvalve, the broker or another client has put it there. */
 final class StoredDeadLetter {
+  /** The tag of a message that no channel has received. The broker counts from 1. */
+  static final long NO_TAG = 0;
+
   private final GetResponse stored;
   private final Map<String, Object> headers;
   private final Message message;
+  private final ForeignFailure foreign;
 
   StoredDeadLetter(GetResponse stored) {
     this.stored = stored;
     this.headers = Objects.requireNonNullElse(stored.getProps().getHeaders(), Map.of());
     this.message = MessageMapper.toMessage(stored.getProps(), stored.getBody());
+    this.foreign = new ForeignFailure(message.headers());
+  }
+
+  /** Returns a dead letter that the application has saved or repaired. */
+  static StoredDeadLetter notStored(Message letter) {
+    String key = letter.routingKey();
+    Message keyed =
+        key == null ? letter : letter.toBuilder().header(StoredHeaders.ORIGIN_KEY, key).build();
+    BasicProperties properties = MessageMapper.toAmqp(keyed, null);
+    return new StoredDeadLetter(
+        new GetResponse(new Envelope(NO_TAG, false, "", ""), properties, letter.payload(), 0));
   }
 
   long tag() {
@@ -47,26 +63,45 @@ final class StoredDeadLetter {
     return reader.equals(text(StoredHeaders.MOVED_BY));
   }
 
+  /** Returns whether the headers say that the message has failed in another queue than this. */
+  boolean failedOutside(String queue) {
+    DeadLetter letter = describe();
+    return letter.origin() == null ? !letter.reason().isEmpty() : !queue.equals(letter.origin());
+  }
+
+  /** Returns whether a dead-letter exchange has brought the message here. */
+  boolean isOfTheBroker() {
+    return text(StoredHeaders.ORIGIN_QUEUE) == null && foreign.isOfTheBroker();
+  }
+
   DeadLetter describe() {
     Message routed = message.toBuilder().routingKey(routingKey()).build();
     String origin = text(StoredHeaders.ORIGIN_QUEUE);
-    Map<?, ?> death = lastDeath();
-    if (origin == null && death.get("queue") instanceof String queue) {
-      return new DeadLetter(
-          routed,
-          queue,
-          death.get("reason") instanceof String reason ? reason : "",
-          0,
-          death.get("time") instanceof Instant time ? time : null);
-    }
-    return DeadLetterReader.describe(routed, origin);
+    return origin == null && foreign.exists()
+        ? foreign.describe(routed)
+        : DeadLetterReader.describe(routed, origin);
   }
 
-  /** Returns the properties without the history of the failure. */
-  BasicProperties forReplay(String origin, String reader) {
+  /** Returns the keys with which the message was published: its own, and those of {@code CC}. */
+  List<String> routingKeys() {
+    return Stream.concat(Stream.of(routingKey()), foreign.routingKeys().stream().skip(1))
+        .distinct()
+        .toList();
+  }
+
+  /**
+   * Returns the properties without the history of the failure.
+   *
+   * @param hiddenKeys further routing keys, which consumers do not see
+   */
+  BasicProperties forReplay(String origin, List<String> hiddenKeys, String reader) {
     Map<String, Object> copy = CopyProperties.headersOf(stored.getProps());
     copy.keySet().removeAll(StoredHeaders.EXPLANATIONS);
+    copy.keySet().removeAll(ForeignFailure.SPRING_HEADERS);
     copy.put(StoredHeaders.REPLAYED_TO, origin);
+    if (!hiddenKeys.isEmpty()) {
+      copy.put("BCC", hiddenKeys);
+    }
     return with(copy, reader);
   }
 
@@ -91,17 +126,7 @@ final class StoredDeadLetter {
     if (own != null) {
       return own;
     }
-    return first(lastDeath().get("routing-keys")) instanceof String key
-        ? key
-        : stored.getEnvelope().getRoutingKey();
-  }
-
-  private Map<?, ?> lastDeath() {
-    return first(message.headers().get("x-death")) instanceof Map<?, ?> death ? death : Map.of();
-  }
-
-  private static @Nullable Object first(@Nullable Object value) {
-    return value instanceof List<?> list && !list.isEmpty() ? list.get(0) : null;
+    return foreign.routingKeys().stream().findFirst().orElse(stored.getEnvelope().getRoutingKey());
   }
 
   private @Nullable String text(String header) {

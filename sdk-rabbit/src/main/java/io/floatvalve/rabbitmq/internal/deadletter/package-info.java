@@ -1,4 +1,4 @@
-/** Reads and replays the messages of a dead-letter queue. */
+/** Reads, replays and deletes the messages of a dead-letter queue. */
 @NullMarked
 package io.floatvalve.rabbitmq.internal.deadletter;
 

@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.floatvalve.DeadLetter;
 import io.floatvalve.DeadLetters;
 import io.floatvalve.Delivery;
+import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.MessagingException;
+import io.floatvalve.RateLimit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Listing and replaying dead letters. */
@@ -69,5 +72,79 @@ interface ReplayContract {
         .isInstanceOf(MessagingException.class)
         .hasMessageContainingAll("Replayed 0", "not 3 more", "default origin");
     assertThat(dead.defaultOrigin(f.destination).replay()).isEqualTo(3);
+  }
+
+  @Test
+  default void delete_removesOnlyWhatWasSaved(Fixture f) throws Exception {
+    DeadLetters all = failAll(f, 5);
+    DeadLetters dead = all.filter(each -> !each.reason().contains("a-0"));
+    List<String> saved = new ArrayList<>();
+
+    assertThat(dead.limit(1).delete(each -> saved.add(each.reason()))).isEqualTo(1);
+    assertThatThrownBy(
+            () ->
+                dead.delete(
+                    each -> {
+                      if (saved.size() == 2) {
+                        throw new IllegalStateException("disk full");
+                      }
+                      saved.add(each.reason());
+                    }))
+        .hasMessage("disk full");
+
+    assertThat(saved).containsExactly("bad a-1", "bad a-2");
+    List<String> left = new ArrayList<>();
+    all.forEach(each -> left.add(TestMessages.text(each.message())));
+    assertThat(left).containsExactly("a-0", "a-3", "a-4");
+  }
+
+  @Test
+  default void repairedMessage_isSentAndTheOriginalStays(Fixture f) throws Exception {
+    DeadLetters dead = failAll(f, 1);
+    List<DeadLetter> listed = new ArrayList<>();
+    dead.forEach(listed::add);
+    DeadLetter letter = listed.get(0);
+    Message repaired = letter.message().toBuilder().header("repaired", 1L).build();
+    DeadLetter good = new DeadLetter(repaired, letter.origin(), "", 0, null);
+    DeadLetter lost = new DeadLetter(repaired, null, "", 0, null);
+
+    assertThatThrownBy(() -> dead.replay(List.of(good, lost, good)))
+        .hasMessageContainingAll("Replayed 1", "stopped at the next", "default origin");
+
+    try (var consumer = f.consumer().ordered().pull()) {
+      Delivery<String> again = Waits.poll(consumer);
+      assertThat(again.value()).isEqualTo("a-0");
+      assertThat(again.attempt()).isEqualTo(1);
+      assertThat(again.message().key()).isEqualTo("a");
+      assertThat(again.message().headers()).isEqualTo(Map.of("repaired", 1L));
+      again.ack();
+    }
+    assertThat(dead.forEach(each -> {})).isEqualTo(1);
+  }
+
+  @Test
+  default void rateLimit_sendsEachCopyBeforeItWaits(Fixture f) throws Exception {
+    List<String> steps = new ArrayList<>();
+    DeadLetters.Listener failing =
+        new DeadLetters.Listener() {
+          @Override
+          public void replayed(String destination) {
+            steps.add("replayed");
+            throw new IllegalStateException("listener");
+          }
+        };
+
+    DeadLetters dead = failAll(f, 3);
+
+    // Each payload has 3 bytes, so that every message waits.
+    long count =
+        dead.rateLimit(RateLimit.bytesPerSecond(8))
+            .listener(failing)
+            .filter(each -> steps.add("read"))
+            .replay();
+
+    assertThat(count).isEqualTo(3);
+    assertThat(steps.indexOf("replayed")).isLessThan(steps.lastIndexOf("read"));
+    assertThat(dead.forEach(each -> {})).isZero();
   }
 }

@@ -1,0 +1,46 @@
+package io.floatvalve.rabbitmq.internal.deadletter;
+
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.spi.DeadLetterReader.Request;
+import java.util.regex.Pattern;
+
+/** Refuses a queue of ordinary messages, because reading it would change their order. */
+final class LiveQueueCheck {
+  private static final Pattern USUAL_NAME =
+      Pattern.compile("(?is)(.*[^a-z])?(dead|dlq|dead.?letters?)");
+
+  private final Request request;
+  private final int consumers;
+  private final boolean republishes;
+  private final boolean trusted;
+
+  LiveQueueCheck(Request request, int consumers, boolean republishes) {
+    this.request = request;
+    this.consumers = consumers;
+    this.republishes = republishes;
+    this.trusted = request.anyQueue() || USUAL_NAME.matcher(request.name()).matches();
+  }
+
+  /** Comes before the first message, which a consumer would otherwise receive too late. */
+  void requireUnused() {
+    if (!trusted && consumers > 0) {
+      throw refusal("it has consumers, and reading it would change the order of their messages");
+    }
+  }
+
+  void requireDeadLetter(StoredDeadLetter first) {
+    if (!trusted && republishes && !request.unmarked() && !first.failedOutside(request.name())) {
+      throw refusal(
+          "its first message is no dead letter, and reading a quorum queue publishes each message"
+              + " again");
+    }
+  }
+
+  private static BrokerException refusal(String why) {
+    return new BrokerException(
+        Kind.INVALID,
+        why + ". Check the name, or allow it with --any-queue (anyQueue() in Java)",
+        null);
+  }
+}

@@ -1,0 +1,82 @@
+package io.floatvalve.rabbitmq.internal.deadletter;
+
+import com.rabbitmq.client.ShutdownSignalException;
+import io.floatvalve.DeadLetters;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
+import java.io.IOException;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warns if another reader hides dead letters. AMQP does not count unacknowledged messages, so each
+ * reader declares an exclusive queue, which the next one finds locked. A reader also notices that
+ * it receives fewer messages than the first one announced.
+ */
+final class OtherReaders {
+  private static final Logger LOG = LoggerFactory.getLogger(OtherReaders.class);
+
+  private final AmqpConnection connection;
+  private final String queue;
+  private final String marker;
+  private final DeadLetters.Listener listener;
+  private boolean declared;
+  private long expected;
+  private long received;
+
+  OtherReaders(AmqpConnection connection, String queue, DeadLetters.Listener listener) {
+    this.connection = connection;
+    this.queue = queue;
+    this.marker = queue + ".floatvalve-reader";
+    this.listener = listener;
+  }
+
+  /** Does nothing without the permission to declare the marker. */
+  void announce() throws IOException {
+    if (AmqpLimits.shortStringRefusal("queue", marker) != null) {
+      return;
+    }
+    String refusal =
+        connection.refusalOf(
+            c -> c.queueDeclare(marker, false, true, false, Map.of("x-queue-type", "classic")));
+    declared = refusal.isEmpty();
+    if (refusal.contains("RESOURCE_LOCKED")) {
+      listener.warning(
+          "Another call is reading '"
+              + queue
+              + "', so this one can miss dead letters. Repeat it"
+              + " when the other has ended");
+    }
+  }
+
+  void received(long messagesBehind) {
+    if (received++ == 0) {
+      expected = messagesBehind + 1;
+    }
+  }
+
+  /** Must be called only at the end of the queue. */
+  void warnIfAnyIsMissing() {
+    if (received < expected) {
+      listener.warning(
+          "This call has seen only "
+              + received
+              + " of the "
+              + expected
+              + " messages in '"
+              + queue
+              + "'. Another reader has received the others, or they have expired. Repeat the call");
+    }
+  }
+
+  void close() {
+    try {
+      if (declared && connection.isUsable()) {
+        connection.onNewChannel(c -> c.queueDelete(marker));
+      }
+    } catch (IOException | ShutdownSignalException e) {
+      LOG.debug("The marker of a reader stays until its connection ends", e);
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package io.floatvalve.rabbitmq.internal.deadletter;
+
+import com.rabbitmq.client.AMQP;
+import io.floatvalve.DeadLetters;
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.spi.DeadLetterReader;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.management.HarmfulPolicies;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a replay below the length limit of a queue, at which the broker would confirm each copy and
+ * drop the oldest message. Used by one thread.
+ */
+final class QueueRoom {
+  private static final long NONE = Long.MAX_VALUE;
+  private static final long POLL_MILLIS = 100;
+
+  /** A new queue has no statistics, and so no policy in the management API, for 5 seconds. */
+  private static final Duration POLICY_WAIT = Duration.ofSeconds(8);
+
+  private final AmqpConnection connection;
+  private final String queue;
+  private final long maxMessages;
+  private final long maxBytes;
+  private long length = -1; // with the unconfirmed copies; negative if it must be asked
+  private long offered;
+  private long offeredBytes;
+  private boolean full;
+
+  private QueueRoom(AmqpConnection connection, String queue, long maxMessages, long maxBytes) {
+    this.connection = connection;
+    this.queue = queue;
+    this.maxMessages = maxMessages;
+    this.maxBytes = maxBytes;
+  }
+
+  static QueueRoom of(
+      AmqpConnection connection,
+      String queue,
+      QueueProperties properties,
+      @Nullable HarmfulPolicies policies,
+      DeadLetters.Listener listener) {
+    if (policies != null && !awaitPolicy(policies, queue)) {
+      listener.warning(
+          "The management API does not name the policy of '"
+              + queue
+              + "', so the replay cannot"
+              + " stop at its length limit. Check the address and the user's tag");
+    }
+    return new QueueRoom(
+        connection,
+        queue,
+        limit("max-length", queue, properties.arguments(), policies),
+        limit("max-length-bytes", queue, properties.arguments(), policies));
+  }
+
+  private static boolean awaitPolicy(HarmfulPolicies policies, String queue) {
+    long deadline = System.nanoTime() + POLICY_WAIT.toNanos();
+    while (!policies.isKnown(queue)) {
+      if (System.nanoTime() - deadline > 0) {
+        return false;
+      }
+      pause();
+    }
+    return true;
+  }
+
+  /** A queue that rejects copies needs no help. A policy can change that. */
+  private static long limit(
+      String key, String queue, Map<String, Object> arguments, @Nullable HarmfulPolicies policies) {
+    boolean rejects = "reject-publish".equals(arguments.get("x-overflow"));
+    long argument =
+        !rejects && arguments.get("x-" + key) instanceof Number n ? n.longValue() : NONE;
+    return Math.min(argument, policies == null ? NONE : policies.value(queue, key).orElse(NONE));
+  }
+
+  /**
+   * Counts a copy, or returns why it does not fit. Waits while consumers may make room.
+   *
+   * @param flush waits for the confirms of all earlier copies
+   */
+  @Nullable String reserve(int bytes, Runnable flush) throws IOException {
+    if (maxMessages == NONE && maxBytes == NONE) {
+      return null;
+    }
+    offered++;
+    offeredBytes += bytes;
+    if (!full && (length < 0 || !fits(bytes))) {
+      if (length >= 0) {
+        flush.run();
+      }
+      awaitRoom(bytes);
+    }
+    if (full || !fits(bytes)) {
+      return "queue '"
+          + queue
+          + "' is at its limit of "
+          + describeLimits()
+          + ", and would drop"
+          + " older messages. Replay again when it has room";
+    }
+    length++;
+    return null;
+  }
+
+  void forgetLength() {
+    length = -1;
+  }
+
+  private void awaitRoom(int bytes) throws IOException {
+    long deadline = System.nanoTime() + DeadLetterReader.TIMEOUT.toNanos();
+    while (true) {
+      AMQP.Queue.DeclareOk state = connection.onNewChannel(c -> c.queueDeclarePassive(queue));
+      length = Integer.toUnsignedLong(state.getMessageCount());
+      if (fits(bytes) || bytes > maxBytes) {
+        return;
+      }
+      if (length == 0 || state.getConsumerCount() == 0 || System.nanoTime() - deadline > 0) {
+        full = true;
+        return;
+      }
+      pause();
+    }
+  }
+
+  /** AMQP does not name the bytes of a queue. Its messages count like the average copy. */
+  private boolean fits(int bytes) {
+    return length < maxMessages && (double) offeredBytes / offered * length + bytes <= maxBytes;
+  }
+
+  private String describeLimits() {
+    if (maxBytes == NONE) {
+      return maxMessages + " messages";
+    }
+    return (maxMessages == NONE ? "" : maxMessages + " messages or ") + maxBytes + " bytes";
+  }
+
+  private static void pause() {
+    try {
+      Thread.sleep(POLL_MILLIS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new BrokerException(Kind.CLOSED, "interrupted while waiting for the broker", e);
+    }
+  }
+}

@@ -1,0 +1,150 @@
+package io.floatvalve.rabbitmq.internal.deadletter;
+
+import io.floatvalve.internal.spi.DeadLetterReader.Listener;
+import io.floatvalve.internal.spi.DeadLetterReader.Route;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
+import io.floatvalve.rabbitmq.internal.deadletter.ConfirmedBatch.Copy;
+import io.floatvalve.rabbitmq.internal.management.HarmfulPolicies;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
+import io.floatvalve.rabbitmq.internal.topology.QueueType;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides how a dead letter returns to one queue without harm. Used by one thread.
+ *
+ * <p>A copy goes through the default exchange, so that no other queue receives it. If the queue's
+ * dead-letter exchange may route by key, the copy keeps its routing key, and the header {@code BCC}
+ * names the queue. Otherwise the broker would drop it at its next rejection.
+ */
+final class ReplayRoutes {
+  private static final int MAX_KNOWN_KEYS = 10_000;
+
+  private record Destination(QueueProperties properties, QueueRoom room) {
+    boolean mayRouteByKey(StoredDeadLetter letter) {
+      Map<String, Object> arguments = properties.arguments();
+      return !arguments.containsKey("x-dead-letter-routing-key")
+          && (letter.isOfTheBroker() || arguments.containsKey("x-dead-letter-exchange"));
+    }
+  }
+
+  private final AmqpConnection connection;
+  private final String deadLetterQueue;
+  private final @Nullable HarmfulPolicies policies;
+  private final Listener listener;
+  private final Map<String, Destination> destinations = new HashMap<>();
+  private final Map<String, Boolean> namesNoQueue = new HashMap<>();
+
+  ReplayRoutes(
+      AmqpConnection connection,
+      String deadLetterQueue,
+      @Nullable HarmfulPolicies policies,
+      Listener listener) {
+    this.connection = connection;
+    this.deadLetterQueue = deadLetterQueue;
+    this.policies = policies;
+    this.listener = listener;
+  }
+
+  /**
+   * Returns the copy to publish, or null after it has reported a refusal.
+   *
+   * @param flush waits for the confirms of all earlier copies
+   */
+  @Nullable Copy copyOf(StoredDeadLetter letter, Route route, String reader, Runnable flush)
+      throws IOException {
+    String queue = route.name();
+    String invalid =
+        queue.isEmpty() || queue.equals(deadLetterQueue)
+            ? "the origin must be another queue, was '" + queue + "'"
+            : AmqpLimits.shortStringRefusal("the origin", queue);
+    if (invalid != null) {
+      return refuse(invalid);
+    }
+    Destination destination = destination(queue);
+    if (destination.properties().type() == QueueType.STREAM) {
+      return refuse(
+          "'" + queue + "' is a stream, so all its consumers would receive the message again");
+    }
+    List<String> keys = destination.mayRouteByKey(letter) ? letter.routingKeys() : List.of(queue);
+    String taken = otherQueueAmong(keys, queue);
+    if (taken != null && letter.isOfTheBroker() && route.chosen() == null) {
+      return refuse(
+          "the message cannot keep its routing key '"
+              + taken
+              + "', because a queue of that name"
+              + " would receive it too. The dead-letter exchange of '"
+              + queue
+              + "' may then drop it."
+              + " Let that exchange route the key '"
+              + queue
+              + "', and name the queue with --to"
+              + " (replayTo in Java)");
+    }
+    String full = destination.room().reserve(letter.body().length, flush);
+    return full == null
+        ? copy(letter, queue, taken == null ? keys : List.of(queue), reader)
+        : refuse(full);
+  }
+
+  /** Must be called when all copies are confirmed. */
+  void settled() {
+    destinations.values().forEach(each -> each.room().forgetLength());
+  }
+
+  private static Copy copy(
+      StoredDeadLetter letter, String queue, List<String> keys, String reader) {
+    List<String> hidden =
+        Stream.concat(keys.stream(), Stream.of(queue)).distinct().skip(1).toList();
+    return new Copy(
+        letter.tag(), queue, keys.get(0), letter.forReplay(queue, hidden, reader), letter.body());
+  }
+
+  private @Nullable Copy refuse(String reason) {
+    listener.refused(reason);
+    return null;
+  }
+
+  private Destination destination(String queue) throws IOException {
+    Destination known = destinations.get(queue);
+    if (known == null) {
+      QueueProperties properties = QueueProperties.ask(connection, queue);
+      known =
+          new Destination(
+              properties, QueueRoom.of(connection, queue, properties, policies, listener));
+      destinations.put(queue, known);
+    }
+    return known;
+  }
+
+  private @Nullable String otherQueueAmong(List<String> keys, String queue) throws IOException {
+    for (String key : keys) {
+      if (!key.equals(queue) && !key.isEmpty() && !namesNoQueue(key)) {
+        return key;
+      }
+    }
+    return null;
+  }
+
+  /** A queue that is locked, forbidden or down has another refusal. */
+  private boolean namesNoQueue(String key) throws IOException {
+    Boolean known = namesNoQueue.get(key);
+    if (known == null) {
+      known =
+          AmqpLimits.shortStringRefusal("the key", key) == null
+              && connection
+                  .refusalOf(c -> c.queueDeclarePassive(key))
+                  .contains("NOT_FOUND - no queue");
+      if (namesNoQueue.size() == MAX_KNOWN_KEYS) {
+        namesNoQueue.clear();
+      }
+      namesNoQueue.put(key, known);
+    }
+    return known;
+  }
+}
