@@ -80,6 +80,10 @@
           <groupId>info.picocli</groupId>
           <artifactId>picocli</artifactId>
         </dependency>
+        <dependency>
+          <groupId>tools.jackson.core</groupId>
+          <artifactId>jackson-core</artifactId>
+        </dependency>
       </dependencies>
     </profile>
   </profiles>

@@ -4,18 +4,29 @@ import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The command {@code floatvalve}. Prints the exception of a subcommand as one line. */
 @Command(
     name = "floatvalve",
     description = "Tools for RabbitMQ and Apache Pulsar.",
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  floatvalve dead-letters list amqp://localhost orders.dead",
+      "  floatvalve latency amqp://localhost",
+      "  floatvalve report latency/*.hlog --out report.html",
+    },
     mixinStandardHelpOptions = true,
     versionProvider = Main.Version.class,
     scope = ScopeType.INHERIT,
@@ -26,6 +37,10 @@ import picocli.CommandLine.ScopeType;
       CommandLine.HelpCommand.class,
     })
 public final class Main {
+  private static final Pattern CREDENTIAL_OPTION =
+      Pattern.compile("(?is)(--?(?:pass(?:word|wd)?|token|secret|user(?:name)?))(=.*)?");
+  private static final Pattern ANY_OPTION = Pattern.compile("--[\\w-]+|-\\p{Alpha}");
+
   private final Map<String, String> environment;
 
   private Main(Map<String, String> environment) {
@@ -58,14 +73,12 @@ public final class Main {
             .setCaseInsensitiveEnumValuesAllowed(true)
             .setParameterExceptionHandler(
                 (e, unused) -> {
-                  err.println(errorLine(e, environment));
-                  err.printf(
-                      "See '%s --help'.%n", e.getCommandLine().getCommandSpec().qualifiedName());
+                  printUsageError(e, List.of(args), environment, err);
                   return ExitCode.USAGE;
                 })
             .setExecutionExceptionHandler(
                 (e, command, parsed) -> {
-                  err.println(errorLine(e, environment));
+                  err.println(errorLine(describe(e), environment));
                   return ExitCode.SOFTWARE;
                 })
             .execute(args);
@@ -74,18 +87,53 @@ public final class Main {
     return code;
   }
 
+  private static void printUsageError(
+      ParameterException e, List<String> args, Map<String, String> environment, PrintWriter err) {
+    CommandLine command = e.getCommandLine();
+    String name = command.getCommandSpec().qualifiedName();
+    err.println(errorLine(withoutValues(e, args), environment));
+    if (name.equals(("floatvalve " + String.join(" ", args)).strip())) {
+      command.usage(err);
+    } else {
+      err.printf("See '%s --help'.%n", name);
+    }
+  }
+
+  /** Picocli repeats the arguments that it does not know. The value of one can be a secret. */
+  private static String withoutValues(ParameterException e, List<String> args) {
+    for (String arg : args) {
+      Matcher option = CREDENTIAL_OPTION.matcher(arg);
+      if (option.matches()) {
+        return "Unknown option: '" + option.group(1) + "'. " + BrokerOptions.CREDENTIALS;
+      }
+    }
+    List<String> unmatched =
+        e instanceof UnmatchedArgumentException known ? known.getUnmatched() : List.of();
+    for (String arg : unmatched) {
+      Matcher option = ANY_OPTION.matcher(arg);
+      if (option.lookingAt()) {
+        return "Unknown option: '" + option.group() + "'";
+      }
+    }
+    return describe(e);
+  }
+
   static Map<String, String> environment(CommandSpec subcommand) {
     // A nested mixin receives the spec of the outer mixin, which has no parent.
     return ((Main) subcommand.commandLine().getCommandSpec().root().userObject()).environment;
   }
 
-  private static String errorLine(Exception e, Map<String, String> environment) {
+  private static String describe(Exception e) {
     String text = Objects.requireNonNullElse(e.getMessage(), e.toString());
     if (e instanceof NoSuchFileException) {
       text += ": no such file";
     } else if (e instanceof AccessDeniedException) {
       text += ": permission denied";
     }
+    return text;
+  }
+
+  private static String errorLine(String text, Map<String, String> environment) {
     return "floatvalve: " + Terminal.safe(BrokerOptions.withoutSecrets(text, environment));
   }
 

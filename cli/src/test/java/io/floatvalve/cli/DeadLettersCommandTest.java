@@ -71,7 +71,20 @@ final class DeadLettersCommandTest {
 
   @ParameterizedTest
   @NeedsRabbit
-  @ValueSource(strings = {"--limit=0", "--limit=x", "--reason=", "--header=a", "--subscription=s"})
+  @ValueSource(
+      strings = {
+        "--limit=0",
+        "--limit=x",
+        "--reason=",
+        "--header=a",
+        "--subscription=s",
+        "--id=",
+        "--rate=0",
+        "--since=14:05",
+        "--until=2026-12-17T14:05",
+        "--to=",
+        "--ca-file=x"
+      })
   void wrongOption_isNamed(String option, RabbitNode node) {
     Run run = run("replay", node, "unused", option);
 
