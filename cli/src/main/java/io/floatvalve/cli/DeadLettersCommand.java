@@ -98,6 +98,7 @@ final class DeadLettersCommand {
     return to == null ? letters : letters.replayTo(to);
   }
 
+  @SuppressWarnings("StreamToIterable") // a replay iterates once
   private void replayFile(
       DeadLetterOptions options,
       DeadLetterFile file,

@@ -231,7 +231,7 @@ final class DeadLettersTest {
   void publishRateOfTheNamespace_slowsAReplayDown(
       int messages, long bytes, int count, PulsarNode node) throws Exception {
     String namespace = "public/" + topic.substring(topic.lastIndexOf('/') + 1);
-    String origin = namespace + "/orders";
+    String origin = full(namespace + "/orders");
     node.rest().createNamespace(namespace);
     node.rest().namespaceLimits(namespace).setPublishRate(new PulsarLimits.Rate(messages, bytes));
     for (String name : List.of(origin, dead)) {
