@@ -68,7 +68,7 @@ interface ReplayContract {
 
       assertThat(growing.limit(10).replay()).isEqualTo(3);
     }
-    assertThatThrownBy(dead::replay)
+    assertThatThrownBy(dead.anyQueue()::replay)
         .isInstanceOf(MessagingException.class)
         .hasMessageContainingAll("Replayed 0", "not 3 more", "default origin");
     assertThat(dead.defaultOrigin(f.destination).replay()).isEqualTo(3);
