@@ -264,7 +264,7 @@ final class DeadLettersTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "quorum"})
-  void queueInUse_isNotTouched(String type) throws Exception {
+  void queueInUse_isRefusedAtItsFirstMessage(String type) throws Exception {
     String queue = f.queue(type);
     f.addBusyConsumer(queue);
     f.publish(queue, 0, 30);
@@ -272,7 +272,25 @@ final class DeadLettersTest {
     assertThatThrownBy(() -> f.messaging.deadLetters(queue).limit(1).forEach(each -> {}))
         .hasMessageContainingAll("has consumers", "anyQueue");
 
-    assertThat(f.receiveAll(queue)).hasSize(30).noneMatch(each -> each.getEnvelope().isRedeliver());
+    awaitReady(queue, 30);
+    assertThat(f.receiveAll(queue))
+        .hasSize(30)
+        .noneMatch(each -> String.valueOf(each.getProps().getHeaders()).contains("floatvalve"))
+        .filteredOn(each -> each.getEnvelope().isRedeliver())
+        .hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum"})
+  void deadLetterQueue_mayHaveAnyNameAndAConsumer(String type) throws Exception {
+    String origin = f.queue("classic");
+    String dead = f.queue(type);
+    f.addBusyConsumer(dead);
+    f.messaging.consumer(origin).deadLetter(dead).start(each -> each.deadLetter("bad"));
+    f.publish(origin, 0, 5);
+    awaitReady(dead, 5);
+
+    assertThat(f.messaging.deadLetters(dead).forEach(each -> {})).isEqualTo(5);
   }
 
   @Test

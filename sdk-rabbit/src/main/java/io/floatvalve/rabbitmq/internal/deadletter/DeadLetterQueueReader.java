@@ -125,7 +125,6 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
 
   private @Nullable StoredDeadLetter receiveFirst() throws IOException {
     started = true;
-    check.requireUnused();
     others.announce();
     StoredDeadLetter first = receive();
     if (first != null) {

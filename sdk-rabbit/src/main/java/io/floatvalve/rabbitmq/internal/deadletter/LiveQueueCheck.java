@@ -22,25 +22,25 @@ final class LiveQueueCheck {
     this.trusted = request.anyQueue() || USUAL_NAME.matcher(request.name()).matches();
   }
 
-  /** Comes before the first message, which a consumer would otherwise receive too late. */
-  void requireUnused() {
-    if (!trusted && consumers > 0) {
+
+
+  /** The first message decides, because a dead-letter queue can have any name, and consumers. */
+  void requireDeadLetter(StoredDeadLetter first) {
+    if (trusted || first.failedOutside(request.name())) {
+      return;
+    }
+    if (consumers > 0) {
       throw refusal("it has consumers, and reading it would change the order of their messages");
     }
-  }
-
-  void requireDeadLetter(StoredDeadLetter first) {
-    if (!trusted && republishes && !request.unmarked() && !first.failedOutside(request.name())) {
-      throw refusal(
-          "its first message is no dead letter, and reading a quorum queue publishes each message"
-              + " again");
+    if (republishes && !request.unmarked()) {
+      throw refusal("reading a quorum queue publishes each message again");
     }
   }
 
   private static BrokerException refusal(String why) {
     return new BrokerException(
         Kind.INVALID,
-        why + ". Check the name, or allow it with --any-queue (anyQueue() in Java)",
+        "its first message is no dead letter, and " + why + ". Check the name, or allow it with --any-queue (anyQueue() in Java)",
         null);
   }
 }
