@@ -211,6 +211,62 @@ final class DeadLettersTest {
   }
 
   @Test
+  void letterFromBeforeItsSubscription_isNotDrained(PulsarNode node) throws Exception {
+    SubscriptionKeeper.create(BrokerFixture.pulsarClient(node), topic, "s").get();
+    SubscriptionKeeper.create(BrokerFixture.pulsarClient(node), dead, "s").get();
+    try (var producer = BrokerFixture.pulsarClient(node).newProducer().topic(dead).create()) {
+      producer
+          .newMessage()
+          .property("x-floatvalve-origin-topic", full(topic))
+          .property("floatvalve-origin-subscription", "other")
+          .value(new byte[1])
+          .send();
+    }
+    node.rest().createSubscription(dead, "other");
+
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      assertThat(messaging.deadLetters(dead).subscription("s").listener(notes).replay()).isZero();
+    }
+
+    assertThat(notes.lines).containsExactly("skipped other");
+    assertThat(backlog(node, dead, "s")).isOne();
+  }
+
+  @Test
+  void chosenTopicWithoutASubscription_getsNoLetter(PulsarNode node) throws Exception {
+    SubscriptionKeeper.create(BrokerFixture.pulsarClient(node), dead, "s").get();
+    node.rest().createTopic(topic);
+    BrokerFixture.send(node, dead, 0, 1);
+
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      assertThatThrownBy(messaging.deadLetters(dead).subscription("s").replayTo(topic)::replay)
+          .hasMessageContaining("no subscription 's'");
+    }
+
+    assertThat(backlog(node, dead, "s")).isOne();
+  }
+
+  @Test
+  void lettersOfManyPartitions_needOneProducer(PulsarNode node) throws Exception {
+    String namespace = "public/" + BrokerFixture.topic("few");
+    String origin = full(namespace + "/orders");
+    node.rest().createNamespace(namespace);
+    node.rest().createPartitionedTopic(origin, 4);
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      try (var consumer = BrokerFixture.from(messaging, origin).deadLetter(dead).pull()) {
+        BrokerFixture.send(node, origin, 0, 20, 1);
+        for (int i = 0; i < 20; i++) {
+          next(consumer).deadLetter("bad");
+        }
+        await().atMost(BrokerFixture.TIMEOUT).until(() -> backlog(node, dead, "s") == 20);
+      }
+      node.rest().send("POST", "namespaces/" + namespace + "/maxProducersPerTopic", "1");
+
+      assertThat(messaging.deadLetters(dead).subscription("s").replay()).isEqualTo(20);
+    }
+  }
+
+  @Test
   void archiveOfADeadLetterTopic_isNotDrained(PulsarNode node) throws Exception {
     SubscriptionKeeper.create(BrokerFixture.pulsarClient(node), dead, "archive").get();
     try (PulsarMessaging messaging = BrokerFixture.messaging(node);

@@ -9,6 +9,7 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Envelope;
 import io.floatvalve.Codec;
 import io.floatvalve.DeadLetters;
+import io.floatvalve.Message;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -291,6 +292,41 @@ final class DeadLettersTest {
     awaitReady(dead, 5);
 
     assertThat(f.messaging.deadLetters(dead).forEach(each -> {})).isEqualTo(5);
+  }
+
+  @Test
+  void liveQueueBehindADelayQueue_isRefused() throws Exception {
+    String queue = f.queue("quorum");
+    f.addBusyConsumer(queue);
+    f.declare(
+        queue + ".delay",
+        "classic",
+        Map.of(
+            "x-message-ttl", 1, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue));
+    f.publish(queue + ".delay", 0, 5);
+    awaitReady(queue, 5);
+
+    assertThatThrownBy(() -> f.messaging.deadLetters(queue).forEach(each -> {}))
+        .hasMessageContaining("has consumers");
+  }
+
+  @Test
+  void missingOrigin_keepsOnlyItsOwnLetter() throws Exception {
+    String origin = f.queue("classic");
+    String dead = f.queue("classic");
+    for (String queue : List.of(origin + "-gone", origin)) {
+      Map<String, Object> death =
+          Map.of("queue", queue, "reason", "rejected", "routing-keys", List.of("order.created"));
+      f.messaging
+          .publisher(dead)
+          .open()
+          .publish(Message.builder(new byte[1]).header("x-death", List.of(death)).build());
+    }
+
+    assertThatThrownBy(f.messaging.deadLetters(dead)::replay).hasMessageContaining("-gone");
+
+    awaitReady(origin, 1);
+    awaitReady(dead, 1);
   }
 
   @Test

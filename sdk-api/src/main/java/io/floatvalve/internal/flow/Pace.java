@@ -28,6 +28,9 @@ public final class Pace {
   /** A broker that reads nothing for long also misses the heartbeats. */
   private static final long MAX_HORIZON_NANOS = 6 * SECOND;
 
+  /** A busy broker can need so long for any message, and less room would not help. */
+  private static final long MIN_HORIZON_NANOS = 2 * SECOND;
+
   private static final long IDLE_NANOS = 500 * MILLI;
   private static final long NEARBY_NANOS = 10 * MILLI;
 
@@ -89,6 +92,7 @@ public final class Pace {
   private long lastLatencyNanos;
   private long heardNanos; // the last answer, or the end of an idle time
   private boolean waited; // whether messages waited at the last answer
+  private boolean delaysOthers;
   private long periodStartNanos;
   private int fullPeriods; // how many of the last two periods ended while messages waited
   private long periodLatencyNanos; // of the answer that ended the last period
@@ -178,7 +182,8 @@ public final class Pace {
   }
 
   private long usualHorizonNanos() {
-    return Math.min(MAX_HORIZON_NANOS, timeoutNanos / HORIZONS_PER_TIMEOUT);
+    long share = Math.min(MAX_HORIZON_NANOS, timeoutNanos / HORIZONS_PER_TIMEOUT);
+    return Math.max(share, Math.min(MIN_HORIZON_NANOS, timeoutNanos / 2));
   }
 
   /** Returns whether an answer has hardly waited behind others. */
@@ -193,8 +198,14 @@ public final class Pace {
 
   /** Returns whether a message may be sent beside so many unconfirmed ones. */
   public boolean maySend(int unconfirmed, long unconfirmedBytes) {
+    long parts = delaysOthers ? PERIODS_PER_HORIZON : 1;
     return unconfirmed < ALWAYS_SENT
-        || (unconfirmed < messages.size && unconfirmedBytes < bytes.size);
+        || (parts * unconfirmed < messages.size && parts * unconfirmedBytes < bytes.size);
+  }
+
+  /** Sets whether other publishers wait behind a limited one, which then uses less of its room. */
+  public void setDelaysOthers(boolean delays) {
+    delaysOthers = delays;
   }
 
   /** Returns whether another message may join so many that wait to be sent. */

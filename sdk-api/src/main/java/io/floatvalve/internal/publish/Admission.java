@@ -15,7 +15,12 @@ final class Admission {
   /** The number of messages at which the send queue is full. */
   static final int MAX_QUEUED = 1_000;
 
+  // The rate of the application's own limit is certain, so more of the timeout can be used.
+  private static final double LIMITED_SHARE = 0.75;
+  private static final int LIMITED_FACTOR = 7;
+
   private final PublisherEngine engine;
+  private final SendLoop sending;
   private final PublisherSettings settings;
   private final SendQueue queue;
   private final RateLimits limits;
@@ -25,11 +30,13 @@ final class Admission {
 
   Admission(
       PublisherEngine engine,
+      SendLoop sending,
       SendQueue queue,
       RateLimits limits,
       DelayCause delayCause,
       Condition room) {
     this.engine = engine;
+    this.sending = sending;
     this.settings = engine.settings();
     this.queue = queue;
     this.limits = limits;
@@ -123,9 +130,17 @@ final class Admission {
   /** Without a broker that takes messages, there is no rate to go by. */
   private boolean isInTime(int ahead, long now) {
     ConfirmTracker channel = engine.channel();
-    return channel == null
-        || !engine.state().sends()
-        || channel.pace().mayWait(queue.size() + ahead, queue.bytes(), now);
+    if (channel == null || !engine.state().sends()) {
+      return true;
+    }
+    long waiting = (long) queue.size() + ahead;
+    if (limits.isEmpty() || !sending.isRateLimited()) {
+      return channel.pace().mayWait(waiting, queue.bytes(), now);
+    }
+    double seconds = LIMITED_SHARE * settings.timeout().toMillis() / 1e3;
+    return waiting <= seconds * limits.messagesPerSecond()
+        && queue.bytes() <= seconds * limits.bytesPerSecond()
+        && channel.pace().mayWait(waiting / LIMITED_FACTOR, queue.bytes() / LIMITED_FACTOR, now);
   }
 
   private long usedBytes() {

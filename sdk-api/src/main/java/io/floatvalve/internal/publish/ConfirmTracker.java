@@ -394,6 +394,7 @@ final class ConfirmTracker implements PublishLink.Listener {
     boolean ownLimit =
         window.limit() == engine.settings().maxInFlight() && pace.isPrompt(meanNanos);
     engine.steadyLimit().answered(now, settled, bytes, waiting && !ownLimit, alone);
+    pace.setDelaysOthers(!alone && engine.steadyLimit().rate(now) != null);
     engine.answered(now, settled, meanNanos, window.size());
     long sent = window.next() - 1;
     adaptiveWindow.setAlone(alone);

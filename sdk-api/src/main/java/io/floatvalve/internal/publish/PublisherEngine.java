@@ -82,7 +82,7 @@ public final class PublisherEngine implements AutoCloseable {
     this.sending = new SendLoop(this, queue, limits);
     this.recovery = new ChannelRecovery(this, lock.newCondition());
     this.delayCause = new DelayCause(this, sending);
-    this.admission = new Admission(this, queue, limits, delayCause, lock.newCondition());
+    this.admission = new Admission(this, sending, queue, limits, delayCause, lock.newCondition());
     this.deadlines = new Deadlines(this, queue, delayCause, now);
     this.waits = new OutcomeWaits(this, sending, lock.newCondition());
     this.decider = new OutcomeDecider(this, queue, outcomes, waits);

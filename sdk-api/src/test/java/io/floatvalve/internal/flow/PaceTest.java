@@ -19,7 +19,7 @@ final class PaceTest {
   private static final int MAX_IN_FLIGHT = 10_000;
   private static final double NO_QUOTA = 1e12;
 
-  private final Pace pace = new Pace(TIMEOUT, 0);
+  private Pace pace = new Pace(TIMEOUT, 0);
   private final List<Integer> windows = new ArrayList<>();
   private long roundTrip = 2 * MS;
   private int size = 100;
@@ -107,6 +107,30 @@ final class PaceTest {
     roundTrip = millis * MS;
 
     loop(15 * roundTrip);
+
+    assertThat(windows).endsWith(MAX_IN_FLIGHT);
+  }
+
+  @Test
+  void publisherThatDelaysOthers_keepsItsPausesShort() {
+    quota = 200;
+    loop(30 * SECOND);
+    pace.setDelaysOthers(true);
+    loop(15 * SECOND);
+    slowest = 0;
+
+    loop(30 * SECOND);
+
+    assertThat(slowest).isBetween(SECOND / 2, 2 * SECOND);
+  }
+
+  @Test
+  void shortTimeout_allowsABrokerToBecomeSlower() {
+    pace = new Pace(2 * SECOND, 0);
+    loop(SECOND);
+    roundTrip = 600 * MS;
+
+    loop(60 * SECOND);
 
     assertThat(windows).endsWith(MAX_IN_FLIGHT);
   }

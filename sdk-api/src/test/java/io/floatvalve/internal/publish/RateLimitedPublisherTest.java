@@ -89,6 +89,19 @@ final class RateLimitedPublisherTest {
   }
 
   @Test
+  void burstThatTheLimitAllowsInTime_blocksNoCaller() throws Exception {
+    broker.confirmImmediately = true;
+    broker.sendsImmediately = true;
+    var publisher = builder(RateLimit.messagesPerSecond(10)).openEngine();
+
+    for (int i = 0; i < 200; i++) {
+      var unused = publisher.publish(text("" + i));
+    }
+
+    assertThat(publisher.status().queued()).isGreaterThan(130);
+  }
+
+  @Test
   void severalRateLimits_allApply() throws Exception {
     broker.confirmImmediately = true;
     var publisher =

@@ -54,15 +54,14 @@ final class OtherSubscriptions {
   }
 
   /**
-   * Notes a dead letter that {@link #keeperOf} has assigned to another subscription. Only
-   * Floatvalve creates the subscription before it stores one, so only then is the other copy
-   * certain.
+   * Notes a dead letter that {@link #keeperOf} has assigned to another subscription. The other copy
+   * is certain only if that subscription existed here when the letter was stored.
    */
   void noteSurplus(Message<byte[]> letter, String keeper)
       throws TimeoutException, InterruptedException {
     String origin = CopyProperties.origin(letter);
     if (origin != null
-        && !CopyProperties.isOfPlainClient(letter.getProperties())
+        && TopicNames.full(topic).equals(letter.getProperty(CopyProperties.KEPT_IN))
         && exists(topic, keeper) == Exists.YES
         && surplus.size() < MAX_SURPLUS) {
       surplus.add(letter.getMessageId());

@@ -35,10 +35,10 @@ final class ReplayProducers {
   /** A send timeout would count the time in which a rate limit admits the earlier copies. */
   private static final Duration NO_SEND_TIMEOUT = Duration.ZERO;
 
-  /** The subscription is the one that failed; null if the dead letter names none. */
+  /** The subscription is the one that failed, or the reading one if the dead letter names none. */
   private record Target(
-      Route route,
-      @Nullable String subscription,
+      String destination,
+      String subscription,
       boolean plain,
       String schemaVersion,
       Set<String> keys) {}
@@ -71,19 +71,23 @@ final class ReplayProducers {
       return refuse(ENCRYPTED);
     }
     String named = details.subscription();
+    String failed = named == null ? CopyProperties.subscription(properties) : named;
     return producers.computeIfAbsent(
         new Target(
-            route,
-            named == null ? CopyProperties.subscription(properties) : named,
+            TopicNames.withoutPartition(route.name()),
+            Objects.requireNonNullElse(failed, ownSubscription),
             CopyProperties.isOfPlainClient(properties),
             Arrays.toString(details.schemaVersion()),
             keys),
-        target -> schema.get().thenCompose(info -> open(target, info)));
+        target -> schema.get().thenCompose(info -> open(target, route, info)));
   }
 
-  private CompletableFuture<Producer<byte[]>> open(Target target, @Nullable SchemaInfo schema) {
-    String chosen = target.route().chosen();
-    return (chosen == null ? prepareRetryTopic(target) : checkChosen(chosen, target.subscription()))
+  private CompletableFuture<Producer<byte[]>> open(
+      Target target, Route route, @Nullable SchemaInfo schema) {
+    String chosen = route.chosen();
+    return (chosen == null
+            ? prepareRetryTopic(target, route)
+            : checkChosen(chosen, target.subscription()))
         .thenCompose(topic -> builder(target, schema).topic(topic).createAsync());
   }
 
@@ -101,9 +105,9 @@ final class ReplayProducers {
    * Without the subscription on the origin, nobody would ever read the retry topic. A consumer of
    * Pulsar's own client that reads it has subscribed there at its start.
    */
-  private CompletableFuture<String> prepareRetryTopic(Target target) {
-    String subscription = Objects.requireNonNullElse(target.subscription(), ownSubscription);
-    String origin = TopicNames.persistent(target.route().origin());
+  private CompletableFuture<String> prepareRetryTopic(Target target, Route route) {
+    String subscription = target.subscription();
+    String origin = TopicNames.persistent(route.origin());
     String topic = TopicNames.retryTopic(origin, subscription);
     String unread =
         "nobody reads "
@@ -120,22 +124,18 @@ final class ReplayProducers {
   }
 
   /** A topic without a subscription confirms a message, and drops it. */
-  private CompletableFuture<String> checkChosen(String chosen, @Nullable String subscription) {
+  private CompletableFuture<String> checkChosen(String chosen, String subscription) {
     String topic = TopicNames.persistent(chosen);
     if (TopicNames.withoutPartition(topic).equals(TopicNames.withoutPartition(deadLetterTopic))) {
       return refuse("the destination must be another topic");
     }
     CompletableFuture<Void> checked =
-        subscription == null
-            ? refuseIfMissing(
-                client.getPartitionsForTopic(topic, false).thenAccept(partitions -> {}),
-                "the topic does not exist. Correct its name")
-            : refuseIfMissing(
-                Seek.requireSubscription(client, topic, subscription),
-                "the topic has no subscription '"
-                    + subscription
-                    + "'. Correct its name, or create"
-                    + " the subscription");
+        refuseIfMissing(
+            Seek.requireSubscription(client, topic, subscription),
+            "the topic has no subscription '"
+                + subscription
+                + "'. Correct its name, or create"
+                + " the subscription");
     return checked.thenApply(nothing -> topic);
   }
 

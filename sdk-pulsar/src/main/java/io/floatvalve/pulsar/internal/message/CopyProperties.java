@@ -49,6 +49,9 @@ public final class CopyProperties {
    */
   public static final String SUBSCRIPTION = HeaderProperties.PREFIX + "origin-subscription";
 
+  /** A property of dead letters: the topic on which that subscription existed to keep them. */
+  public static final String KEPT_IN = HeaderProperties.PREFIX + "kept-in";
+
   /** A property of a copy without its schema: the version in the original topic, in hexadecimal. */
   private static final String ORIGIN_SCHEMA = HeaderProperties.PREFIX + "origin-schema-version";
 
@@ -150,7 +153,8 @@ public final class CopyProperties {
                 RETRY_ORIGIN_ID,
                 RETRY_DELAY,
                 REFUSAL,
-                SUBSCRIPTION));
+                SUBSCRIPTION,
+                KEPT_IN));
     // A dead letter that was moved back to its topic still has these headers.
     for (String name : List.of(REASON, ATTEMPTS, FAILED_AT, ORIGIN_TOPIC, ORIGIN_ID)) {
       HeaderProperties.remove(properties, name);

@@ -4,6 +4,7 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.client.TokenSupplier;
+import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.message.CopyProperties;
 import io.floatvalve.pulsar.internal.message.EncodedSchema;
 import io.floatvalve.pulsar.internal.message.NativeFields;
@@ -232,6 +233,9 @@ public final class CopySender {
             .properties(
                 CopyProperties.of(
                     original.nativeMessage(), fromRetryTopic, copy, subscription.name()));
+    if (copy.deadLetter() && copy.headers() && target.maySubscribe()) {
+      message.property(CopyProperties.KEPT_IN, TopicNames.full(target.topic()));
+    }
     if (target.schema() == null) {
       message.properties(CopyProperties.ofOmittedSchema(original.nativeMessage()));
     }

@@ -7,9 +7,11 @@ import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.message.StoredHeaders;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -35,7 +37,7 @@ final class ConfirmedBatch {
 
   private final ConcurrentNavigableMap<Long, Copy> unconfirmed = new ConcurrentSkipListMap<>();
   private final Map<Long, String> refusals = new ConcurrentHashMap<>();
-  private final Set<String> returnedKeys = ConcurrentHashMap.newKeySet();
+  private final Set<List<String>> returnedRoutes = ConcurrentHashMap.newKeySet();
   private final CompletableFuture<Void> answered = new CompletableFuture<>();
   private volatile boolean allSent;
   private volatile long answeredNanos = System.nanoTime();
@@ -79,7 +81,8 @@ final class ConfirmedBatch {
 
   private void listen(AmqpConnection connection, Channel channel) throws IOException {
     channel.confirmSelect();
-    channel.addReturnListener(returned -> returnedKeys.add(returned.getRoutingKey()));
+    channel.addReturnListener(
+        returned -> returnedRoutes.add(route(returned.getRoutingKey(), returned.getProperties())));
     channel.addConfirmListener(
         (tag, multiple) -> answer(tag, multiple, true),
         (tag, multiple) -> answer(tag, multiple, false));
@@ -129,12 +132,18 @@ final class ConfirmedBatch {
       if (!ack) {
         refusals.put(
             copy.deliveryTag(), "queue '" + copy.queue() + "' refused the message. It may be full");
-      } else if (returnedKeys.contains(copy.routingKey())) {
+      } else if (returnedRoutes.contains(route(copy.routingKey(), copy.properties()))) {
         refusals.put(copy.deliveryTag(), "queue '" + copy.queue() + "' does not exist");
       }
     }
     copies.clear();
     completeIfAnswered();
+  }
+
+  /** Copies for different queues can have the same routing key. */
+  private static List<String> route(String routingKey, BasicProperties properties) {
+    Map<String, Object> headers = Objects.requireNonNullElse(properties.getHeaders(), Map.of());
+    return List.of(routingKey, String.valueOf(headers.get(StoredHeaders.REPLAYED_TO)));
   }
 
   private void completeIfAnswered() {

@@ -22,11 +22,11 @@ final class LiveQueueCheck {
     this.trusted = request.anyQueue() || USUAL_NAME.matcher(request.name()).matches();
   }
 
-
-
   /** The first message decides, because a dead-letter queue can have any name, and consumers. */
   void requireDeadLetter(StoredDeadLetter first) {
-    if (trusted || first.failedOutside(request.name())) {
+    // A live queue can receive its messages from a queue in which they wait for their TTL.
+    boolean mayBeDelayed = consumers > 0 && first.hasOnlyExpired();
+    if (trusted || (first.failedOutside(request.name()) && !mayBeDelayed)) {
       return;
     }
     if (consumers > 0) {
@@ -40,7 +40,9 @@ final class LiveQueueCheck {
   private static BrokerException refusal(String why) {
     return new BrokerException(
         Kind.INVALID,
-        "its first message is no dead letter, and " + why + ". Check the name, or allow it with --any-queue (anyQueue() in Java)",
+        "its first message is no dead letter, and "
+            + why
+            + ". Check the name, or allow it with --any-queue (anyQueue() in Java)",
         null);
   }
 }

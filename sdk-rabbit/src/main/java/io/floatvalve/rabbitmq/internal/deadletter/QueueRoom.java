@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class QueueRoom {
   private static final long NONE = Long.MAX_VALUE;
   private static final long POLL_MILLIS = 100;
+  private static final Duration SLOW_ANSWER = Duration.ofMillis(250);
+  private static final int MAX_TRIES = 5;
 
   /** A new queue has no statistics, and so no policy in the management API, for 5 seconds. */
   private static final Duration POLICY_WAIT = Duration.ofSeconds(8);
@@ -116,7 +118,7 @@ final class QueueRoom {
   private void awaitRoom(int bytes) throws IOException {
     long deadline = System.nanoTime() + DeadLetterReader.TIMEOUT.toNanos();
     while (true) {
-      AMQP.Queue.DeclareOk state = connection.onNewChannel(c -> c.queueDeclarePassive(queue));
+      AMQP.Queue.DeclareOk state = askForState();
       length = Integer.toUnsignedLong(state.getMessageCount());
       if (fits(bytes) || bytes > maxBytes) {
         return;
@@ -126,6 +128,18 @@ final class QueueRoom {
         return;
       }
       pause();
+    }
+  }
+
+  /** The broker answers with zeros if a quorum queue has not answered it in time. */
+  private AMQP.Queue.DeclareOk askForState() throws IOException {
+    for (int tries = 1; ; tries++) {
+      long start = System.nanoTime();
+      AMQP.Queue.DeclareOk state = connection.onNewChannel(c -> c.queueDeclarePassive(queue));
+      boolean empty = state.getMessageCount() == 0 && state.getConsumerCount() == 0;
+      if (!empty || System.nanoTime() - start < SLOW_ANSWER.toNanos() || tries == MAX_TRIES) {
+        return state;
+      }
     }
   }
 

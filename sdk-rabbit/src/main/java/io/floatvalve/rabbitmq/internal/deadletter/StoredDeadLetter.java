@@ -74,6 +74,10 @@ final class StoredDeadLetter {
     return text(StoredHeaders.ORIGIN_QUEUE) == null && foreign.isOfTheBroker();
   }
 
+  boolean hasOnlyExpired() {
+    return isOfTheBroker() && describe().reason().equals("expired");
+  }
+
   DeadLetter describe() {
     Message routed = message.toBuilder().routingKey(routingKey()).build();
     String origin = text(StoredHeaders.ORIGIN_QUEUE);
