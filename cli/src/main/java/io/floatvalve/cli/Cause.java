@@ -17,6 +17,9 @@ record Cause(String evidence, String advice) {
   /** Below this, not even a single handler is the limit. A log does not state the concurrency. */
   private static final double BUSY_HANDLERS = 0.7;
 
+  /** More than the maxima of a healthy handler differ. */
+  private static final double SLOWED_DOWN = 50;
+
   private static final String BROKER =
       "Look at the broker's disk, load and alarms, and at the network. A pause of the publisher's"
           + " process looks the same.";
@@ -121,11 +124,21 @@ record Cause(String evidence, String advice) {
     if (running < BUSY_HANDLERS) {
       return Optional.empty();
     }
+    evidence +=
+        String.format(Locale.ROOT, ", and it worked on about %,.1f messages at once.", running);
+    double quickest = calls.steps().stream().mapToDouble(Step::maxMillis).min().orElse(0);
+    if (usualMaxMillis(calls, slow) >= SLOWED_DOWN * Math.max(1, quickest)) {
+      return Optional.of(
+          new Cause(
+              evidence
+                  + " At other times, they took "
+                  + Html.millis(quickest)
+                  + " ms, so messages waited for the handler.",
+              HANDLER + " If it must be that slow, raise concurrency."));
+    }
     return Optional.of(
         new Cause(
-            evidence
-                + String.format(
-                    Locale.ROOT, ", and it worked on about %,.1f messages at once.", running),
+            evidence,
             "If concurrency allows no more messages at once, they waited for the handler: raise"
                 + " concurrency, or make the handler faster. Otherwise, look for "
                 + CONSUMER
@@ -141,15 +154,17 @@ record Cause(String evidence, String advice) {
     return 2 * explained > slow.size();
   }
 
-  /** Returns the median of the maxima, so that one peak does not stand for a whole day. */
   private static String usualMax(Timeline other, List<Step> slow) {
-    double millis =
-        slow.stream()
-            .mapToDouble(step -> other.maxMillis(step.wholeWait()))
-            .sorted()
-            .skip(slow.size() / 2)
-            .findFirst()
-            .orElse(0);
-    return Html.millis(millis) + " ms";
+    return Html.millis(usualMaxMillis(other, slow)) + " ms";
+  }
+
+  /** Returns the median of the maxima, so that one peak does not stand for a whole day. */
+  private static double usualMaxMillis(Timeline other, List<Step> slow) {
+    return slow.stream()
+        .mapToDouble(step -> other.maxMillis(step.wholeWait()))
+        .sorted()
+        .skip(slow.size() / 2)
+        .findFirst()
+        .orElse(0);
   }
 }

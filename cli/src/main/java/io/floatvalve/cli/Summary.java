@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 /** The sentences at the top of a page: where p99 is spent, when it stalled, and what to try. */
 final class Summary {
   private static final double MIN_GAP_SECONDS = 30;
+  private static final double MIN_ADVISED_MILLIS = 50;
 
   private record StallOf(SeriesName name, Stall stall) {}
 
@@ -109,7 +110,7 @@ final class Summary {
       text += " No stage has half of it.";
     }
     // Advice for a lower p99 would distract from the highest.
-    return sum.equals(sums.get(0)) ? text + adopt(cause) : text;
+    return sum.equals(sums.get(0)) && p99(sum) >= MIN_ADVISED_MILLIS ? text + adopt(cause) : text;
   }
 
   private String describeStalls(List<SeriesName> sums) {
@@ -167,12 +168,11 @@ final class Summary {
 
   private String describeSlowest(List<SeriesName> sums) {
     double max = sums.stream().mapToDouble(name -> run.get(name).millisAt(100)).max().orElse(0);
-    return (max < Stall.MIN_MILLIS
-            ? "No recorded message stalled"
-            : "No time stands out as a stall")
-        + ": the slowest took "
-        + millis(max)
-        + ".";
+    return max < Stall.MIN_MILLIS
+        ? "No recorded message stalled: the slowest took " + millis(max) + "."
+        : "It was slow for most of this time, and the slowest took "
+            + millis(max)
+            + ". A longer time may show when that began.";
   }
 
   /** Messages that are still stuck have no latency yet. They only leave an unusual gap. */

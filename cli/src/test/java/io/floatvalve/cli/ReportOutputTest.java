@@ -88,8 +88,22 @@ final class ReportOutputTest {
         .contains(
             "Most of it is in the stage transit",
             "the slowest calls of the handler took about 200 ms, and it worked on about 2.0 messages at once",
+            "At other times, they took 1.00 ms, so messages waited for the handler",
             "raise concurrency")
         .doesNotContain("Look at the broker", "The broker stalled");
+  }
+
+  @Test
+  void timeWithinAnIncident_isCalledSlow() throws IOException {
+    assertThat(logs.output(tenMinutes(i -> consumer(i, 9000, 200))))
+        .contains("It was slow for most of this time", "If concurrency allows no more");
+  }
+
+  @Test
+  void healthyTime_getsNoAdvice() throws IOException {
+    assertThat(logs.output(tenMinutes(i -> publisher(i, 1, 2) + consumer(i, 2, 1))))
+        .contains("No recorded message stalled")
+        .doesNotContain("What to try");
   }
 
   @Test

@@ -155,7 +155,12 @@ final class Facts {
     if (view != null && view.isEmpty()) {
       facts.add(new Fact("at the broker", "unknown (" + view.source() + ")"));
     } else if (view != null) {
-      facts.add(new Fact("at the broker", words(view.backlog()) + " messages"));
+      facts.add(
+          new Fact(
+              "at the broker",
+              view.backlog().isPresent()
+                  ? TextFormat.count(view.backlog().getAsLong(), "message")
+                  : "unknown"));
       addStorage(facts, view);
     }
     return facts;

@@ -40,7 +40,7 @@ public final class MessageMapper {
   private static final String CONTENT_ENCODING = HeaderProperties.PREFIX + "content-encoding";
   private static final String TYPE = HeaderProperties.PREFIX + "type";
   private static final String APP_ID = HeaderProperties.PREFIX + "app-id";
-  private static final String MESSAGE_ID = HeaderProperties.PREFIX + "message-id";
+  public static final String MESSAGE_ID = HeaderProperties.PREFIX + "message-id";
   private static final String CORRELATION_ID = HeaderProperties.PREFIX + "correlation-id";
   private static final String REPLY_TO = HeaderProperties.PREFIX + "reply-to";
   private static final String PRIORITY = HeaderProperties.PREFIX + "priority";

@@ -181,7 +181,11 @@ public final class ReceivedMessage implements ReceiveLink.Received {
 
   @Override
   public String describe() {
-    return message.getTopicName() + " " + message.getMessageId();
+    String id = message.getProperty(MessageMapper.MESSAGE_ID);
+    return message.getTopicName()
+        + " "
+        + message.getMessageId()
+        + (id == null ? "" : ", message id '%.255s'".formatted(id.replaceAll("\\p{C}", "?")));
   }
 
   @Override
