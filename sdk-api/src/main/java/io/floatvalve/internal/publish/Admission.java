@@ -133,6 +133,9 @@ final class Admission {
     if (channel == null || !engine.state().sends()) {
       return true;
     }
+    if (queue.size() == 0 && channel.window().size() == 0) {
+      channel.pace().sendingFirst(now); // until the sender runs, the idle time looks like silence
+    }
     long waiting = (long) queue.size() + ahead;
     if (limits.isEmpty() || !sending.isRateLimited()) {
       return channel.pace().mayWait(waiting, queue.bytes(), now);
