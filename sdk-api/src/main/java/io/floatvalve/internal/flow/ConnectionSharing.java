@@ -9,11 +9,14 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionSharing {
   private static final long MEMORY_NANOS = 5_000_000_000L;
   private static final long PAUSE_MEMORY_NANOS = 500_000_000L;
+  private static final long LIMIT_MEMORY_NANOS = 10_000_000_000L;
 
   private volatile @Nullable Object last;
   private volatile long lastNanos;
   private volatile long sharedUntilNanos;
   private volatile long pausedUntilNanos;
+  private volatile @Nullable Object limited;
+  private volatile long limitedNanos;
 
   public ConnectionSharing(long now) {
     sharedUntilNanos = now;
@@ -42,7 +45,22 @@ public final class ConnectionSharing {
     return now - pausedUntilNanos < 0;
   }
 
+  /** Must be called for each answer to a publisher whose limit has been found. */
+  public void recordLimit(Object publisher, long now) {
+    limitedNanos = now;
+    limited = publisher;
+  }
+
+  /** Returns whether the limit of another publisher explains why this one is slow. */
+  public boolean isLimitedByAnother(Object publisher, long now) {
+    Object known = limited;
+    return known != null && !known.equals(publisher) && now - limitedNanos < LIMIT_MEMORY_NANOS;
+  }
+
   public void closed(Object publisher) {
+    if (publisher.equals(limited)) {
+      limited = null;
+    }
     if (publisher.equals(last)) {
       last = null;
     }

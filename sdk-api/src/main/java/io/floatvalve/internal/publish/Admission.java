@@ -159,12 +159,17 @@ final class Admission {
     assert engine.holdsLock();
     // Waking a thread after each message would cost two thread switches per message. So wait until
     // the queue is half empty, or until the timer wakes the threads.
-    if (waiters > 0
-        && queue.size() <= MAX_QUEUED / 2
-        && usedBytes() <= settings.memoryLimit() / 2
-        && engine.recovery().latest().pace().hasRoomFor(2L * queue.size(), 2 * queue.bytes())) {
+    if (waiters > 0 && !isHalfFull()) {
       room.signalAll();
     }
+  }
+
+  /** Returns whether more than half of what may wait is waiting. */
+  boolean isHalfFull() {
+    assert engine.holdsLock();
+    return queue.size() > MAX_QUEUED / 2
+        || usedBytes() > settings.memoryLimit() / 2
+        || !engine.recovery().latest().pace().hasRoomFor(2L * queue.size(), 2 * queue.bytes());
   }
 
   /** If the send queue is not full, wakes the threads that wait for room. Called by the timer. */

@@ -9,6 +9,7 @@ import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.PublishOutcome.Unknown;
 import io.floatvalve.internal.flow.AdaptiveWindow;
+import io.floatvalve.internal.flow.ConnectionSharing;
 import io.floatvalve.internal.flow.InFlightWindow;
 import io.floatvalve.internal.flow.Pace;
 import io.floatvalve.internal.spi.PublishLink;
@@ -393,13 +394,27 @@ final class ConfirmTracker implements PublishLink.Listener {
     pace.answered(now, settled, bytes, meanNanos, engine.hasBacklog());
     boolean ownLimit =
         window.limit() == engine.settings().maxInFlight() && pace.isPrompt(meanNanos);
-    engine.steadyLimit().answered(now, settled, bytes, waiting && !ownLimit, alone);
-    pace.setDelaysOthers(!alone && engine.steadyLimit().rate(now) != null);
+    watchForLimit(now, settled, bytes, waiting && !ownLimit, alone);
     engine.answered(now, settled, meanNanos, window.size());
     long sent = window.next() - 1;
     adaptiveWindow.setAlone(alone);
     window.setLimit(
         adaptiveWindow.answered(now, settled, latencyNanos, sent, sent - window.size(), waiting));
+  }
+
+  /** A quota pauses the whole connection. The first publisher with a steady backlog is blamed. */
+  private void watchForLimit(long now, int settled, long bytes, boolean waiting, boolean alone) {
+    ConnectionSharing sharing = engine.publishers().sharing();
+    boolean suspect =
+        waiting
+            && (alone
+                || (engine.admission().isHalfFull() && !sharing.isLimitedByAnother(engine, now)));
+    engine.steadyLimit().answered(now, settled, bytes, suspect, alone);
+    boolean limited = engine.steadyLimit().rate(now) != null;
+    if (limited) {
+      sharing.recordLimit(engine, now);
+    }
+    pace.setDelaysOthers(limited && !alone);
   }
 
   @Override
