@@ -325,7 +325,17 @@ class ConsumerTimeoutTest {
 
     fixture.messaging.consumer(queue).ordered().retryDelays(LONG).start(this::handleUnlessBroken);
 
-    await().atMost(TIMEOUT).until(() -> reconnects() > 0);
+    // On 4.3, the timeout of a queue without traffic sometimes does not come. So traffic follows.
+    long quietUntil = System.nanoTime() + Duration.ofSeconds(10).toNanos();
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () -> {
+              if (System.nanoTime() - quietUntil > 0) {
+                fixture.publish(queue, 1, 2);
+              }
+              return reconnects() > 0;
+            });
     assertThat(findings(fixture.messaging).contains("delivery-limit-near")).isEqualTo(limited);
   }
 
