@@ -9,7 +9,6 @@ import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.message.CopyProperties;
 import io.floatvalve.pulsar.internal.retry.CopyRefusal;
 import io.floatvalve.pulsar.internal.retry.CopySender;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
@@ -31,9 +30,6 @@ import org.jspecify.annotations.Nullable;
 final class ReplayProducers {
   static final String ENCRYPTED =
       "the message is encrypted. Pass its keys to PulsarMessaging.deadLetters";
-
-  /** A send timeout would count the time in which a rate limit admits the earlier copies. */
-  private static final Duration NO_SEND_TIMEOUT = Duration.ZERO;
 
   /** The subscription is the one that failed, or the reading one if the dead letter names none. */
   private record Target(
@@ -92,8 +88,7 @@ final class ReplayProducers {
   }
 
   private ProducerBuilder<byte[]> builder(Target target, @Nullable SchemaInfo schema) {
-    ProducerBuilder<byte[]> builder =
-        CopySender.newProducer(client, schema, NO_SEND_TIMEOUT).enableChunking(true);
+    ProducerBuilder<byte[]> builder = CopySender.newProducer(client, schema).enableChunking(true);
     if (keyReader != null && !target.keys().isEmpty()) {
       builder.cryptoKeyReader(keyReader);
       target.keys().forEach(builder::addEncryptionKey);

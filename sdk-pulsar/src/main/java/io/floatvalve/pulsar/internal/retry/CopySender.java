@@ -315,7 +315,7 @@ public final class CopySender {
 
   private CompletableFuture<Producer<byte[]>> create(Target target, @Nullable SchemaInfo info) {
     ProducerBuilder<byte[]> b =
-        newProducer(client, info, Duration.ZERO)
+        newProducer(client, info)
             .loadConf(
                 target.maySubscribe()
                     ? Map.of(INITIAL_SUBSCRIPTION_SETTING, subscription.name())
@@ -338,13 +338,13 @@ public final class CopySender {
 
   /** Returns the builder of a producer for copies of messages that have this schema, or none. */
   public static ProducerBuilder<byte[]> newProducer(
-      PulsarClient client, @Nullable SchemaInfo info, Duration timeout) {
+      PulsarClient client, @Nullable SchemaInfo info) {
     return client
         .newProducer(info == null ? EncodedSchema.of((Schema<?>) null) : EncodedSchema.of(info))
         .enableBatching(false)
         .compressionType(CompressionType.LZ4)
         .maxPendingMessages(0)
-        .sendTimeout((int) Math.min(Integer.MAX_VALUE, timeout.toMillis()), TimeUnit.MILLISECONDS);
+        .sendTimeout(0, TimeUnit.MILLISECONDS);
   }
 
   /** Returns a message with the payload, the keys and the event time of the original. */
