@@ -2,7 +2,6 @@ package io.floatvalve.spring;
 
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
-import io.floatvalve.Message;
 import io.floatvalve.Messaging;
 import io.floatvalve.MessagingException;
 import java.lang.reflect.Method;
@@ -15,8 +14,6 @@ import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.MethodIntrospector;
-import org.springframework.core.ParameterizedTypeReference;
-import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
@@ -59,7 +56,7 @@ final class Listeners {
     Object bean = beans.getBean(beanName);
     try {
       ListenerMethod handler = new ListenerMethod(bean, type, method);
-      start(builder(listener, codec(handler.valueType())), handler, listener);
+      start(builder(listener, new ListenerCodecs(beans).of(handler)), handler, listener);
     } catch (RuntimeException e) {
       throw new MessagingException(
           "@FloatvalveListener on %s.%s cannot start: %s"
@@ -109,35 +106,6 @@ final class Listeners {
       return text.map(Integer::valueOf);
     } catch (NumberFormatException e) {
       throw new IllegalArgumentException(name + " must be a number, was " + text.orElse(""), e);
-    }
-  }
-
-  private Codec<?> codec(ResolvableType type) {
-    Codec<?> own =
-        beans
-            .<Codec<?>>getBeanProvider(ResolvableType.forClassWithGenerics(Codec.class, type))
-            .getIfAvailable();
-    if (own != null) {
-      return own;
-    } else if (type.toClass() == String.class) {
-      return Codec.text();
-    } else if (type.toClass() == byte[].class) {
-      return Codec.bytes();
-    } else if (type.toClass() == Message.class) {
-      return new WholeMessage();
-    }
-    return beans.getBean(JsonCodecs.class).of(ParameterizedTypeReference.forType(type.getType()));
-  }
-
-  private static final class WholeMessage implements Codec<Message> {
-    @Override
-    public Message encode(Message value) {
-      return value;
-    }
-
-    @Override
-    public Message decode(Message message) {
-      return message;
     }
   }
 }
