@@ -26,8 +26,8 @@
     <module>sdk-jackson</module>
     <module>testing/pulsar-broker</module>
     <module>testing/kit</module>
-    <module>sdk-test</module>
     <module>sdk-rabbit</module>
+    <module>sdk-test</module>
     <module>sdk-pulsar</module>
     <module>sdk-spring</module>
     <module>cli</module>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>floatvalve-test</artifactId>
   <name>Floatvalve test</name>
-  <description>Queues in memory, for unit tests without a broker.</description>
+  <description>Queues and exchanges in memory, for unit tests without a broker.</description>
   <properties>
     <module.name>io.floatvalve.test</module.name>
     <test.unanalysed>InMemoryMessagingTest</test.unanalysed>
@@ -17,6 +17,12 @@
     <dependency>
       <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-api</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Only for InMemoryRabbitMessaging, whose users have this module already. -->
+      <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-rabbitmq</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>io.floatvalve</groupId>

@@ -1,5 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.rabbitmq.internal.publish.Addresses.queue;
+import static io.floatvalve.rabbitmq.internal.publish.Addresses.exchange;
+import io.floatvalve.rabbitmq.internal.request.ReplyQueue;
 import io.floatvalve.Codec;
 import io.floatvalve.DeadLetters;
 import io.floatvalve.Event;
@@ -160,18 +163,14 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
   private <T, R> Requester.Builder<T, R> requesterTo(
       Address address, Codec<T> codec, Codec<R> replyCodec) {
     return new RequesterBuilder<>(
-        broker, startupWait(), address, publisher(address, false, codec), replyCodec);
+        this::openReplyQueue, address, publisher(address, false, codec), replyCodec);
   }
 
-  /** Creates the address of a queue. Throws if AMQP does not allow the name. */
-  static Address queue(String queue) {
-    return Address.queue(AmqpLimits.requireShortString("queue", queue));
-  }
-
-  static Address exchange(String exchange, String routingKey) {
-    return Address.exchange(
-        AmqpLimits.requireShortString("exchange", exchange),
-        AmqpLimits.requireShortString("routingKey", routingKey));
+  private Runnable openReplyQueue(String prefix, ReplyQueue.Requests requests) {
+    ReplyQueue queue =
+        new ReplyQueue(() -> broker.connectionFor(prefix), broker::isClosed, prefix, requests);
+    queue.start(startupWait());
+    return queue::close;
   }
 
   private <T> PublisherBuilder<T> publisher(Address address, boolean broadcast, Codec<T> codec) {
@@ -191,15 +190,8 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
 
   @Override
   public <T> RabbitConsumerBuilder<T> consumer(String queue, Codec<T> codec) {
-    String replies = queue + ".replies";
     return new QueueConsumerBuilder<>(
-        consumers(),
-        queue(queue),
-        codec,
-        interceptor(),
-        broker.declarations().find(queue),
-        broadcastPublisher("", "", Codec.bytes()).name(replies),
-        exchange -> exchangePublisher(exchange, "", Codec.bytes()).name(replies).open());
+        this, consumers(), queue(queue), codec, interceptor(), broker.declarations().find(queue));
   }
 
   @Override

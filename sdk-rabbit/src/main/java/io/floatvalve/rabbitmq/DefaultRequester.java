@@ -26,15 +26,15 @@ final class DefaultRequester<T, R> implements Requester<T, R> {
   private final Publisher<T> publisher;
   private final Codec<R> replyCodec;
   private final OpenRequests requests;
-  private final ReplyQueue replyQueue;
+  private final Runnable closeReplyQueue;
   private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
 
   DefaultRequester(
-      Publisher<T> publisher, Codec<R> replyCodec, OpenRequests requests, ReplyQueue replyQueue) {
+      Publisher<T> publisher, Codec<R> replyCodec, OpenRequests requests, Runnable closeReplyQueue) {
     this.publisher = publisher;
     this.replyCodec = replyCodec;
     this.requests = requests;
-    this.replyQueue = replyQueue;
+    this.closeReplyQueue = closeReplyQueue;
   }
 
   @Override
@@ -140,7 +140,7 @@ final class DefaultRequester<T, R> implements Requester<T, R> {
   @Override
   public void close() {
     requests.close();
-    replyQueue.close();
+    closeReplyQueue.run();
     publisher.close();
   }
 }

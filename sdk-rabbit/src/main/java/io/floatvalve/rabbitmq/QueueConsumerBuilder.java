@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.rabbitmq.internal.publish.Addresses;
 import io.floatvalve.Codec;
 import io.floatvalve.Interceptor;
 import io.floatvalve.MessageConsumer;
@@ -25,8 +26,8 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
   private static final Duration REPLY_TIMEOUT = Duration.ofDays(1);
 
   private final @Nullable QueueDeclaration declared;
-  private final PublisherBuilder<byte[]> replies;
-  private final Function<String, Publisher<byte[]>> replyExchanges;
+  private final RabbitMessaging messaging;
+  private final String repliesName;
   private int priority;
   private boolean exclusive;
   private @Nullable StreamOffset streamOffset;
@@ -34,17 +35,16 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
   private @Nullable String retryQueue;
 
   QueueConsumerBuilder(
+      RabbitMessaging messaging,
       Consumers side,
       Address queue,
       Codec<T> codec,
       @Nullable Interceptor interceptor,
-      @Nullable QueueDeclaration declared,
-      PublisherBuilder<byte[]> replies,
-      Function<String, Publisher<byte[]>> replyExchanges) {
+      @Nullable QueueDeclaration declared) {
     super(side, queue, codec, interceptor);
     this.declared = declared;
-    this.replies = replies;
-    this.replyExchanges = replyExchanges;
+    this.messaging = messaging;
+    this.repliesName = queue.name() + ".replies";
   }
 
   @Override
@@ -53,10 +53,14 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
     Objects.requireNonNull(handler, "handler");
     return new Replier<>(
         this,
-        replies.timeout(REPLY_TIMEOUT).open(),
-        new ReplyExchanges(replyExchanges),
+        messaging.broadcastPublisher("", "", Codec.bytes()).name(repliesName).timeout(REPLY_TIMEOUT).open(),
+        new ReplyExchanges(this::openReplyExchange),
         replyCodec,
         handler);
+  }
+
+  private Publisher<byte[]> openReplyExchange(String exchange) {
+    return messaging.exchangePublisher(exchange, "", Codec.bytes()).name(repliesName).open();
   }
 
   @Override
@@ -73,12 +77,12 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
 
   @Override
   public RabbitConsumerBuilder<T> deadLetterExchange(String exchange, String routingKey) {
-    return deadLetterTo(DefaultRabbitMessaging.exchange(exchange, routingKey));
+    return deadLetterTo(Addresses.exchange(exchange, routingKey));
   }
 
   @Override
   public RabbitConsumerBuilder<T> deadLetter(String queue) {
-    return deadLetterTo(DefaultRabbitMessaging.queue(queue));
+    return deadLetterTo(Addresses.queue(queue));
   }
 
   @Override
@@ -89,7 +93,7 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
 
   @Override
   public RabbitConsumerBuilder<T> retryQueue(String queue) {
-    this.retryQueue = DefaultRabbitMessaging.queue(queue).name();
+    this.retryQueue = Addresses.queue(queue).name();
     return this;
   }
 

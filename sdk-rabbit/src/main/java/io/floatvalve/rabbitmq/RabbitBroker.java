@@ -43,12 +43,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class RabbitBroker implements Broker {
   /**
-   * The maximum frame size on connections that publish. It is smaller than the broker's maximum of
-   * 131,072 bytes, because the broker adds headers to delivered messages.
-   */
-  private static final int PUBLISH_FRAME_MAX = 126_976;
-
-  /**
    * The broker closes a connection only after it has answered all requests, also those to a crashed
    * node. The consumers have closed their channels before, so nothing else is on its way.
    */
@@ -71,12 +65,12 @@ final class RabbitBroker implements Broker {
     this.settings = settings;
     String name = settings.connectionName();
     this.publishConnection =
-        new SharedConnection(settings, name + " (publishing)", PUBLISH_FRAME_MAX);
+        new SharedConnection(settings, name + " (publishing)", PublishChannel.FRAME_MAX);
     this.consumeConnection =
         new SharedConnection(settings.forConsuming(), name + " (consuming)", 0);
-    this.retryConnection = new SharedConnection(settings, name + " (retries)", PUBLISH_FRAME_MAX);
+    this.retryConnection = new SharedConnection(settings, name + " (retries)", PublishChannel.FRAME_MAX);
     this.commandConnection =
-        new SharedConnection(settings, name + " (commands)", PUBLISH_FRAME_MAX);
+        new SharedConnection(settings, name + " (commands)", PublishChannel.FRAME_MAX);
     this.deadLetterConnection =
         new SharedConnection(settings.forConsuming(), name + " (dead letters)", 0);
     this.sideConnections =

@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.rabbitmq.internal.request.ReplyQueues;
+import io.floatvalve.Publisher;
 import io.floatvalve.Codec;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.spi.Address;
@@ -12,8 +14,7 @@ import java.util.Objects;
 
 /** The settings of a requester. */
 final class RequesterBuilder<T, R> implements Requester.Builder<T, R> {
-  private final RabbitBroker broker;
-  private final StartupWait startup;
+  private final ReplyQueues replyQueues;
   private final Address address;
   private final PublisherBuilder<T> publisher;
   private final Codec<R> replyCodec;
@@ -22,13 +23,11 @@ final class RequesterBuilder<T, R> implements Requester.Builder<T, R> {
   private String prefix = "floatvalve.replies";
 
   RequesterBuilder(
-      RabbitBroker broker,
-      StartupWait startup,
+ReplyQueues replyQueues,
       Address address,
       PublisherBuilder<T> publisher,
       Codec<R> replyCodec) {
-    this.broker = broker;
-    this.startup = startup;
+    this.replyQueues = replyQueues;
     this.address = address;
     this.publisher = publisher;
     this.replyCodec = Objects.requireNonNull(replyCodec, "replyCodec");
@@ -63,17 +62,11 @@ final class RequesterBuilder<T, R> implements Requester.Builder<T, R> {
   @Override
   public Requester<T, R> open() {
     OpenRequests requests = new OpenRequests(address.toString(), maxOpenRequests, timeout);
-    String queuePrefix = prefix;
-    ReplyQueue replyQueue =
-        new ReplyQueue(
-            () -> broker.connectionFor(queuePrefix), broker::isClosed, queuePrefix, requests);
-    Requester<T, R> requester =
-        new DefaultRequester<>(publisher.open(), replyCodec, requests, replyQueue);
+    Publisher<T> opened = publisher.open();
     try {
-      replyQueue.start(startup);
-      return requester;
+      return new DefaultRequester<>(opened, replyCodec, requests, replyQueues.open(prefix, requests));
     } catch (RuntimeException e) {
-      requester.close();
+      opened.close();
       throw e;
     }
   }

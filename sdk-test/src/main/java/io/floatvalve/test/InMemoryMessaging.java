@@ -10,12 +10,13 @@ import java.util.function.Function;
 /**
  * Messaging without a broker, for unit tests. A queue is created when it is first used. Publishers
  * and consumers work as with a broker, including retries and dead letters. All consumers of a queue
- * share its messages, even if their subscriptions have different names.
+ * share its messages, even if their subscriptions have different names. For exchanges and requests,
+ * use {@link InMemoryRabbitMessaging}.
  */
 public interface InMemoryMessaging extends Messaging {
   /** Creates an instance without queues. Instances do not share queues. */
   static InMemoryMessaging create() {
-    return new MemoryMessaging(new MemoryBroker(), Duration.ofSeconds(10));
+    return new MemoryMessaging(new MemoryBroker(), MemoryMessaging.TIMEOUT);
   }
 
   /**

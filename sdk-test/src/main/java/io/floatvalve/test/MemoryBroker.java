@@ -57,13 +57,21 @@ class MemoryBroker implements Broker {
     return this::openReceive;
   }
 
-  private synchronized ReceiveLink openReceive(
-      ReceiveRequest request, ReceiveLink.Listener listener) {
-    String name = queueName(request.addresses().get(0), request.nativeSettings());
+  synchronized ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
+    return subscribe(
+        queueName(request.addresses().get(0), request.nativeSettings()), request, listener);
+  }
+
+  final synchronized ReceiveLink subscribe(
+      String name, ReceiveRequest request, ReceiveLink.Listener listener) {
     MemoryQueue queue = queue(name);
     MemoryConsumer consumer = new MemoryConsumer(this, queue, request.deadLetter(), listener);
     queue.add(consumer);
     return consumer;
+  }
+
+  synchronized void unsubscribe(MemoryQueue queue, MemoryConsumer consumer) {
+    queue.remove(consumer);
   }
 
   private static String queueName(Address address, @Nullable Object nativeSettings) {
@@ -80,7 +88,30 @@ class MemoryBroker implements Broker {
 
   /** Caller must hold the monitor of this object. */
   private MemoryQueue queue(String name) {
+    if (!hasQueue(name)) {
+      throw notFound(Address.queue(name).toString());
+    }
     return queues.computeIfAbsent(name, MemoryQueue::new);
+  }
+
+  /** Returns true, because a queue is created when it is first used. */
+  boolean hasQueue(String name) {
+    return true;
+  }
+
+  static BrokerException notFound(String what) {
+    return new BrokerException(
+        BrokerException.Kind.NOT_FOUND,
+        "NOT_FOUND - no " + what + " in memory. Declare it first, or correct the name",
+        null);
+  }
+
+  /** Deletes the messages of a queue, and cancels its consumers. */
+  final synchronized void discard(String name) {
+    MemoryQueue queue = queues.remove(name);
+    if (queue != null) {
+      queue.cancelConsumers();
+    }
   }
 
   /**
@@ -92,9 +123,9 @@ class MemoryBroker implements Broker {
     add(queue(name), new StoredMessage(++lastId, message, message, 0, null), delay);
   }
 
-  synchronized void storeRetry(String name, Message message, ReceiveLink.CopyDetails copy) {
+  synchronized void storeRetry(MemoryQueue queue, Message message, ReceiveLink.CopyDetails copy) {
     add(
-        queue(name),
+        queue,
         new StoredMessage(++lastId, message, message, copy.attempts(), copy.refusal()),
         copy.delay());
   }
@@ -112,7 +143,13 @@ class MemoryBroker implements Broker {
     }
   }
 
-  synchronized void storeDeadLetter(String name, Message letter, Message original) {
+  /** Returns why the dead letter was not stored, or null if it was. */
+  @Nullable String publishDeadLetter(Address to, Message letter, Message original) {
+    storeDeadLetter(to.name(), letter, original);
+    return null;
+  }
+
+  final synchronized void storeDeadLetter(String name, Message letter, Message original) {
     queue(name).add(new StoredMessage(++lastId, letter, original, 0, null));
   }
 

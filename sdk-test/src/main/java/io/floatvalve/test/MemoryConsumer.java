@@ -70,6 +70,14 @@ final class MemoryConsumer implements ReceiveLink {
     }
   }
 
+  void cancel() {
+    stopped = true;
+    waiting.clear();
+    unacknowledged.clear();
+    broker.runLater(
+        () -> listener.lost(false, true, "the broker cancelled the consumer: its queue was deleted"));
+  }
+
   // The consumer engine calls the following methods.
 
   @Override
@@ -187,12 +195,12 @@ final class MemoryConsumer implements ReceiveLink {
   public void publishCopy(Received original, CopyDetails copy, CopyListener done) {
     Message message = original.message();
     if (copy.deadLetter()) {
-      String name = Objects.requireNonNull(deadLetter).name();
-      broker.storeDeadLetter(name, withReason(message, copy), message);
+      Address to = Objects.requireNonNull(deadLetter);
+      done.done(broker.publishDeadLetter(to, withReason(message, copy), message));
     } else {
-      broker.storeRetry(queue.name, message, copy);
+      broker.storeRetry(queue, message, copy);
+      done.done(null);
     }
-    done.done(null);
   }
 
   /** Adds the headers that explain a dead letter, as on a real broker. */
@@ -221,7 +229,7 @@ final class MemoryConsumer implements ReceiveLink {
   public void close(Duration timeout) {
     synchronized (broker) {
       stopped = true;
-      queue.remove(this);
+      broker.unsubscribe(queue, this);
       waiting.clear();
       List<StoredMessage> all = List.copyOf(unacknowledged.values());
       unacknowledged.clear();

@@ -41,16 +41,27 @@ final class MemoryDeadLetters implements DeadLetterReader {
 
   @Override
   public void replay(Route route) {
-    if (broker.replay(queue, Objects.requireNonNull(current), route.name())) {
+    if (checkDestination(route) && broker.replay(queue, Objects.requireNonNull(current), route.name())) {
       listener.replayed(route.name());
     }
   }
 
   @Override
   public void send(Message letter, Route route) {
-    broker.store(
-        route.name(), DeadLetterReader.withoutHeaders(letter, HISTORY::contains), Duration.ZERO);
-    listener.replayed(route.name());
+    if (checkDestination(route)) {
+      broker.store(
+          route.name(), DeadLetterReader.withoutHeaders(letter, HISTORY::contains), Duration.ZERO);
+      listener.replayed(route.name());
+    }
+  }
+
+  /** Returns false after it has reported a refusal. */
+  private boolean checkDestination(Route route) {
+    boolean exists = broker.hasQueue(route.name());
+    if (!exists) {
+      listener.refused("queue '" + route.name() + "' does not exist");
+    }
+    return exists;
   }
 
   @Override

@@ -16,11 +16,13 @@ import java.util.List;
 import java.util.function.Function;
 
 /** Creates publishers and consumers for queues in memory. */
-final class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging {
+class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging {
+  static final Duration TIMEOUT = Duration.ofSeconds(10);
+
 
   private final MemoryBroker broker;
   private final Duration timeout;
-  private final ChosenOutcomes outcomes = new ChosenOutcomes();
+  final ChosenOutcomes outcomes = new ChosenOutcomes();
 
   /**
    * Creates publishers and consumers for the queues of this broker.

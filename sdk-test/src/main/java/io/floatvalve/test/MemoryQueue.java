@@ -94,6 +94,15 @@ final class MemoryQueue {
     consumers.remove(consumer);
   }
 
+  boolean isOnlyConsumer(MemoryConsumer consumer) {
+    return consumers.size() == 1 && consumers.contains(consumer);
+  }
+
+  void cancelConsumers() {
+    consumers.forEach(MemoryConsumer::cancel);
+    consumers.clear();
+  }
+
   boolean hasSeveralConsumers() {
     return consumers.size() > 1;
   }

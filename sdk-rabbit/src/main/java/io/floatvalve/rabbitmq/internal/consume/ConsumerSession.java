@@ -91,7 +91,7 @@ public final class ConsumerSession implements ReceiveSession {
   }
 
   /** Returns why these settings can never work, or null. */
-  private static @Nullable String refusal(ReceiveRequest request, RabbitConsumerSettings settings) {
+  public static @Nullable String refusal(ReceiveRequest request, RabbitConsumerSettings settings) {
     if (request.addresses().size() != 1) {
       return "a RabbitMQ consumer must have exactly one queue, had " + request.addresses();
     }

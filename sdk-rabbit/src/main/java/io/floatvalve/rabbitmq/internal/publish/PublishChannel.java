@@ -24,6 +24,12 @@ import org.jspecify.annotations.Nullable;
  * the delivery tags in the broker's confirms.
  */
 public final class PublishChannel implements PublishLink {
+  /**
+   * The maximum frame size on connections that publish. It is smaller than the broker's maximum of
+   * 131,072 bytes, because the broker adds headers to delivered messages.
+   */
+  public static final int FRAME_MAX = 126_976;
+
   /*
    * Most messages of a publisher differ only in their payload. Creating AMQP properties is slow,
    * because RabbitMQ's client copies the headers. So messages with the same `CachedValues` share
@@ -79,6 +85,11 @@ public final class PublishChannel implements PublishLink {
 
   @Override
   public @Nullable String refusal(Message message) {
+    return refusal(message, frameMax);
+  }
+
+  /** Returns why a message cannot be sent in frames of this many bytes, or null if it can. */
+  public static @Nullable String refusal(Message message, int frameMax) {
     if (MessageMapper.isDelay(message.deliverAfter())) {
       return "RabbitMQ cannot deliver a message later: do not set deliverAfter";
     }

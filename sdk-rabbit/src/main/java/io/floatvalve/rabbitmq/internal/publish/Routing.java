@@ -19,7 +19,7 @@ public final class Routing {
     this.broadcast = broadcast;
   }
 
-  boolean isMandatory(Message message) {
+  public boolean isMandatory(Message message) {
     return !broadcast && message.mandatory() && !isDirectReply(message);
   }
 
@@ -33,7 +33,7 @@ public final class Routing {
    * Returns the routing key of a message. A message to an exchange can have its own routing key.
    * For a queue, it is always the name of the queue.
    */
-  String key(Message message) {
+  public String key(Message message) {
     String own = message.routingKey();
     if (own == null || address.kind() == Address.Kind.QUEUE) {
       return address.routingKey();

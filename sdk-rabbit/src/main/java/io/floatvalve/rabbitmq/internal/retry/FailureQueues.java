@@ -150,16 +150,21 @@ public final class FailureQueues {
   }
 
   private QueueDeclaration declaration(String queue) {
-    return new QueueDeclaration(
-        queue, new QueueDeclaration.Flags(true, false, false, false), arguments(), List.of());
+    return declaration(queue, type());
   }
 
-  private Map<String, Object> arguments() {
+  /** Describes a retry queue or dead-letter queue that Floatvalve creates. */
+  public static QueueDeclaration declaration(String queue, QueueType type) {
+    return new QueueDeclaration(
+        queue, new QueueDeclaration.Flags(true, false, false, false), arguments(type), List.of());
+  }
+
+  private static Map<String, Object> arguments(QueueType type) {
     Map<String, Object> arguments = new HashMap<>();
     // By default, a full queue drops its oldest messages. With this argument, it refuses new
     // messages instead.
     arguments.put("x-overflow", "reject-publish");
-    if (type() == QueueType.CLASSIC) {
+    if (type == QueueType.CLASSIC) {
       arguments.put("x-queue-type", "classic");
     } else {
       arguments.put("x-queue-type", "quorum");

@@ -1,0 +1,28 @@
+package io.floatvalve.test;
+
+import io.floatvalve.internal.MessagingSettings;
+import io.floatvalve.rabbitmq.RabbitMessaging;
+
+/**
+ * {@link RabbitMessaging} without a broker, for unit tests. Needs the module {@code
+ * floatvalve-rabbitmq}.
+ *
+ * <p>Direct, fanout, topic and headers exchanges route as on RabbitMQ. Unlike in {@link
+ * InMemoryMessaging#create()}, a queue exists only after it was declared: otherwise, a publish is
+ * returned, and starting a consumer or calling {@link #messages} throws.
+ *
+ * <p>Streams, exchange types of plugins and {@link #withChannel} are refused with a {@link
+ * io.floatvalve.MessagingException}. Arguments of queues have no effect: messages never expire, and
+ * a queue is never full.
+ */
+public interface InMemoryRabbitMessaging extends InMemoryMessaging, RabbitMessaging {
+  /**
+   * Creates an instance without queues, and with the exchanges of a new broker, such as {@code
+   * amq.topic}. Instances share nothing.
+   */
+  static InMemoryRabbitMessaging create() {
+    return new MemoryRabbitMessaging(
+        new MemoryRabbitBroker(),
+        MessagingSettings.DEFAULTS.withCloseTimeout(MemoryMessaging.TIMEOUT));
+  }
+}

@@ -1,0 +1,152 @@
+package io.floatvalve.test;
+
+import io.floatvalve.Message;
+import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.PublishLink;
+import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.rabbitmq.internal.consume.ConsumerSession;
+import io.floatvalve.rabbitmq.internal.message.MessageMapper;
+import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
+import io.floatvalve.rabbitmq.internal.publish.Routing;
+import io.floatvalve.rabbitmq.internal.retry.FailureQueues;
+import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
+import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
+import io.floatvalve.rabbitmq.internal.topology.QueueType;
+import com.rabbitmq.client.AMQP.BasicProperties;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** A broker in memory whose queues are declared, and receive their messages from exchanges. */
+class MemoryRabbitBroker extends MemoryBroker {
+  final MemoryTopology topology = new MemoryTopology(this);
+  final MemoryReplyQueues replyQueues = new MemoryReplyQueues();
+
+  @Override
+  public String describe() {
+    return "RabbitMQ in memory";
+  }
+
+  @Override
+  boolean hasQueue(String name) {
+    return topology.hasQueue(name);
+  }
+
+  synchronized void deleteQueue(String name) {
+    topology.deleteQueue(name);
+    discard(name);
+  }
+
+  @Override
+  public PublishLink openPublish(PublishRequest request, PublishLink.Listener listener) {
+    String exchange = PublishChannel.exchange(request.address());
+    topology.requireExchange(exchange);
+    Routing routing = (Routing) Objects.requireNonNull(request.nativeSettings());
+    return new ExchangePublisher(this, exchange, routing, listener);
+  }
+
+  /** Returns whether a queue has received the message. Throws if the exchange refuses it. */
+  boolean publish(String exchange, String routingKey, Message message) {
+    List<String> keys = routingKeys(routingKey, message);
+    boolean stored = store(exchange, keys, message);
+    boolean replied =
+        exchange.isEmpty() && replyQueues.deliver(routingKey, () -> delivered(message, routingKey));
+    return stored || replied;
+  }
+
+  private synchronized boolean store(String exchange, List<String> keys, Message message) {
+    Set<String> queues = topology.route(exchange, keys, message.headers());
+    queues.forEach(queue -> store(queue, delivered(message, keys.get(0)), Duration.ZERO));
+    return !queues.isEmpty();
+  }
+
+  private static List<String> routingKeys(String first, Message message) {
+    List<String> keys = new ArrayList<>(List.of(first));
+    for (String header : List.of("CC", "BCC")) {
+      if (message.headers().get(header) instanceof List<?> further) {
+        further.forEach(key -> keys.add((String) key));
+      }
+    }
+    return keys;
+  }
+
+  /** Converts a message to AMQP and back, so that it loses what it would lose on a broker. */
+  private static Message delivered(Message message, String routingKey) {
+    BasicProperties sent = MessageMapper.toAmqp(message, null);
+    Map<String, Object> headers =
+        new HashMap<>(Objects.requireNonNullElse(sent.getHeaders(), Map.of()));
+    headers.remove("BCC");
+    return MessageMapper.toMessage(
+            sent.builder().headers(headers).build(), message.payload().clone())
+        .toBuilder()
+        .routingKey(routingKey)
+        .build();
+  }
+
+  @Override
+  synchronized @Nullable String publishDeadLetter(Address to, Message letter, Message original) {
+    prepareDeadLetters(to, QueueType.QUORUM);
+    try {
+      Set<String> queues =
+          topology.route(PublishChannel.exchange(to), List.of(to.routingKey()), letter.headers());
+      queues.forEach(queue -> storeDeadLetter(queue, letter, original));
+      return queues.isEmpty() ? "NO_ROUTE - no queue is bound to " + to : null;
+    } catch (BrokerException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+
+  private void prepareDeadLetters(Address to, QueueType type) {
+    if (PublishChannel.exchange(to).isEmpty()) {
+      topology.declareIfMissing(FailureQueues.declaration(to.routingKey(), type));
+    }
+  }
+
+  @Override
+  synchronized ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
+    QueueDeclaration queue = topology.restore(request.addresses().get(0).name());
+    String refusal = refusal(request, queue);
+    if (refusal != null) {
+      throw new BrokerException(
+          BrokerException.Kind.INVALID, "cannot consume from " + queue + ": " + refusal, null);
+    }
+    Address deadLetter = request.deadLetter();
+    if (deadLetter != null) {
+      topology.requireExchange(PublishChannel.exchange(deadLetter));
+      prepareDeadLetters(deadLetter, queue.isClassic() ? QueueType.CLASSIC : QueueType.QUORUM);
+    }
+    return subscribe(queue.name(), request, listener);
+  }
+
+  private static @Nullable String refusal(ReceiveRequest request, QueueDeclaration queue) {
+    var settings = (RabbitConsumerSettings) Objects.requireNonNull(request.nativeSettings());
+    if (settings.streamOffset() != null) {
+      return "streamOffset needs a stream";
+    }
+    if (settings.exclusive() && !queue.isClassic()) {
+      return "quorum queues ignore exclusive(). Declare the queue as a classic queue";
+    }
+    return ConsumerSession.refusal(request, settings);
+  }
+
+  @Override
+  synchronized void unsubscribe(MemoryQueue queue, MemoryConsumer consumer) {
+    boolean last = queue.isOnlyConsumer(consumer);
+    super.unsubscribe(queue, consumer);
+    if (last && topology.deleteIfAutoDelete(queue.name)) {
+      discard(queue.name);
+    }
+  }
+
+  @Override
+  public void close(Duration timeout) {
+    replyQueues.closeAll();
+    super.close(timeout);
+  }
+}

@@ -1,0 +1,88 @@
+package io.floatvalve.test;
+
+import io.floatvalve.Codec;
+import io.floatvalve.Interceptor;
+import io.floatvalve.PublisherBuilder;
+import io.floatvalve.internal.consume.Consumers;
+import io.floatvalve.internal.spi.Address;
+import io.floatvalve.rabbitmq.RabbitConsumerBuilder;
+import io.floatvalve.rabbitmq.RabbitExchange;
+import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.rabbitmq.RabbitQueue;
+import io.floatvalve.rabbitmq.Requester;
+import io.floatvalve.rabbitmq.internal.request.ReplyQueues;
+import io.floatvalve.rabbitmq.internal.topology.ExchangeDeclaration;
+import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reaches the real builders and declarations of {@code floatvalve-rabbitmq}. They are
+ * package-private, because whatever is public in their package is API.
+ */
+final class RabbitInternals {
+  private RabbitInternals() {}
+
+  @SuppressWarnings("unchecked") // the builder has the type of its codec
+  static <T> RabbitConsumerBuilder<T> consumerBuilder(
+      RabbitMessaging messaging, Consumers consumers, Address queue, Codec<T> codec) {
+    Class<?>[] types = {
+      RabbitMessaging.class,
+      Consumers.class,
+      Address.class,
+      Codec.class,
+      Interceptor.class,
+      QueueDeclaration.class
+    };
+    return (RabbitConsumerBuilder<T>)
+        create("QueueConsumerBuilder", types, messaging, consumers, queue, codec, null, null);
+  }
+
+  @SuppressWarnings("unchecked") // the builder has the types of its publisher and its codec
+  static <T, R> Requester.Builder<T, R> requesterBuilder(
+      ReplyQueues replyQueues, Address address, PublisherBuilder<T> publisher, Codec<R> codec) {
+    Class<?>[] types = {ReplyQueues.class, Address.class, PublisherBuilder.class, Codec.class};
+    return (Requester.Builder<T, R>)
+        create("RequesterBuilder", types, replyQueues, address, publisher, codec);
+  }
+
+  static QueueDeclaration declaration(RabbitQueue queue) {
+    return (QueueDeclaration) declarationOf(Objects.requireNonNull(queue, "queue"));
+  }
+
+  static ExchangeDeclaration declaration(RabbitExchange exchange) {
+    return (ExchangeDeclaration) declarationOf(Objects.requireNonNull(exchange, "exchange"));
+  }
+
+  private static Object declarationOf(Object described) {
+    try {
+      Method method = described.getClass().getDeclaredMethod("declaration");
+      method.setAccessible(true);
+      return Objects.requireNonNull(method.invoke(described));
+    } catch (ReflectiveOperationException e) {
+      throw failure(e);
+    }
+  }
+
+  private static Object create(String name, Class<?>[] types, @Nullable Object... arguments) {
+    try {
+      Constructor<?> constructor =
+          Class.forName(RabbitMessaging.class.getPackageName() + "." + name)
+              .getDeclaredConstructor(types);
+      constructor.setAccessible(true);
+      return constructor.newInstance(arguments);
+    } catch (ReflectiveOperationException e) {
+      throw failure(e);
+    }
+  }
+
+  private static RuntimeException failure(ReflectiveOperationException e) {
+    return e instanceof InvocationTargetException && e.getCause() instanceof RuntimeException thrown
+        ? thrown
+        : new IllegalStateException(
+            "floatvalve-test does not fit floatvalve-rabbitmq: use the same version of both", e);
+  }
+}
