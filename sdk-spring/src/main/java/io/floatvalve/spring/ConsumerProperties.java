@@ -1,5 +1,7 @@
 package io.floatvalve.spring;
 
+import io.floatvalve.internal.spi.Setting;
+
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Message;
 import io.floatvalve.Outages;
@@ -12,11 +14,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.unit.DataSize;
 
 /**
- * The properties {@code floatvalve.consumers.NAME.*}. Null and false keep what the code has set.
+ * The properties {@code floatvalve.consumers.NAME.*} and {@code floatvalve.defaults.consumer.*}. Null and false keep what the code has set.
  *
  * <p>Spring Boot's metadata file can only name the type of a map's values, so the descriptions for
  * IDEs are here.
  *
+ * @param autoStartup Whether a listener starts with the application. The default is true.
  * @param subscription Name of the subscription. Pulsar needs one.
  * @param concurrency How many handlers run at the same time. The default is 16.
  * @param prefetch Fixed limit on unacknowledged messages. By default, it adapts to the handlers.
@@ -27,9 +30,8 @@ import org.springframework.util.unit.DataSize;
  *     1s,10s,1m,5m.
  * @param maxAttempts Attempts before a message is dead-lettered or discarded. The default is 5.
  * @param deadLetter Queue or topic for messages that keep failing.
- * @param deadLetterExchange Exchange of RabbitMQ for messages that keep failing. It needs
- *     dead-letter-routing-key.
- * @param deadLetterRoutingKey Routing key for dead-letter-exchange. It may be empty.
+ * @param deadLetterExchange Exchange of RabbitMQ for messages that keep failing. 
+ * @param deadLetterRoutingKey Routing key for dead-letter-exchange. It may be empty. By default, a message keeps its own.
  * @param discardFailed Whether messages that keep failing are dropped.
  * @param outages Kinds of outages that the consumer waits out without using attempts: database,
  *     network, or both. They are added to back-off-on and to those of the code.
@@ -42,56 +44,86 @@ import org.springframework.util.unit.DataSize;
  * @param rateLimit Limits for the rate at which messages are handled. By default, there are none.
  */
 record ConsumerProperties(
-    @Nullable String subscription,
+    @Nullable Boolean autoStartup,
+@Nullable String subscription,
     @Nullable Integer concurrency,
     @Nullable Integer prefetch,
     @Nullable DataSize memoryLimit,
-    boolean ordered,
-    boolean orderedByKey,
+    @Nullable Boolean ordered,
+    @Nullable Boolean orderedByKey,
     @Nullable List<Duration> retryDelays,
     @Nullable Integer maxAttempts,
     @Nullable String deadLetter,
     @Nullable String deadLetterExchange,
     @Nullable String deadLetterRoutingKey,
-    boolean discardFailed,
+    @Nullable Boolean discardFailed,
     @Nullable List<String> outages,
     @Nullable List<Class<?>> backOffOn,
     @Nullable List<Class<?>> noRetryOn,
     @Nullable Duration handlerTimeout,
     @Nullable RateProperties rateLimit) {
 
-  void applyTo(ConsumerBuilder<?> builder) {
-    Optional.ofNullable(subscription).ifPresent(builder::subscription);
-    Optional.ofNullable(concurrency).ifPresent(builder::concurrency);
-    Optional.ofNullable(prefetch).ifPresent(builder::prefetch);
-    Optional.ofNullable(memoryLimit).map(DataSize::toBytes).ifPresent(builder::memoryLimit);
-    Optional.ofNullable(rateLimit).map(RateProperties::limits).ifPresent(builder::rateLimit);
-    if (ordered) {
-      builder.ordered();
-    }
-    if (orderedByKey) {
-      builder.orderedBy(Message::key);
-    }
-    applyFailureHandling(builder);
+  /** Returns the settings that {@link FloatvalveListener} has too. */
+  static ConsumerProperties ofAttributes(
+      @Nullable Boolean autoStartup,
+      @Nullable String subscription,
+      @Nullable Integer concurrency,
+      @Nullable String deadLetter) {
+    return new ConsumerProperties(autoStartup, subscription, concurrency, null, null, null, null, null, null, deadLetter, null, null, null, null, null, null, null, null);
   }
 
-  private void applyFailureHandling(ConsumerBuilder<?> builder) {
-    Optional.ofNullable(maxAttempts).ifPresent(builder::maxAttempts);
-    Optional.ofNullable(deadLetter).ifPresent(builder::deadLetter);
-    Optional.ofNullable(handlerTimeout).ifPresent(builder::handlerTimeout);
-    Optional.ofNullable(outages)
-        .ifPresent(all -> all.forEach(each -> builder.backOffOn(outage(each))));
-    Optional.ofNullable(backOffOn).ifPresent(all -> all.forEach(each -> builder.backOffOn(each)));
-    Optional.ofNullable(noRetryOn).ifPresent(all -> all.forEach(each -> builder.noRetryOn(each)));
-    if (retryDelays != null) {
-      builder.retryDelays(retryDelays.toArray(Duration[]::new));
+  /** Returns whether these properties decide a setting, so that no default does. */
+  boolean decide(Setting setting) {
+    return switch (setting) {
+      
+      case ORDER -> ordered != null || orderedByKey != null;
+      case GIVING_UP -> deadLetter != null || deadLetterExchange != null || discardFailed != null;
+      default -> false;
+    };
+  }
+
+  void applyTo(ConsumerBuilder<?> builder, Predicate<Setting> applies) {
+    SettingFilter filter = new SettingFilter(applies);
+    filter.pass(Setting.SUBSCRIPTION, subscription).ifPresent(builder::subscription);
+    filter.pass(Setting.CONCURRENCY, concurrency).ifPresent(builder::concurrency);
+    filter.pass(Setting.PREFETCH, prefetch).ifPresent(builder::prefetch);
+    filter.pass(Setting.MEMORY_LIMIT, memoryLimit).map(DataSize::toBytes).ifPresent(builder::memoryLimit);
+    filter.pass(Setting.RATE_LIMIT, rateLimit).map(RateProperties::limits).ifPresent(builder::rateLimit);
+    if (applies.test(Setting.ORDER)) {
+      applyOrder(builder);
     }
-    if (discardFailed) {
+    if (applies.test(Setting.GIVING_UP)) {
+      applyGivingUp(builder);
+    }
+    applyRetries(builder, filter);
+  }
+
+  private void applyOrder(ConsumerBuilder<?> builder) {
+    if (Boolean.TRUE.equals(ordered)) {
+      builder.ordered();
+    }
+    if (Boolean.TRUE.equals(orderedByKey)) {
+      builder.orderedBy(Message::key);
+    }
+  }
+
+  private void applyGivingUp(ConsumerBuilder<?> builder) {
+    Optional.ofNullable(deadLetter).ifPresent(builder::deadLetter);
+    if (Boolean.TRUE.equals(discardFailed)) {
       builder.discardFailed();
     }
     if (deadLetterExchange != null || deadLetterRoutingKey != null) {
       applyDeadLetterExchange(builder);
     }
+  }
+
+  private void applyRetries(ConsumerBuilder<?> builder, SettingFilter filter) {
+    filter.pass(Setting.MAX_ATTEMPTS, maxAttempts).ifPresent(builder::maxAttempts);
+    filter.pass(Setting.HANDLER_TIMEOUT, handlerTimeout).ifPresent(builder::handlerTimeout);
+    filter.pass(Setting.RETRY_DELAYS, retryDelays).ifPresent(all -> builder.retryDelays(all.toArray(Duration[]::new)));
+    filter.pass(Setting.BACK_OFF_ON, outages).ifPresent(all -> all.forEach(each -> builder.backOffOn(outage(each))));
+    filter.pass(Setting.BACK_OFF_ON, backOffOn).ifPresent(all -> all.forEach(each -> builder.backOffOn(each)));
+    filter.pass(Setting.NO_RETRY_ON, noRetryOn).ifPresent(all -> all.forEach(each -> builder.noRetryOn(each)));
   }
 
   private static Predicate<Throwable> outage(String name) {

@@ -1,5 +1,9 @@
 package io.floatvalve.spring;
 
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+
+import io.micrometer.core.instrument.config.MeterFilter;
+
 import io.floatvalve.Messaging;
 import io.floatvalve.micrometer.FloatvalveMetrics;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -56,6 +60,12 @@ final class FloatvalveActuatorAutoConfiguration {
     @ConditionalOnMissingBean
     FloatvalveMetrics floatvalveMetrics(ObjectProvider<Messaging> all) {
       return FloatvalveMetrics.of(all.stream().toList());
+    }
+
+    @Bean
+    @ConditionalOnProperty(name = "floatvalve.metrics.latency-buckets", havingValue = "false")
+    MeterFilter floatvalveWithoutLatencyBuckets() {
+      return MeterFilter.deny(id -> id.getName().matches("floatvalve\\.\\w+\\.latency\\.buckets"));
     }
   }
 }

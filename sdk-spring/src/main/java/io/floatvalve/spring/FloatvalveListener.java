@@ -17,7 +17,7 @@ import java.lang.annotation.Target;
  * other types are read by {@link JsonCodecs}.
  *
  * <p>All attributes accept property placeholders, but no expressions. The properties {@code
- * floatvalve.consumers.NAME.*} replace the attributes, and have further settings.
+ * floatvalve.consumers.NAME.*} replace the attributes, and have further settings. Those of {@code floatvalve.defaults.consumer.*} apply where neither says anything.
  */
 @Documented
 @Target(ElementType.METHOD)
@@ -31,6 +31,12 @@ public @interface FloatvalveListener {
 
   /** The subscription, which Pulsar requires. */
   String subscription() default "";
+
+  /**
+   * Whether the listener starts with the application. Otherwise, {@link FloatvalveListeners} starts
+   * it. Default: {@code true}.
+   */
+  String autoStartup() default "";
 
   /** How many calls may run at once. Default: 16. */
   String concurrency() default "";

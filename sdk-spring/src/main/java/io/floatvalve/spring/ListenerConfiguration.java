@@ -1,5 +1,21 @@
 package io.floatvalve.spring;
 
+import org.springframework.context.PayloadApplicationEvent;
+
+import org.springframework.context.ApplicationListener;
+
+import org.slf4j.LoggerFactory;
+
+import org.slf4j.Logger;
+
+import java.util.stream.Stream;
+
+import java.util.List;
+
+import io.floatvalve.Messaging;
+
+import io.floatvalve.Event;
+
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import org.springframework.amqp.rabbit.core.RabbitAdmin;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -17,7 +33,9 @@ import org.springframework.core.env.Environment;
  */
 @Configuration(proxyBeanMethods = false)
 final class ListenerConfiguration {
+  private static final Logger LOG = LoggerFactory.getLogger(ListenerConfiguration.class);
   private static final String QUEUE_BEANS = "floatvalveQueueBeans";
+  private static final String TOPOLOGY_BEANS = "floatvalveTopologyBeans";
 
   @Bean
   static SettingOverrides floatvalveSettingOverrides(Environment environment) {
@@ -37,15 +55,53 @@ final class ListenerConfiguration {
   }
 
   @Bean
-  SmartInitializingSingleton floatvalveListeners(
+  Listeners floatvalveListenerRegistry(
       ConfigurableListableBeanFactory beans, Environment environment, SettingOverrides overrides) {
+    return new Listeners(beans, environment, overrides);
+  }
+
+  @Bean
+  SmartInitializingSingleton floatvalveListeners(
+      ConfigurableListableBeanFactory beans,
+      Environment environment,
+      SettingOverrides overrides,
+      Listeners listeners) {
     return () -> {
       if (beans.containsBean(QUEUE_BEANS)) {
         beans.getBean(QueueBeans.class).declareRemaining();
       }
-      new Listeners(beans, environment).startAll();
+      if (beans.containsBean(TOPOLOGY_BEANS)) {
+        beans.getBean(TopologyBeans.class).declareRemaining();
+      }
+      List<Listener> all = listeners.startAll();
       overrides.reportUnused(beans);
+      if (!all.isEmpty()) {
+        lostSettings(all, beans, environment).forEach(each -> LOG.warn("{}", each));
+      }
     };
+  }
+
+  private static Stream<String> lostSettings(
+      List<Listener> listeners, ConfigurableListableBeanFactory beans, Environment environment) {
+    // The module for either broker can be missing from the class path.
+    if (beans.getBean(Messaging.class).getClass().getPackageName().equals("io.floatvalve.pulsar")) {
+      return ForeignProperties.describe(
+          environment, listeners, "spring.pulsar.listener", "spring.pulsar.consumer");
+    }
+    return Stream.concat(
+        ForeignProperties.describe(environment, listeners, "spring.rabbitmq.listener"),
+        beans.containsBean(QUEUE_BEANS)
+            ? new ForeignBeans(beans).describe(listeners)
+            : Stream.empty());
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(RabbitMessaging.class)
+  static final class WithRabbit {
+    @Bean(TOPOLOGY_BEANS)
+    static TopologyBeans floatvalveTopologyBeans(ConfigurableListableBeanFactory beans) {
+      return new TopologyBeans(beans);
+    }
   }
 
   @Configuration(proxyBeanMethods = false)
@@ -54,6 +110,11 @@ final class ListenerConfiguration {
     @Bean(QUEUE_BEANS)
     static QueueBeans floatvalveQueueBeans(ListableBeanFactory beans) {
       return new QueueBeans(beans);
+    }
+
+    @Bean
+    ApplicationListener<PayloadApplicationEvent<Event>> floatvalveQueueBeansAfterLoss(QueueBeans queues) {
+      return ApplicationListener.forPayload(queues::declareAfter);
     }
   }
 }

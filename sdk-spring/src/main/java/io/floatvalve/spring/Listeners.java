@@ -1,5 +1,23 @@
 package io.floatvalve.spring;
 
+import java.util.stream.Collectors;
+
+import java.util.function.Supplier;
+
+import java.util.function.Function;
+
+import java.util.concurrent.CopyOnWriteArrayList;
+
+import java.util.TreeSet;
+
+import java.util.Set;
+
+import java.util.ArrayList;
+
+import java.util.List;
+
+import io.floatvalve.MessageConsumer;
+
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Messaging;
@@ -18,27 +36,65 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
-/** Starts a consumer for each method with {@link FloatvalveListener}. */
-final class Listeners {
+/** Finds the methods with {@link FloatvalveListener}, and starts a consumer for each. */
+final class Listeners implements FloatvalveListeners {
   private final ConfigurableListableBeanFactory beans;
   private final Environment environment;
+ private final SettingOverrides overrides;
+ private final List<Listener> all = new CopyOnWriteArrayList<>();
 
-  Listeners(ConfigurableListableBeanFactory beans, Environment environment) {
+  Listeners(ConfigurableListableBeanFactory beans, Environment environment, SettingOverrides overrides) {
     this.beans = beans;
     this.environment = environment;
+this.overrides = overrides;
   }
 
-  /** Also creates lazy beans that have such a method. */
-  void startAll() {
+  /** Returns all listeners. Also creates lazy beans that have such a method. */
+ List<Listener> startAll() {
     for (String name : beans.getBeanNamesForType(Object.class)) {
       Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
       if (type != null
           && !ScopedProxyUtils.isScopedTarget(name)
           && !type.getName().startsWith("org.springframework.")) {
         Class<?> own = ClassUtils.getUserClass(type);
-        annotatedMethods(own).forEach((method, listener) -> start(name, own, method, listener));
+        annotatedMethods(own).forEach((method, listener) -> add(name, own, method, listener));
       }
     }
+    for (Listener each : all) {
+      if (each.setting(ConsumerProperties::autoStartup).orElse(true)) {
+        each.start();
+      }
+    }
+    return all;
+  }
+
+  @Override
+  public Set<String> names() {
+    return all.stream().map(Listener::name).collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  @Override
+  public void start(String name) {
+    named(name).forEach(Listener::start);
+  }
+
+  @Override
+  public void stop(String name) {
+    named(name).forEach(Listener::stop);
+  }
+
+  @Override
+  public boolean isRunning(String name) {
+    return named(name).stream().allMatch(Listener::isRunning);
+  }
+
+  private List<Listener> named(String name) {
+    List<Listener> found = all.stream().filter(each -> each.name().equals(name)).toList();
+    if (found.isEmpty()) {
+      throw new IllegalArgumentException(
+          "There is no listener '" + name + "'. The listeners are " + names() + ".");
+    }
+    return found;
   }
 
   private static Map<Method, FloatvalveListener> annotatedMethods(Class<?> type) {
@@ -52,44 +108,61 @@ final class Listeners {
     }
   }
 
-  private void start(String beanName, Class<?> type, Method method, FloatvalveListener listener) {
+  private void add(String beanName, Class<?> type, Method method, FloatvalveListener listener) {
     Object bean = beans.getBean(beanName);
+    String place = type.getName() + "." + method.getName();
+    all.add(explained(place, () -> read(place, new ListenerMethod(bean, type, method), listener)));
+  }
+
+  private static <R> R explained(String place, Supplier<R> step) {
     try {
-      ListenerMethod handler = new ListenerMethod(bean, type, method);
-      start(builder(listener, new ListenerCodecs(beans).of(handler)), handler, listener);
+      return step.get();
     } catch (RuntimeException e) {
       throw new MessagingException(
-          "@FloatvalveListener on %s.%s cannot start: %s"
-              .formatted(type.getName(), method.getName(), e.getMessage()),
-          e);
+          "@FloatvalveListener on %s cannot start: %s".formatted(place, e.getMessage()), e);
     }
   }
 
-  private <T> void start(
-      ConsumerBuilder<T> builder, ListenerMethod handler, FloatvalveListener listener) {
-    Optional<Integer> size = number("batchSize", listener.batchSize());
-    Optional<Duration> wait = text(listener.batchWait()).map(DurationStyle::detectAndParse);
-    if (handler.takesBatch()) {
-      builder.startBatch(
-          size.orElse(100), wait.orElse(Duration.ofMillis(100)), handler::handleBatch);
-    } else if (size.isPresent() || wait.isPresent()) {
-      throw new IllegalArgumentException("batchSize and batchWait need a List parameter");
-    } else {
-      builder.start(handler::handle);
-    }
-  }
-
-  private ConsumerBuilder<?> builder(FloatvalveListener listener, Codec<?> codec) {
+  private Listener read(String place, ListenerMethod handler, FloatvalveListener listener) {
     String source =
         text(listener.value())
             .orElseThrow(() -> new IllegalArgumentException("the queue or topic is empty"));
-    ConsumerBuilder<?> builder = beans.getBean(Messaging.class).consumer(source, codec);
-    text(listener.name()).ifPresent(builder::name);
-    text(listener.subscription()).ifPresent(builder::subscription);
-    text(listener.deadLetter()).ifPresent(builder::deadLetter);
-    number("concurrency", listener.concurrency()).ifPresent(builder::concurrency);
-    return builder;
+    String name = text(listener.name()).orElse(source);
+    ConsumerProperties attributes =
+        ConsumerProperties.ofAttributes(
+            flag("autoStartup", listener.autoStartup()).orElse(null),
+            text(listener.subscription()).orElse(null),
+            number("concurrency", listener.concurrency()).orElse(null),
+            text(listener.deadLetter()).orElse(null));
+    List<ConsumerProperties> settings = new ArrayList<>(overrides.ofListener(name));
+    settings.add(attributes);
+    overrides.consumerDefaults().ifPresent(settings::add);
+    Codec<?> codec = new ListenerCodecs(beans).of(handler);
+    Function<ConsumerBuilder<?>, MessageConsumer> start = startWith(handler, listener);
+    Supplier<MessageConsumer> starter =
+        () -> {
+          ConsumerBuilder<?> builder = beans.getBean(Messaging.class).consumer(source, codec);
+          attributes.applyTo(builder.name(name), setting -> true);
+          return start.apply(builder);
+        };
+    return new Listener(name, source, settings, () -> explained(place, starter));
   }
+
+  private Function<ConsumerBuilder<?>, MessageConsumer> startWith(
+      ListenerMethod handler, FloatvalveListener listener) {
+    Optional<Integer> size = number("batchSize", listener.batchSize());
+    Optional<Duration> wait = text(listener.batchWait()).map(DurationStyle::detectAndParse);
+    if (handler.takesBatch()) {
+      return builder ->
+          builder.startBatch(
+              size.orElse(100), wait.orElse(Duration.ofMillis(100)), handler::handleBatch);
+    } else if (size.isPresent() || wait.isPresent()) {
+      throw new IllegalArgumentException("batchSize and batchWait need a List parameter");
+    }
+    return builder -> builder.start(handler::handle);
+  }
+
+
 
   private Optional<String> text(String attribute) {
     if (attribute.contains("#{")) {
@@ -107,5 +180,13 @@ final class Listeners {
     } catch (NumberFormatException e) {
       throw new IllegalArgumentException(name + " must be a number, was " + text.orElse(""), e);
     }
+  }
+
+  private Optional<Boolean> flag(String name, String attribute) {
+    Optional<String> text = text(attribute);
+    if (text.filter(each -> !each.matches("(?i)true|false")).isPresent()) {
+      throw new IllegalArgumentException(name + " must be true or false, was " + text.get());
+    }
+    return text.map(Boolean::valueOf);
   }
 }

@@ -1,5 +1,9 @@
 package io.floatvalve.spring;
 
+import org.springframework.boot.context.properties.bind.BindResult;
+
+import java.util.List;
+
 import io.floatvalve.MessagingException;
 import java.util.Locale;
 import java.util.Optional;
@@ -18,7 +22,7 @@ import org.springframework.boot.context.properties.source.IterableConfigurationP
 import org.springframework.core.env.Environment;
 
 /**
- * The properties {@code floatvalve.KIND.NAME.*}. They are bound for each name when it is used, and
+ * The properties {@code floatvalve.KINDs.NAME.*} and {@code floatvalve.defaults.KIND.*}. The former are bound for each name when it is used, and
  * not as a map, because the keys of a map lose the dots that many queues have in their names.
  */
 final class NamedProperties<P> {
@@ -34,60 +38,81 @@ final class NamedProperties<P> {
   NamedProperties(Environment environment, String kind, Class<P> type) {
     this.environment = environment;
     this.kind = kind;
-    this.prefix = "floatvalve." + kind;
+    this.prefix = "floatvalve." + kind + "s";
     this.type = type;
   }
 
   /** Calls the action if there are properties for this name. */
   void apply(String name, Consumer<P> action) {
+    explainFailure(prefix + "." + name, () -> of(name).forEach(action));
+  }
+
+  /** Calls the action if there are defaults. */
+  void applyDefaults(Consumer<P> action) {
+    explainFailure(defaultsPrefix(), () -> defaults().ifPresent(action));
+  }
+
+  /** Returns the properties for this name, in each of its spellings. Later ones count more. */
+  List<P> of(String name) {
     if (names.size() < MAX_LISTED_NAMES) {
       names.add(name);
     }
+    return Stream.of(prefix + "[" + name + "]", prefix + "." + name)
+        .flatMap(each -> bind(each).stream())
+        .toList();
+  }
+
+  Optional<P> defaults() {
+    return bind(defaultsPrefix());
+  }
+
+  private String defaultsPrefix() {
+    return "floatvalve.defaults." + kind;
+  }
+
+  private Optional<P> bind(String name) {
+    BindResult<P> result =
+        Binder.get(environment)
+            .bind(ConfigurationPropertyName.adapt(name, '.'), Bindable.of(type), new RecordUse());
+    return result.isBound() ? Optional.of(result.get()) : Optional.empty();
+  }
+
+  private static void explainFailure(String name, Runnable action) {
     try {
-      Stream.of(prefix + "[" + name + "]", prefix + "." + name)
-          .map(each -> ConfigurationPropertyName.adapt(each, '.'))
-          .forEach(
-              each ->
-                  Binder.get(environment)
-                      .bind(each, Bindable.of(type), new RecordUse())
-                      .ifBound(action));
+      action.run();
     } catch (IllegalArgumentException e) {
-      throw new MessagingException(
-          "A property of " + prefix + "." + name + " is wrong: " + e.getMessage(), e);
+      throw new MessagingException("A property of " + name + " is wrong: " + e.getMessage(), e);
     }
   }
 
-  /** Describes the properties that {@link #apply} has not used, if there are any. */
+  /** Returns the names of all properties that the defaults and the known names can have. */
+  Stream<String> possible() {
+    return Stream.concat(
+            Stream.of(defaultsPrefix()), names.stream().sorted().map(name -> prefix + "." + name))
+        .flatMap(each -> PropertyNames.of(each, type))
+        .filter(each -> !each.equals(defaultsPrefix() + ".type-id"));
+  }
+
+  /** Describes the properties that no name has used, if there are any. */
   Optional<String> describeUnused() {
-    Set<String> unused = new TreeSet<>();
-    for (var source : ConfigurationPropertySources.get(environment)) {
-      if (source instanceof IterableConfigurationPropertySource all) {
-        all.stream()
-            .filter(ConfigurationPropertyName.of(prefix)::isAncestorOf)
-            .filter(each -> !used.contains(key(each)))
-            .forEach(each -> unused.add(each.toString()));
-      }
-    }
+    List<String> unused =
+        PropertyNames.below(prefix, environment)
+            .filter(each -> !used.contains(PropertyNames.key(each)))
+            .toList();
     return unused.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "The properties %s have no effect: the name or the setting is unknown, or the value is empty. The %s of this application are %s."
+            "The properties %s have no effect: the name or the setting is unknown, or the value is empty. The %ss of this application are %s."
                 .formatted(unused, kind, new TreeSet<>(names)));
   }
 
-  /** Returns the same text for a list and its elements, and for all spellings of a property. */
-  private static String key(ConfigurationPropertyName name) {
-    return name.toString()
-        .toLowerCase(Locale.ROOT)
-        .replaceAll("[^a-z0-9]", "")
-        .replaceAll("\\d+$", "");
-  }
+
 
   private final class RecordUse implements BindHandler {
     @Override
     public Object onSuccess(
         ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
-      used.add(key(name));
+      used.add(PropertyNames.key(name.toString()));
       return result;
     }
   }

@@ -1,5 +1,9 @@
 package io.floatvalve.spring;
 
+import java.util.function.Predicate;
+
+import io.floatvalve.internal.spi.Setting;
+
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import java.time.Duration;
@@ -8,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.unit.DataSize;
 
 /**
- * The properties {@code floatvalve.publishers.NAME.*}. Null keeps what the code has set.
+ * The properties {@code floatvalve.publishers.NAME.*} and {@code floatvalve.defaults.publisher.*}. Null keeps what the code has set.
  *
  * @param timeout Longest time from a publish to its outcome. The default is 30s.
  * @param resendUnconfirmed Whether a message without a confirm is sent again, so that it may be
@@ -18,7 +22,7 @@ import org.springframework.util.unit.DataSize;
  * @param memoryLimit Limit for the size of all messages without an outcome. The default is 64MB.
  * @param blockIfQueueFull Whether a caller waits while the send queue is full. The default is true.
  * @param rateLimit Limits for the rate at which messages are sent. By default, there are none.
- * @param typeId Value of the header __TypeId__, by which spring-rabbit chooses a class.
+ * @param typeId Value of the header __TypeId__, by which spring-rabbit chooses a class. It has no default.
  */
 record PublisherProperties(
     @Nullable Duration timeout,
@@ -29,13 +33,13 @@ record PublisherProperties(
     @Nullable RateProperties rateLimit,
     @Nullable String typeId) {
 
-  void applyTo(PublisherBuilder<?> builder) {
-    Optional.ofNullable(timeout).ifPresent(builder::timeout);
-    Optional.ofNullable(resendUnconfirmed).ifPresent(builder::resendUnconfirmed);
-    Optional.ofNullable(maxInFlight).ifPresent(builder::maxInFlight);
-    Optional.ofNullable(memoryLimit).map(DataSize::toBytes).ifPresent(builder::memoryLimit);
-    Optional.ofNullable(blockIfQueueFull).ifPresent(builder::blockIfQueueFull);
-    Optional.ofNullable(rateLimit).map(RateProperties::limits).ifPresent(builder::rateLimit);
-    Optional.ofNullable(typeId).ifPresent(((AbstractPublisherBuilder<?, ?>) builder)::typeId);
+  void applyTo(PublisherBuilder<?> builder, Predicate<Setting> applies) {
+    SettingFilter filter = new SettingFilter(applies);
+    filter.pass(Setting.TIMEOUT, timeout).ifPresent(builder::timeout);
+    filter.pass(Setting.RESEND_UNCONFIRMED, resendUnconfirmed).ifPresent(builder::resendUnconfirmed);
+    filter.pass(Setting.MAX_IN_FLIGHT, maxInFlight).ifPresent(builder::maxInFlight);
+    filter.pass(Setting.MEMORY_LIMIT, memoryLimit).map(DataSize::toBytes).ifPresent(builder::memoryLimit);
+    filter.pass(Setting.BLOCK_IF_QUEUE_FULL, blockIfQueueFull).ifPresent(builder::blockIfQueueFull);
+    filter.pass(Setting.RATE_LIMIT, rateLimit).map(RateProperties::limits).ifPresent(builder::rateLimit);
   }
 }

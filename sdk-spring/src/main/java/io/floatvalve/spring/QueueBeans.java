@@ -1,5 +1,9 @@
 package io.floatvalve.spring;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+
+import io.floatvalve.Event;
+
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -16,10 +20,12 @@ import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Lets spring-rabbit declare its {@code Queue}, {@code Exchange} and {@code Binding} beans before
- * Floatvalve uses them. By itself, it declares them only when it opens its own connection.
+ * Floatvalve uses them, and again when Floatvalve loses a channel or misses one of them. By itself, it declares them only for its own connection and listeners.
  */
 final class QueueBeans implements BeanPostProcessor, DisposableBean {
   private static final Logger LOG = LoggerFactory.getLogger(QueueBeans.class);
+
+  private static final long FIRST_DELAY_MILLIS = 500;
 
   private final ListableBeanFactory beans;
   private final ScheduledExecutorService retries =
@@ -29,6 +35,7 @@ final class QueueBeans implements BeanPostProcessor, DisposableBean {
             thread.setDaemon(true);
             return thread;
           });
+  private final AtomicBoolean scheduled = new AtomicBoolean();
   private volatile boolean needed;
   private volatile boolean failed;
 
@@ -48,18 +55,30 @@ final class QueueBeans implements BeanPostProcessor, DisposableBean {
   /** Declares the beans that were created after the connection. Repeats this until it succeeds. */
   void declareRemaining() {
     if (needed && (failed || !declare())) {
-      retryAfter(500);
+      retryAfter(FIRST_DELAY_MILLIS);
+    }
+  }
+
+  /** Declares the beans again if this event may mean that one is gone. */
+ void declareAfter(Event event) {
+    if (needed
+        && (event.type() == Event.Type.CONNECTION_LOST
+            || event.type() == Event.Type.REFUSED_BY_BROKER)) {
+      retryAfter(FIRST_DELAY_MILLIS);
     }
   }
 
   private void retryAfter(long millis) {
     Runnable retry =
         () -> {
+          scheduled.set(false);
           if (!declare()) {
             retryAfter(Math.min(2 * millis, 10_000));
           }
         };
-    var unused = retries.schedule(retry, millis, TimeUnit.MILLISECONDS);
+    if (!retries.isShutdown() && scheduled.compareAndSet(false, true)) {
+      var unused = retries.schedule(retry, millis, TimeUnit.MILLISECONDS);
+    }
   }
 
   private boolean declare() {

@@ -1,5 +1,29 @@
 package io.floatvalve.spring;
 
+import org.springframework.core.task.VirtualThreadTaskExecutor;
+
+import java.util.stream.Stream;
+
+import java.util.function.Predicate;
+
+import java.util.concurrent.ConcurrentHashMap;
+
+import java.util.Set;
+
+import java.util.Optional;
+
+import java.util.Collections;
+
+import java.util.ArrayList;
+
+import java.util.List;
+
+import io.floatvalve.internal.publish.AbstractPublisherBuilder;
+
+import io.floatvalve.internal.consume.AbstractConsumerBuilder;
+
+import io.floatvalve.internal.spi.Setting;
+
 import io.floatvalve.Messaging;
 import io.floatvalve.MessagingException;
 import io.floatvalve.Publisher;
@@ -11,8 +35,7 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.env.Environment;
 
 /**
- * Applies the properties of consumers and publishers to the builders of each {@link Messaging}
- * bean.
+ * Applies the properties of consumers and publishers to the builders of each {@link Messaging} bean. The properties of a name count most, then the code, then the defaults.
  */
 final class SettingOverrides implements BeanPostProcessor {
   private static final Logger LOG = LoggerFactory.getLogger(SettingOverrides.class);
@@ -21,21 +44,62 @@ final class SettingOverrides implements BeanPostProcessor {
   private final Environment environment;
   private final NamedProperties<ConsumerProperties> consumers;
   private final NamedProperties<PublisherProperties> publishers;
+  private final Set<String> listeners = ConcurrentHashMap.newKeySet();
 
   SettingOverrides(Environment environment) {
     this.environment = environment;
-    consumers = new NamedProperties<>(environment, "consumers", ConsumerProperties.class);
-    publishers = new NamedProperties<>(environment, "publishers", PublisherProperties.class);
+    consumers = new NamedProperties<>(environment, "consumer", ConsumerProperties.class);
+    publishers = new NamedProperties<>(environment, "publisher", PublisherProperties.class);
   }
 
   @Override
   public Object postProcessBeforeInitialization(Object bean, String beanName) {
     if (bean instanceof BrokerMessaging messaging) {
       messaging.overrideSettings(
-          (name, builder) -> consumers.apply(name, properties -> properties.applyTo(builder)),
-          (name, builder) -> publishers.apply(name, properties -> properties.applyTo(builder)));
+          (name, builder) -> apply(name, (AbstractConsumerBuilder<?, ?>) builder),
+          (name, builder) -> apply(name, (AbstractPublisherBuilder<?, ?>) builder));
     }
     return bean;
+  }
+
+  private void apply(String name, AbstractConsumerBuilder<?, ?> builder) {
+    consumers.apply(name, own -> own.applyTo(builder, setting -> true));
+    List<ConsumerProperties> own = consumers.of(name);
+    Predicate<Setting> isOpen =
+        setting ->
+            builder.takesDefault(setting) && own.stream().noneMatch(each -> each.decide(setting));
+    consumers.applyDefaults(defaults -> defaults.applyTo(builder, isOpen));
+    if (Runtime.version().feature() >= 21
+        && environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false)) {
+      builder.defaultExecutor(new VirtualThreadTaskExecutor("floatvalve-virtual-"));
+    }
+    if (!listeners.contains(name) && own.stream().anyMatch(each -> each.autoStartup() != null)) {
+      refuse(
+          "The property floatvalve.consumers.%s.auto-startup has no effect, because code starts this consumer. It is for a @FloatvalveListener."
+              .formatted(name));
+    }
+  }
+
+  private void apply(String name, AbstractPublisherBuilder<?, ?> builder) {
+    publishers.apply(
+        name,
+        own -> {
+          own.applyTo(builder, setting -> true);
+          Optional.ofNullable(own.typeId()).ifPresent(builder::typeId);
+        });
+    publishers.applyDefaults(defaults -> defaults.applyTo(builder, builder::takesDefault));
+  }
+
+  /** Returns the properties of a listener, those that count most first. */
+  List<ConsumerProperties> ofListener(String name) {
+    listeners.add(name);
+    List<ConsumerProperties> all = new ArrayList<>(consumers.of(name));
+    Collections.reverse(all);
+    return all;
+  }
+
+  Optional<ConsumerProperties> consumerDefaults() {
+    return consumers.defaults();
   }
 
   void reportUnused(ListableBeanFactory beans) {
@@ -44,13 +108,22 @@ final class SettingOverrides implements BeanPostProcessor {
     }
     consumers.describeUnused().ifPresent(this::report);
     publishers.describeUnused().ifPresent(this::report);
+    UnknownProperties.describe(environment, Stream.concat(consumers.possible(), publishers.possible()))
+        .forEach(each -> LOG.warn("{}", each));
   }
 
-  private void report(String problem) {
-    if (environment.getProperty(STRICT, Boolean.class, true)) {
-      throw new MessagingException(
-          problem + " If it opens others later, set " + STRICT + "=false.", null);
+  private void report(String unused) {
+    refuse(isStrict() ? unused + " If it opens others later, set " + STRICT + "=false." : unused);
+  }
+
+  private void refuse(String problem) {
+    if (isStrict()) {
+      throw new MessagingException(problem, null);
     }
     LOG.warn("{}", problem);
+  }
+
+  private boolean isStrict() {
+    return environment.getProperty(STRICT, Boolean.class, true);
   }
 }

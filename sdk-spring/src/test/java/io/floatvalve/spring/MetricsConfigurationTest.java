@@ -1,5 +1,13 @@
 package io.floatvalve.spring;
 
+import org.springframework.boot.micrometer.metrics.autoconfigure.MetricsAutoConfiguration;
+
+import org.junit.jupiter.params.provider.ValueSource;
+
+import org.junit.jupiter.params.ParameterizedTest;
+
+import io.floatvalve.test.InMemoryMessaging;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Messaging;
@@ -26,6 +34,26 @@ final class MetricsConfigurationTest {
               context.getBean(FloatvalveMetrics.class).bindTo(registry);
 
               assertThat(registry.get("sent").functionCounter().count()).isEqualTo(15);
+            });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void latencyBuckets_canBeSwitchedOff(boolean buckets) {
+    InMemoryMessaging messaging = InMemoryMessaging.create();
+    messaging.consumer("orders").start(delivery -> {});
+    messaging.publisher("orders").open().publish(new byte[1]);
+    messaging.awaitIdle();
+    new ApplicationContextRunner()
+        .withConfiguration(AutoConfigurations.of(FloatvalveActuatorAutoConfiguration.class, MetricsAutoConfiguration.class))
+        .withBean(Messaging.class, () -> messaging)
+        .withBean(SimpleMeterRegistry.class, SimpleMeterRegistry::new)
+        .withPropertyValues("floatvalve.metrics.latency-buckets=" + buckets)
+        .run(
+            context -> {
+              var names = context.getBean(SimpleMeterRegistry.class).getMeters().stream().map(each -> each.getId().getName()).toList();
+              assertThat(names).contains("floatvalve.consumer.latency.seconds");
+              assertThat(names.stream().filter(each -> each.endsWith(".buckets")).distinct()).hasSize(buckets ? 2 : 0);
             });
   }
 

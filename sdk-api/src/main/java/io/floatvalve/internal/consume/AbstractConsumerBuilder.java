@@ -1,5 +1,11 @@
 package io.floatvalve.internal.consume;
 
+import java.util.Set;
+
+import java.util.EnumSet;
+
+import io.floatvalve.internal.spi.Setting;
+
 import static io.floatvalve.internal.util.Bounds.within;
 
 import io.floatvalve.BatchHandler;
@@ -43,6 +49,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   private final @Nullable Interceptor interceptor;
   private final List<Predicate<Throwable>> backOff = new ArrayList<>();
   private final List<Predicate<Throwable>> noRetry = new ArrayList<>();
+  private final Set<Setting> chosen = EnumSet.noneOf(Setting.class);
   private String name;
   private @Nullable String subscription;
   private @Nullable Function<Message, @Nullable String> keyOf;
@@ -61,6 +68,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   private @Nullable Duration handlerTimeout;
   private boolean ordered;
   private boolean discardFailed;
+  private boolean pulls;
   private int maxAttempts; // 0 if not set
   private int prefetch; // 0 if not set
 
@@ -103,12 +111,17 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   /** Sets the destination of dead letters, such as an exchange. */
   protected final B deadLetterTo(Address destination) {
     deadLetter = Objects.requireNonNull(destination, "destination");
-    return self();
+    return chose(Setting.GIVING_UP);
   }
 
   @SuppressWarnings("unchecked") // B is the interface that the adapter's builder implements
   private B self() {
     return (B) this;
+  }
+
+  private B chose(Setting setting) {
+    chosen.add(setting);
+    return self();
   }
 
   @Override
@@ -123,37 +136,37 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
       throw new IllegalArgumentException("the name of the subscription must not be empty");
     }
     this.subscription = subscription;
-    return self();
+    return chose(Setting.SUBSCRIPTION);
   }
 
   @Override
   public B concurrency(int handlers) {
     concurrency = within("concurrency", handlers, 1, 10_000);
-    return self();
+    return chose(Setting.CONCURRENCY);
   }
 
   @Override
   public B prefetch(int messages) {
     prefetch = within("prefetch", messages, 1, 65_535);
-    return self();
+    return chose(Setting.PREFETCH);
   }
 
   @Override
   public B memoryLimit(long bytes) {
     memoryLimit = within("memoryLimit", bytes, 1, 1L << 40);
-    return self();
+    return chose(Setting.MEMORY_LIMIT);
   }
 
   @Override
   public B ordered() {
     ordered = true;
-    return self();
+    return chose(Setting.ORDER);
   }
 
   @Override
   public B orderedBy(Function<Message, @Nullable String> key) {
     keyOf = Objects.requireNonNull(key, "key");
-    return self();
+    return chose(Setting.ORDER);
   }
 
   @Override
@@ -168,7 +181,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
       before = within("retryDelays", each, before, Duration.ofDays(1));
     }
     retryDelays = all;
-    return self();
+    return chose(Setting.RETRY_DELAYS);
   }
 
   @Override
@@ -183,13 +196,13 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   @Override
   public B discardFailed() {
     discardFailed = true;
-    return self();
+    return chose(Setting.GIVING_UP);
   }
 
   @Override
   public B maxAttempts(int attempts) {
     maxAttempts = within("maxAttempts", attempts, 1, Integer.MAX_VALUE);
-    return self();
+    return chose(Setting.MAX_ATTEMPTS);
   }
 
   @Override
@@ -226,13 +239,13 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   @Override
   public B handlerTimeout(Duration timeout) {
     handlerTimeout = within("handlerTimeout", timeout, Duration.ofMillis(1), Duration.ofDays(1));
-    return self();
+    return chose(Setting.HANDLER_TIMEOUT);
   }
 
   @Override
   public B rateLimit(RateLimit... limits) {
     rateLimits = listOf("limits", limits);
-    return self();
+    return chose(Setting.RATE_LIMIT);
   }
 
   @Override
@@ -256,6 +269,24 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
 
   private boolean hasLastAttempt() {
     return deadLetter != null || discardFailed;
+  }
+
+  /**
+   * Returns whether a default of the application applies: nothing has decided this setting, and it
+   * has a meaning for this consumer. Rules for exceptions add to each other.
+   */
+  public final boolean takesDefault(Setting setting) {
+    return !chosen.contains(setting)
+        && switch (setting) {
+          case MAX_ATTEMPTS -> hasLastAttempt();
+          case BACK_OFF_ON, HANDLER_TIMEOUT -> !pulls;
+          default -> true;
+        };
+  }
+
+  /** Lets configuration set the executor of a consumer that has none. */
+  public final void defaultExecutor(Executor otherwise) {
+    executor = Objects.requireNonNullElse(executor, otherwise);
   }
 
   private void checkCombination() {
@@ -315,8 +346,8 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
 
   /** Returns the decoder. An adapter can override this to decode the client library's message. */
   protected Decoder<T> decoder() {
-    Codec<T> chosen = codec;
-    return received -> chosen.decode(received.message());
+    Codec<T> own = codec;
+ return received -> own.decode(received.message());
   }
 
   private HandlerChain<T> chain() {
@@ -351,7 +382,9 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
 
   @Override
   public PullConsumer<T> pull() {
+    pulls = true;
     consumers.applyOverrides(name, this);
+    pulls = false;
     refuseIf(!backOff.isEmpty(), "backOffOn needs a handler, and pull() has none");
     refuseIf(handlerTimeout != null, "handlerTimeout needs a handler, and pull() has none");
     PullQueue queue =

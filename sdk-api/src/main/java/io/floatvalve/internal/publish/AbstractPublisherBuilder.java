@@ -1,5 +1,11 @@
 package io.floatvalve.internal.publish;
 
+import java.util.Set;
+
+import java.util.EnumSet;
+
+import io.floatvalve.internal.spi.Setting;
+
 import static io.floatvalve.internal.util.Bounds.within;
 
 import io.floatvalve.Codec;
@@ -25,6 +31,7 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   private Codec<T> codec;
   private final @Nullable Interceptor interceptor;
   private final Address address;
+  private final Set<Setting> chosen = EnumSet.noneOf(Setting.class);
   private String name;
   private Duration timeout = Duration.ofSeconds(30);
   private boolean resendUnconfirmed;
@@ -63,10 +70,20 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
     codec = codec.withTypeId(id);
   }
 
+  /** Returns whether a default of the application applies, because nothing has decided this. */
+  public final boolean takesDefault(Setting setting) {
+    return !chosen.contains(setting);
+  }
+
   // The cast is safe, because this object is a B.
   @SuppressWarnings("unchecked")
   private B self() {
     return (B) this;
+  }
+
+  private B chose(Setting setting) {
+    chosen.add(setting);
+    return self();
   }
 
   @Override
@@ -78,13 +95,13 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   @Override
   public B timeout(Duration timeout) {
     this.timeout = within("timeout", timeout, Duration.ofMillis(1), Duration.ofDays(1));
-    return self();
+    return chose(Setting.TIMEOUT);
   }
 
   @Override
   public B resendUnconfirmed(boolean resend) {
     resendUnconfirmed = resend;
-    return self();
+    return chose(Setting.RESEND_UNCONFIRMED);
   }
 
   @Override
@@ -93,25 +110,25 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
       Objects.requireNonNull(each, "limits");
     }
     rateLimits = List.of(limits);
-    return self();
+    return chose(Setting.RATE_LIMIT);
   }
 
   @Override
   public B maxInFlight(int messages) {
     maxInFlight = within("maxInFlight", messages, 1, 1 << 20);
-    return self();
+    return chose(Setting.MAX_IN_FLIGHT);
   }
 
   @Override
   public B memoryLimit(long bytes) {
     memoryLimit = within("memoryLimit", bytes, 1, 1L << 40);
-    return self();
+    return chose(Setting.MEMORY_LIMIT);
   }
 
   @Override
   public B blockIfQueueFull(boolean block) {
     blockIfQueueFull = block;
-    return self();
+    return chose(Setting.BLOCK_IF_QUEUE_FULL);
   }
 
   @Override

@@ -1,0 +1,86 @@
+package io.floatvalve.spring;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.springframework.amqp.core.Declarables;
+import org.springframework.amqp.core.Queue;
+import org.springframework.amqp.rabbit.listener.RabbitListenerContainerFactory;
+import org.springframework.amqp.rabbit.retry.MessageRecoverer;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+
+/**
+ * Warns of what the defaults and beans of spring-rabbit give a listener, and what it loses when its
+ * annotation changes.
+ */
+final class ForeignBeans {
+
+  private final ConfigurableListableBeanFactory beans;
+
+  ForeignBeans(ConfigurableListableBeanFactory beans) {
+    this.beans = beans;
+  }
+
+  Stream<String> describe(List<Listener> listeners) {
+    List<String> parallel =
+        listeners.stream()
+            .filter(each -> each.setting(ConsumerProperties::concurrency).isEmpty())
+            .filter(each -> !each.setting(ConsumerProperties::ordered).orElse(false))
+            .map(Listener::name)
+            .toList();
+    return Stream.of(
+            parallel.isEmpty()
+                ? Stream.<String>empty()
+                : Stream.of(
+                    "The @FloatvalveListener %s runs 16 calls at once, and a listener of spring-rabbit one. Set floatvalve.defaults.consumer.concurrency, to 1 for the same behavior."
+                        .formatted(parallel)),
+            listeners.stream().flatMap(this::unusedDeadLetterExchange),
+            ownBeans(RabbitListenerContainerFactory.class),
+            ownBeans(MessageRecoverer.class))
+        .flatMap(each -> each);
+  }
+
+  private Stream<String> unusedDeadLetterExchange(Listener listener) {
+    return queues()
+        .filter(queue -> queue.getName().equals(listener.source()) && !listener.givesUp())
+        .map(Queue::getArguments)
+        .filter(arguments -> arguments.containsKey("x-dead-letter-exchange"))
+        .map(
+            arguments ->
+                "The @FloatvalveListener %s retries without end, so no failed message reaches the dead-letter exchange of its queue. Set %s."
+                    .formatted(listener.name(), counterpart(listener, arguments)));
+  }
+
+  private static String counterpart(Listener listener, Map<String, ?> arguments) {
+    String prefix = "floatvalve.consumers." + listener.name();
+    return prefix
+        + ".dead-letter-exchange="
+        + arguments.get("x-dead-letter-exchange")
+        + Optional.ofNullable(arguments.get("x-dead-letter-routing-key"))
+            .map(key -> " and " + prefix + ".dead-letter-routing-key=" + key)
+            .orElse("");
+  }
+
+  private Stream<Queue> queues() {
+    return Stream.concat(
+        beans.getBeanProvider(Queue.class).stream(),
+        beans.getBeanProvider(Declarables.class).stream()
+            .flatMap(each -> each.getDeclarablesByType(Queue.class).stream()));
+  }
+
+  private Stream<String> ownBeans(Class<?> type) {
+    return Stream.of(beans.getBeanNamesForType(type, true, false))
+        .filter(name -> !isOfSpringBoot(name))
+        .map(
+            name ->
+                "The bean %s, a %s, does not apply to a @FloatvalveListener. Put its settings into floatvalve.defaults.consumer.*."
+                    .formatted(name, type.getSimpleName()));
+  }
+
+  private boolean isOfSpringBoot(String name) {
+    return beans.containsBeanDefinition(name)
+        && String.valueOf(beans.getBeanDefinition(name).getFactoryBeanName())
+            .startsWith("org.springframework.boot.");
+  }
+}

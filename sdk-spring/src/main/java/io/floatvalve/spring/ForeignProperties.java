@@ -1,0 +1,93 @@
+package io.floatvalve.spring;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+
+/**
+ * Warns of the listener properties of spring-rabbit and spring-pulsar, which a listener loses when
+ * its annotation changes. A warning ends when the listeners have the counterpart.
+ */
+final class ForeignProperties {
+
+  /**
+   * A row of the translation.
+   *
+   * @param names matches the end of a name, without its dots and dashes, and perhaps the value
+   * @param counterpart settings of {@code floatvalve.defaults.consumer}, or an advice
+   */
+  private record Row(String names, String counterpart, Predicate<Listener> isTranslated) {}
+
+  private static final List<Row> ROWS =
+      List.of(
+          same("autostartup=true|acknowledgemode=auto|defaultrequeuerejected=true"),
+          same("missingqueuesfatal=true|debatchingenabled=true|(consumerbatchenabled|forcestop)=false"),
+          same("(listenertype|observationenabled|retrystateless)=.*|retryenabled=false"),
+          setting("(concurrency|consumersperqueue)=.*", "concurrency", ConsumerProperties::concurrency),
+          setting("autostartup=.*", "auto-startup", ConsumerProperties::autoStartup),
+          setting("(prefetch|receiverqueuesize)=.*", "prefetch", ConsumerProperties::prefetch),
+          setting("subscriptionname=.*", "subscription", ConsumerProperties::subscription),
+          setting("(interval|multiplier)(?<!eventinterval)=.*", "retry-delays", ConsumerProperties::retryDelays),
+          new Row(
+              "(retryenabled|maxattempts|maxretries|maxredelivercount|requeuerejected|deadlettertopic)=.*",
+              "Set floatvalve.defaults.consumer.max-attempts, and dead-letter, dead-letter-exchange or discard-failed.",
+              each -> each.setting(ConsumerProperties::maxAttempts).isPresent() && each.givesUp()),
+          advice("acknowledgemode=.*", "A message is acknowledged when its listener returns, or by delivery.ack()."),
+          advice("(batchsize|transactionsize|consumerbatchenabled)=.*", "Take a List, and set batchSize in the annotation."),
+          
+          advice("missingqueuesfatal=.*", "A missing queue stops the start. Declare it with a bean."),
+          advice("forcestop=.*", "Running calls get floatvalve.close-timeout."),
+          advice(".*", "It has no counterpart among the properties."));
+
+  private ForeignProperties() {}
+
+  /** The value means what Floatvalve does anyway. */
+  private static Row same(String names) {
+    return new Row(names, "", listener -> true);
+  }
+
+  private static Row setting(
+      String names, String setting, Function<ConsumerProperties, @Nullable Object> value) {
+    return new Row(
+        names,
+        "Set floatvalve.defaults.consumer." + setting + ".",
+        listener -> listener.setting(value).isPresent());
+  }
+
+  private static Row advice(String names, String advice) {
+    return new Row(names, advice, listener -> false);
+  }
+
+  /** Returns a warning for each property with one of these prefixes that a listener misses. */
+  static Stream<String> describe(
+      Environment environment, List<Listener> listeners, String... prefixes) {
+    return Stream.of(prefixes)
+        .flatMap(prefix -> PropertyNames.below(prefix, environment))
+        .flatMap(name -> warning(name, value(environment, name), listeners).stream());
+  }
+
+  private static String value(Environment environment, String name) {
+    return Binder.get(environment).bind(name, String.class).orElseGet(() -> "").strip();
+  }
+
+  private static Optional<String> warning(String name, String value, List<Listener> listeners) {
+    String text = PropertyNames.key(name) + "=" + value;
+    Row row =
+        ROWS.stream()
+            .filter(each -> text.matches("(?is)[a-z0-9]*(" + each.names() + ")"))
+            .findFirst()
+            .orElseThrow();
+    List<String> missing =
+        listeners.stream().filter(row.isTranslated().negate()).map(Listener::name).toList();
+    return missing.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "The property %s does not apply to the @FloatvalveListener %s. %s"
+                .formatted(name, missing, row.counterpart()));
+  }
+}
