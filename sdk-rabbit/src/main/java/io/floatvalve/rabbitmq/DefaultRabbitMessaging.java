@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.rabbitmq.internal.publish.Addresses.queue;
 import static io.floatvalve.rabbitmq.internal.publish.Addresses.exchange;
-import io.floatvalve.rabbitmq.internal.request.ReplyQueue;
+import static io.floatvalve.rabbitmq.internal.publish.Addresses.queue;
+
 import io.floatvalve.Codec;
 import io.floatvalve.DeadLetters;
 import io.floatvalve.Event;
@@ -16,6 +16,7 @@ import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
 import io.floatvalve.rabbitmq.internal.connection.ConnectionSettings;
 import io.floatvalve.rabbitmq.internal.management.Management;
 import io.floatvalve.rabbitmq.internal.publish.Routing;
+import io.floatvalve.rabbitmq.internal.request.ReplyQueue;
 import io.floatvalve.rabbitmq.internal.topology.Binding;
 import io.floatvalve.rabbitmq.internal.topology.Declarations;
 import java.util.Map;

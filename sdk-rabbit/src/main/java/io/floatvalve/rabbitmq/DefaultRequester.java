@@ -8,7 +8,6 @@ import io.floatvalve.Publisher;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.rabbitmq.RequestException.Reason;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
-import io.floatvalve.rabbitmq.internal.request.ReplyQueue;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +29,10 @@ final class DefaultRequester<T, R> implements Requester<T, R> {
   private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
 
   DefaultRequester(
-      Publisher<T> publisher, Codec<R> replyCodec, OpenRequests requests, Runnable closeReplyQueue) {
+      Publisher<T> publisher,
+      Codec<R> replyCodec,
+      OpenRequests requests,
+      Runnable closeReplyQueue) {
     this.publisher = publisher;
     this.replyCodec = replyCodec;
     this.requests = requests;

@@ -1,14 +1,13 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.rabbitmq.internal.publish.Addresses;
 import io.floatvalve.Codec;
 import io.floatvalve.Interceptor;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Publisher;
-import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.consume.AbstractConsumerBuilder;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.spi.Address;
+import io.floatvalve.rabbitmq.internal.publish.Addresses;
 import io.floatvalve.rabbitmq.internal.request.ReplyExchanges;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.rabbitmq.internal.subscription.StreamOffset;
@@ -16,7 +15,6 @@ import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The settings of a consumer on RabbitMQ. */
@@ -53,7 +51,11 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
     Objects.requireNonNull(handler, "handler");
     return new Replier<>(
         this,
-        messaging.broadcastPublisher("", "", Codec.bytes()).name(repliesName).timeout(REPLY_TIMEOUT).open(),
+        messaging
+            .broadcastPublisher("", "", Codec.bytes())
+            .name(repliesName)
+            .timeout(REPLY_TIMEOUT)
+            .open(),
         new ReplyExchanges(this::openReplyExchange),
         replyCodec,
         handler);

@@ -68,7 +68,8 @@ final class RabbitBroker implements Broker {
         new SharedConnection(settings, name + " (publishing)", PublishChannel.FRAME_MAX);
     this.consumeConnection =
         new SharedConnection(settings.forConsuming(), name + " (consuming)", 0);
-    this.retryConnection = new SharedConnection(settings, name + " (retries)", PublishChannel.FRAME_MAX);
+    this.retryConnection =
+        new SharedConnection(settings, name + " (retries)", PublishChannel.FRAME_MAX);
     this.commandConnection =
         new SharedConnection(settings, name + " (commands)", PublishChannel.FRAME_MAX);
     this.deadLetterConnection =

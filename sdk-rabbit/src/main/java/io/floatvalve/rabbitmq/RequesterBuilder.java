@@ -1,13 +1,11 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.rabbitmq.internal.request.ReplyQueues;
-import io.floatvalve.Publisher;
 import io.floatvalve.Codec;
+import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.util.Bounds;
-import io.floatvalve.rabbitmq.internal.request.ReplyQueue;
+import io.floatvalve.rabbitmq.internal.request.ReplyQueues;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import java.time.Duration;
 import java.util.Objects;
@@ -23,7 +21,7 @@ final class RequesterBuilder<T, R> implements Requester.Builder<T, R> {
   private String prefix = "floatvalve.replies";
 
   RequesterBuilder(
-ReplyQueues replyQueues,
+      ReplyQueues replyQueues,
       Address address,
       PublisherBuilder<T> publisher,
       Codec<R> replyCodec) {
@@ -64,7 +62,8 @@ ReplyQueues replyQueues,
     OpenRequests requests = new OpenRequests(address.toString(), maxOpenRequests, timeout);
     Publisher<T> opened = publisher.open();
     try {
-      return new DefaultRequester<>(opened, replyCodec, requests, replyQueues.open(prefix, requests));
+      return new DefaultRequester<>(
+          opened, replyCodec, requests, replyQueues.open(prefix, requests));
     } catch (RuntimeException e) {
       opened.close();
       throw e;

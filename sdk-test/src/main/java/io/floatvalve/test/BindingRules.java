@@ -61,7 +61,8 @@ final class BindingRules {
     String mode = matchMode(binding);
     Stream<String> names =
         binding.arguments().keySet().stream()
-            .filter(name -> mode.endsWith("-with-x") ? !name.equals(MATCH) : !name.startsWith("x-"));
+            .filter(
+                name -> mode.endsWith("-with-x") ? !name.equals(MATCH) : !name.startsWith("x-"));
     Predicate<String> equal = name -> isSame(binding.arguments().get(name), headers.get(name));
     return mode.startsWith("all") ? names.allMatch(equal) : names.anyMatch(equal);
   }

@@ -95,7 +95,10 @@ final class DeclarationRules {
     requireSame(exchange, "auto_delete", current.autoDelete(), exchange.autoDelete());
     requireSame(exchange, "internal", current.internal(), exchange.internal());
     requireSame(
-        exchange, ALTERNATE, current.arguments().get(ALTERNATE), exchange.arguments().get(ALTERNATE));
+        exchange,
+        ALTERNATE,
+        current.arguments().get(ALTERNATE),
+        exchange.arguments().get(ALTERNATE));
   }
 
   static void requireSame(

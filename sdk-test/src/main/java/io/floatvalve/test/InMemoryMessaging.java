@@ -3,7 +3,6 @@ package io.floatvalve.test;
 import io.floatvalve.Message;
 import io.floatvalve.Messaging;
 import io.floatvalve.PublishOutcome;
-import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 

@@ -75,7 +75,8 @@ final class MemoryConsumer implements ReceiveLink {
     waiting.clear();
     unacknowledged.clear();
     broker.runLater(
-        () -> listener.lost(false, true, "the broker cancelled the consumer: its queue was deleted"));
+        () ->
+            listener.lost(false, true, "the broker cancelled the consumer: its queue was deleted"));
   }
 
   // The consumer engine calls the following methods.

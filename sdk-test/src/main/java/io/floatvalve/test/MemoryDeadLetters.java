@@ -41,7 +41,8 @@ final class MemoryDeadLetters implements DeadLetterReader {
 
   @Override
   public void replay(Route route) {
-    if (checkDestination(route) && broker.replay(queue, Objects.requireNonNull(current), route.name())) {
+    if (checkDestination(route)
+        && broker.replay(queue, Objects.requireNonNull(current), route.name())) {
       listener.replayed(route.name());
     }
   }

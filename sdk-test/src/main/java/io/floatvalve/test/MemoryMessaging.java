@@ -19,7 +19,6 @@ import java.util.function.Function;
 class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging {
   static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-
   private final MemoryBroker broker;
   private final Duration timeout;
   final ChosenOutcomes outcomes = new ChosenOutcomes();

@@ -1,5 +1,6 @@
 package io.floatvalve.test;
 
+import com.rabbitmq.client.AMQP.BasicProperties;
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
@@ -13,7 +14,6 @@ import io.floatvalve.rabbitmq.internal.retry.FailureQueues;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
-import com.rabbitmq.client.AMQP.BasicProperties;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

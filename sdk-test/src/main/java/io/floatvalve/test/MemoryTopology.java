@@ -25,7 +25,8 @@ final class MemoryTopology {
   private final Map<String, QueueDeclaration> queues = new HashMap<>();
   private final Map<String, ExchangeDeclaration> exchanges = new HashMap<>();
   private final Set<Binding> bindings = new LinkedHashSet<>();
-  // These queues have ended with their last consumer. The next one restores them with their bindings.
+  // These queues have ended with their last consumer. The next one restores them with their
+  // bindings.
   private final Set<String> autoDeleted = new HashSet<>();
 
   /** {@code lock} is the broker, so that no queue ends between routing and storing a message. */
@@ -54,7 +55,10 @@ final class MemoryTopology {
     }
     List<String> ignored = DeclarationRules.argumentsWithoutEffect(queue);
     if (created && !ignored.isEmpty()) {
-      LOG.warn("The arguments {} of {} have no effect in memory. Test them on a broker.", ignored, queue);
+      LOG.warn(
+          "The arguments {} of {} have no effect in memory. Test them on a broker.",
+          ignored,
+          queue);
     }
   }
 
@@ -122,7 +126,8 @@ final class MemoryTopology {
     Address address = Address.exchange(name, "");
     synchronized (lock) {
       exchanges.remove(name);
-      bindings.removeIf(each -> each.source().equals(address) || each.destination().equals(address));
+      bindings.removeIf(
+          each -> each.source().equals(address) || each.destination().equals(address));
     }
   }
 

@@ -23,13 +23,30 @@ final class MemoryUnderTest implements BrokerUnderTest {
   private static final AtomicInteger QUEUES = new AtomicInteger();
 
   /** Stays open when a {@code Messaging} is closed, as a real broker does. */
-  private final MemoryBroker broker =
-      new MemoryBroker() {
-        @Override
-        public void close(Duration timeout) {}
-      };
+  private final MemoryBroker broker;
 
-  private final Messaging publishing = new MemoryMessaging(broker, MessagingSettings.DEFAULTS);
+  private final Messaging publishing;
+
+  MemoryUnderTest() {
+    this(
+        new MemoryBroker() {
+          @Override
+          public void close(Duration timeout) {}
+        });
+  }
+
+  private MemoryUnderTest(MemoryBroker broker) {
+    this.broker = broker;
+    this.publishing = connect(MessagingSettings.DEFAULTS);
+  }
+
+  static MemoryUnderTest withExchanges() {
+    return new MemoryUnderTest(
+        new MemoryRabbitBroker() {
+          @Override
+          public void close(Duration timeout) {}
+        });
+  }
 
   @Override
   public FaultProxy openProxy() throws IOException {
@@ -42,12 +59,20 @@ final class MemoryUnderTest implements BrokerUnderTest {
     for (Consumer<Event> each : listeners) {
       settings = settings.plusListener(each);
     }
-    return new MemoryMessaging(broker, settings);
+    return connect(settings);
+  }
+
+  private Messaging connect(MessagingSettings settings) {
+    return broker instanceof MemoryRabbitBroker rabbit
+        ? new MemoryRabbitMessaging(rabbit, settings)
+        : new MemoryMessaging(broker, settings);
   }
 
   @Override
   public String createDestination() {
-    return "queue-" + QUEUES.incrementAndGet();
+    String queue = "queue-" + QUEUES.incrementAndGet();
+    publishing.declare(queue);
+    return queue;
   }
 
   @Override

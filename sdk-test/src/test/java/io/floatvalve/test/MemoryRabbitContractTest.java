@@ -1,0 +1,7 @@
+package io.floatvalve.test;
+
+final class MemoryRabbitContractTest extends RabbitContract {
+  MemoryRabbitContractTest() {
+    super(InMemoryRabbitMessaging.create());
+  }
+}
