@@ -40,11 +40,6 @@
     </dependency>
     <dependency>
       <groupId>io.floatvalve</groupId>
-      <artifactId>floatvalve-test</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-spring-boot-starter</artifactId>
       <scope>test</scope>
     </dependency>

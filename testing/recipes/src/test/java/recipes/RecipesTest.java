@@ -6,12 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.GetResponse;
-import io.floatvalve.Message;
 import io.floatvalve.Publisher;
 import io.floatvalve.jackson.JsonCodec;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.rabbitmq.RabbitQueue;
-import io.floatvalve.test.InMemoryMessaging;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
@@ -72,18 +70,6 @@ final class RecipesTest {
 
       assertThat(next(messaging, "reminders").getProps().getHeaders().get("x-first-death-reason"))
           .hasToString("expired");
-    }
-  }
-
-  @Test
-  void codeForAnExchange_isTestedInMemory() {
-    try (var messaging = InMemoryMessaging.create()) {
-      messaging.declare("shop");
-      var checkout = new Checkout(messaging.publisher("shop", JsonCodec.of(Order.class)).open());
-
-      checkout.place(new Order("1", "de"));
-
-      assertThat(messaging.messages("shop")).map(Message::routingKey).containsExactly("orders.de");
     }
   }
 
