@@ -1,13 +1,11 @@
 package io.floatvalve.spring;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-
 import io.floatvalve.Event;
-
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.amqp.AmqpException;
@@ -20,7 +18,8 @@ import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Lets spring-rabbit declare its {@code Queue}, {@code Exchange} and {@code Binding} beans before
- * Floatvalve uses them, and again when Floatvalve loses a channel or misses one of them. By itself, it declares them only for its own connection and listeners.
+ * Floatvalve uses them, and again when Floatvalve loses a channel or misses one of them. By itself,
+ * it declares them only for its own connection and listeners.
  */
 final class QueueBeans implements BeanPostProcessor, DisposableBean {
   private static final Logger LOG = LoggerFactory.getLogger(QueueBeans.class);
@@ -28,6 +27,7 @@ final class QueueBeans implements BeanPostProcessor, DisposableBean {
   private static final long FIRST_DELAY_MILLIS = 500;
 
   private final ListableBeanFactory beans;
+  private final InMemoryDeclarables inMemory;
   private final ScheduledExecutorService retries =
       Executors.newSingleThreadScheduledExecutor(
           task -> {
@@ -41,11 +41,12 @@ final class QueueBeans implements BeanPostProcessor, DisposableBean {
 
   QueueBeans(ListableBeanFactory beans) {
     this.beans = beans;
+    this.inMemory = new InMemoryDeclarables(beans);
   }
 
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
-    if (bean instanceof RabbitMessaging) {
+    if (bean instanceof RabbitMessaging messaging && !inMemory.adopt(messaging)) {
       needed = true;
       declare();
     }
@@ -54,13 +55,14 @@ final class QueueBeans implements BeanPostProcessor, DisposableBean {
 
   /** Declares the beans that were created after the connection. Repeats this until it succeeds. */
   void declareRemaining() {
+    inMemory.declareRemaining();
     if (needed && (failed || !declare())) {
       retryAfter(FIRST_DELAY_MILLIS);
     }
   }
 
   /** Declares the beans again if this event may mean that one is gone. */
- void declareAfter(Event event) {
+  void declareAfter(Event event) {
     if (needed
         && (event.type() == Event.Type.CONNECTION_LOST
             || event.type() == Event.Type.REFUSED_BY_BROKER)) {
