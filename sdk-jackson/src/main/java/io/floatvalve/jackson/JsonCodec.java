@@ -21,8 +21,9 @@ import tools.jackson.databind.json.JsonMapper;
  * can add fields before its consumers know them.
  *
  * <p>Charsets and gzip are read as by {@link Codec#text}. The first message without any known field
- * logs a warning. Unless you pass a mapper, field names match in any case, times can be seconds or
- * milliseconds since 1970, and a fraction is refused for an integer.
+ * logs a warning. So does the first ignored field that resembles a member of the class. Unless you
+ * pass a mapper, field names match in any case, the default values of Kotlin classes apply, times
+ * can be seconds or milliseconds since 1970, and a fraction is refused for an integer.
  *
  * <p>A value of a subtype is written with all its fields. To decode it as that subtype, annotate
  * the declared type with {@code @JsonTypeInfo}.

@@ -1,5 +1,8 @@
 package io.floatvalve.jackson;
 
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import java.util.ArrayList;
+import java.util.List;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationFeature;
@@ -30,6 +33,22 @@ final class Mappers {
   private static final class Modifier extends ValueDeserializerModifier {
     private static final long serialVersionUID = 1;
 
+    /**
+     * Jackson skips a field that has only a getter. As an unknown field, it is skipped too, but
+     * {@link UnknownFields} sees it. An "any setter" would receive it, so that case stays as it is.
+     */
+    @Override
+    public List<BeanPropertyDefinition> updateProperties(
+        DeserializationConfig config,
+        BeanDescription.Supplier bean,
+        List<BeanPropertyDefinition> properties) {
+      List<BeanPropertyDefinition> kept = new ArrayList<>(properties);
+      if (bean.get().findAnySetterAccessor() == null) {
+        kept.removeIf(each -> !each.couldDeserialize() && !each.isExplicitlyIncluded());
+      }
+      return kept;
+    }
+
     /** The mapper ignores unknown fields anyway, and {@link UnknownFields} must see them. */
     @Override
     public BeanDeserializerBuilder updateBuilder(
@@ -37,6 +56,7 @@ final class Mappers {
         BeanDescription.Supplier bean,
         BeanDeserializerBuilder builder) {
       builder.setIgnoreUnknownProperties(false);
+      builder.setValueInstantiator(KotlinDefaults.wrapIfNeeded(builder.getValueInstantiator()));
       return builder;
     }
 

@@ -1,5 +1,6 @@
 package io.floatvalve.jackson;
 
+import java.util.function.BiConsumer;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -33,6 +34,10 @@ final class UnknownFields extends DeserializationProblemHandler {
     return false;
   }
 
+  void forEach(BiConsumer<ValueDeserializer<?>, Set<String>> action) {
+    names.forEach(action);
+  }
+
   boolean isEmpty() {
     return names.isEmpty();
   }
@@ -64,7 +69,7 @@ final class UnknownFields extends DeserializationProblemHandler {
     return found;
   }
 
-  private static Collection<Object> fieldsOf(@Nullable ValueDeserializer<?> owner) {
+  static Collection<Object> fieldsOf(@Nullable ValueDeserializer<?> owner) {
     Collection<Object> fields = owner == null ? null : owner.getKnownPropertyNames();
     return fields == null ? List.of() : fields;
   }

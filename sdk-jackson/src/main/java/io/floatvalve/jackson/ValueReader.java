@@ -1,5 +1,7 @@
 package io.floatvalve.jackson;
 
+import java.util.ArrayList;
+import java.util.List;
 import io.floatvalve.internal.event.Printable;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -29,6 +31,7 @@ final class ValueReader<T> {
   private final ObjectReader exactCase;
   private final @Nullable ObjectReader anyCase;
   private final AtomicBoolean warned = new AtomicBoolean();
+  private final LostFields lost = new LostFields();
 
   ValueReader(ObjectReader exactCase, @Nullable ObjectReader anyCase) {
     this.exactCase = exactCase;
@@ -44,16 +47,31 @@ final class ValueReader<T> {
       if (anyCase == null || !namesInTwoCases(json).isEmpty()) {
         throw e;
       }
-      return anyCase.readValue(json);
+      return readInAnyCase(anyCase, json);
     }
     if (unknown.isEmpty()) {
       return value;
     }
     if (anyCase != null && onlyCaseDiffers(json, unknown.inAnotherCase())) {
-      return anyCase.readValue(json);
+      return readInAnyCase(anyCase, json);
     }
-    warnIfNoFieldIsKnown(json, unknown);
+    warn(json, unknown);
     return value;
+  }
+
+  private @Nullable T readInAnyCase(ObjectReader reader, byte[] json) {
+    UnknownFields unknown = new UnknownFields();
+    T value = reader.withHandler(unknown).readValue(json);
+    warn(json, unknown);
+    return value;
+  }
+
+  private void warn(byte[] json, UnknownFields unknown) {
+    List<String> warnings = new ArrayList<>();
+    unknown.forEach((owner, names) -> warnings.addAll(lost.newWarnings(owner, names)));
+    if (!warnIfNoFieldIsKnown(json, unknown)) {
+      warnings.forEach(each -> LOG.warn("{}", each));
+    }
   }
 
   private boolean onlyCaseDiffers(byte[] json, Set<String> fields) {
@@ -79,7 +97,7 @@ final class ValueReader<T> {
     return twice;
   }
 
-  private void warnIfNoFieldIsKnown(byte[] json, UnknownFields unknown) {
+  private boolean warnIfNoFieldIsKnown(byte[] json, UnknownFields unknown) {
     JavaType root = exactCase.getValueType();
     Class<?> type =
         (root.isCollectionLikeType() || root.isArrayType() ? root.getContentType() : root)
@@ -92,7 +110,9 @@ final class ValueReader<T> {
               + " a mapper with the publisher's naming strategy. This is logged once.",
           type.getName(),
           Printable.text(names.substring(0, Math.min(names.length(), MAX_LOGGED_CHARACTERS))));
+      return true;
     }
+    return false;
   }
 
   private boolean firstObjectHasOnly(Set<String> fields, byte[] json) {

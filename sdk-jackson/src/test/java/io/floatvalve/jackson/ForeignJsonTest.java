@@ -1,11 +1,15 @@
 package io.floatvalve.jackson;
 
+import kotlin.jvm.internal.DefaultConstructorMarker;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import java.util.ArrayList;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonCreator;
 import io.floatvalve.Message;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -152,6 +156,104 @@ final class ForeignJsonTest {
       assertThat(logOf(codec, foreign)).isEmpty();
     }
     assertThat(logOf(JsonCodec.of(Order[].class), "[" + foreign + "]")).contains("customer_name");
+  }
+
+  record Invoice(String id, List<Customer> customers, String customerName) {}
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "{'id':'1','customer_name':'secret'} | customer_name",
+        "{'ID':'1','CUSTOMER-NAME':'secret'} | CUSTOMER-NAME",
+        "{'id':'1','customers':[{'customer_name':'secret'}]} | customer_name"
+      })
+  void fieldInAnotherStyle_isNamedOnce(String json, String field) {
+    for (var codec :
+        List.of(JsonCodec.of(Invoice.class), JsonCodec.of(Invoice.class, new JsonMapper()))) {
+      assertThat(logOf(codec, "{'id':'1','issued':1,'customer':2}")).isEmpty();
+      assertThat(logOf(codec, json))
+          .containsOnlyOnce("WARN")
+          .contains(field)
+          .doesNotContain("secret");
+      assertThat(logOf(codec, json)).isEmpty();
+    }
+  }
+
+  static final class Basket {
+    public String id = "";
+    private final List<String> content = new ArrayList<>();
+    @JsonIgnore public String note = "";
+
+    public List<String> getItems() {
+      return content;
+    }
+
+    public int getSize() {
+      return content.size();
+    }
+  }
+
+  @Test
+  void listWithOnlyAGetter_isNamedOnce() {
+    var codec = JsonCodec.of(Basket.class);
+
+    assertThat(logOf(codec, "{'size':1}") + logOf(codec, "{'id':'1','size':1,'note':'a'}"))
+        .doesNotContain("cannot set");
+    assertThat(logOf(codec, "{'id':'1','items':['secret']}"))
+        .contains("Basket", "cannot set 'items'")
+        .doesNotContain("secret");
+    assertThat(logOf(codec, "{'id':'1','items':[]}")).isEmpty();
+  }
+
+  /** What Kotlin makes of {@code (val id: String, val isFragile: Boolean, val count: Int = 7)}. */
+  static final class Parcel {
+    private final String id;
+    private final boolean isFragile;
+    private final int count;
+
+    @JsonCreator // Kotlin needs none, because its second constructor is synthetic
+    public Parcel(String id, boolean isFragile, int count) {
+      this.id = Objects.requireNonNull(id, "id is missing");
+      this.isFragile = isFragile;
+      this.count = count;
+    }
+
+    @SuppressWarnings({"UnusedMethod", "UnusedVariable"}) // the codec calls it
+    private Parcel(String id, boolean fragile, int count, int mask, DefaultConstructorMarker m) {
+      this(id, fragile, (mask & 4) == 0 ? count : 7);
+    }
+
+    public String getId() {
+      return id;
+    }
+
+    public boolean isFragile() {
+      return isFragile;
+    }
+
+    public int getCount() {
+      return count;
+    }
+  }
+
+  @Test
+  void missingFieldOfAKotlinClass_hasItsDefault() {
+    assertThat(read(Parcel.class, "{'id':'1','isFragile':true}"))
+        .returns(7, Parcel::getCount)
+        .returns(true, Parcel::isFragile);
+    assertThat(read(Parcel.class, "{'ID':'1'}").getCount()).isEqualTo(7);
+    assertThat(read(Parcel.class, "{'id':'1','count':0}").getCount()).isZero();
+    assertThatThrownBy(() -> read(Parcel.class, "{}")).hasMessageContaining("id is missing");
+  }
+
+  @Test
+  void booleanWithoutItsPrefix_isNamed() {
+    var codec = JsonCodec.of(Parcel.class);
+    String written = new String(codec.encode(new Parcel("1", true, 2)).payload(), UTF_8);
+
+    assertThat(logOf(codec, written)).contains("'fragile'", "'isFragile'");
   }
 
   private static String logOf(JsonCodec<?> codec, String json) {
