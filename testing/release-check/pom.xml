@@ -15,7 +15,7 @@
       <dependency>
         <groupId>io.floatvalve</groupId>
         <artifactId>floatvalve-bom</artifactId>
-        <version>0.2.0-SNAPSHOT</version>
+        <version>${floatvalve.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -32,7 +32,7 @@
       <id>published</id>
       <url>${published}</url>
       <snapshots>
-        <updatePolicy>always</updatePolicy>
+        <enabled>false</enabled>
       </snapshots>
     </repository>
   </repositories>
