@@ -63,6 +63,11 @@ final class FloatvalveAutoConfiguration {
   }
 
   @Bean
+  static Observations floatvalveObservations(ApplicationContext context) {
+    return new Observations(context);
+  }
+
+  @Bean
   @Lazy // not needed if the application defines its own Messaging bean
   BrokerSettings floatvalveBrokerSettings(
       FloatvalveProperties properties,
@@ -70,6 +75,7 @@ final class FloatvalveAutoConfiguration {
       Environment environment,
       ObjectProvider<SslBundles> bundles,
       ObjectProvider<Interceptor> interceptors,
+      Observations observations,
       MessagingLifecycle lifecycle,
       ApplicationEventPublisher publisher) {
     return new BrokerSettings(
@@ -78,7 +84,7 @@ final class FloatvalveAutoConfiguration {
                 new PropertiesConnection(
                     properties, environment.getProperty("floatvalve.virtual-host"), bundles)),
         properties.closeTimeout(),
-        interceptors.orderedStream().toList(),
+        observations.before(interceptors.orderedStream()),
         event -> {
           if (lifecycle.isRunning()) { // otherwise, the application's listeners may not exist
             publisher.publishEvent(event);
@@ -239,7 +245,9 @@ final class FloatvalveAutoConfiguration {
   static final class Tracing {
     @Bean
     @Order(0) // runs before the application's interceptors, so that the span already exists
-    @ConditionalOnMissingBean
+    @ConditionalOnMissingBean(
+        value = TracingInterceptor.class,
+        type = "io.floatvalve.micrometer.ObservationInterceptor")
     TracingInterceptor floatvalveTracing(OpenTelemetry telemetry) {
       return new TracingInterceptor(telemetry);
     }

@@ -1,0 +1,130 @@
+package io.floatvalve.spring;
+
+import io.floatvalve.Delivery;
+import io.floatvalve.Interceptor;
+import io.floatvalve.Message;
+import io.floatvalve.PublishOutcome;
+import io.floatvalve.micrometer.ObservationInterceptor;
+import io.micrometer.observation.ObservationRegistry;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.context.ApplicationContext;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Observes publishes and handlers if the application has a tracer of Micrometer that would not get
+ * their spans otherwise. An {@code ObservationRegistry} is no reason, because every application
+ * with Actuator has one.
+ *
+ * <p>Observing begins when all singletons exist. The tracer and the registry can depend on beans
+ * that publish, so a {@code Messaging} must not depend on them.
+ */
+final class Observations implements SmartInitializingSingleton {
+  /** Spring Boot can have a {@code Tracer} that does nothing, but then it has no propagator. */
+  private static final String PROPAGATOR = "io.micrometer.tracing.propagation.Propagator";
+
+  private static final String TRACER = "io.micrometer.tracing.Tracer";
+  private static final String BRIDGE = "io.micrometer.tracing.otel.bridge.OtelTracer";
+  private static final String OWN_SPANS = "io.floatvalve.opentelemetry.TracingInterceptor";
+  private static final String OWN_OBSERVATIONS = "io.floatvalve.micrometer.ObservationInterceptor";
+  private static final Interceptor NONE = new Interceptor() {};
+
+  private final ApplicationContext context;
+  private volatile @Nullable Interceptor observer;
+
+  Observations(ApplicationContext context) {
+    this.context = context;
+  }
+
+  /** Returns the interceptors, if needed after the one that observes, so that they see its span. */
+  List<Interceptor> before(Stream<Interceptor> others) {
+    return (isWanted() ? Stream.concat(Stream.of(new Deferred(null)), others) : others).toList();
+  }
+
+  private boolean isWanted() {
+    return hasBean(PROPAGATOR) && !hasBean(OWN_OBSERVATIONS);
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    if (isWanted() && !(hasBean(OWN_SPANS) && tracesWithOpenTelemetry())) {
+      observer = Micrometer.interceptor(context);
+    }
+  }
+
+  private boolean tracesWithOpenTelemetry() {
+    return load(BRIDGE).stream().anyMatch(bridge -> beans(TRACER).anyMatch(bridge::isInstance));
+  }
+
+  private Stream<?> beans(String type) {
+    return load(type).stream().flatMap(each -> context.getBeanProvider(each).stream());
+  }
+
+  /** Creates no bean. */
+  private boolean hasBean(String type) {
+    return load(type)
+        .map(each -> BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, each, true, false))
+        .filter(names -> names.length > 0)
+        .isPresent();
+  }
+
+  private Optional<Class<?>> load(String type) {
+    ClassLoader loader = context.getClassLoader();
+    return ClassUtils.isPresent(type, loader)
+        ? Optional.of(ClassUtils.resolveClassName(type, loader))
+        : Optional.empty();
+  }
+
+  /** A separate class, so that {@link Observations} loads without Micrometer. */
+  private static final class Micrometer {
+    static @Nullable Interceptor interceptor(ApplicationContext context) {
+      ObservationRegistry registry =
+          context.getBeanProvider(ObservationRegistry.class).getIfUnique();
+      return registry == null ? null : new ObservationInterceptor(registry);
+    }
+  }
+
+  private final class Deferred implements Interceptor {
+    private final @Nullable Endpoint endpoint;
+    private volatile Interceptor target = NONE;
+
+    Deferred(@Nullable Endpoint endpoint) {
+      this.endpoint = endpoint;
+    }
+
+    @Override
+    public Interceptor forEndpoint(Endpoint endpoint) {
+      return new Deferred(endpoint);
+    }
+
+    private Interceptor target() {
+      Interceptor known = observer;
+      if (known != null && target == NONE) {
+        target = endpoint == null ? known : known.forEndpoint(endpoint);
+      }
+      return target;
+    }
+
+    @Override
+    public CompletableFuture<PublishOutcome> publish(
+        String destination,
+        Message message,
+        Function<Message, CompletableFuture<PublishOutcome>> next) {
+      return target().publish(destination, message, next);
+    }
+
+    @Override
+    public CompletionStage<?> handle(
+        String source, Delivery<?> delivery, Callable<CompletionStage<?>> next) throws Exception {
+      return target().handle(source, delivery, next);
+    }
+  }
+}
