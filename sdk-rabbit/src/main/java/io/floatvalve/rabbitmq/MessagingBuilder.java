@@ -34,7 +34,10 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
    */
   private static final int MIN_INBOUND_BYTES = 128 << 20;
 
-  private String[] uris = {"amqp://localhost"};
+  /** Provides what neither the URIs nor the other methods set. */
+  private final FactorySettings base;
+
+  private String[] uris = {};
   private boolean shuffleAddresses;
   private @Nullable String username;
   private @Nullable Supplier<String> password;
@@ -45,6 +48,14 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
   @Nullable String managementUri;
   int maxMessageBytes = 16 << 20;
   MessagingSettings common = MessagingSettings.DEFAULTS;
+
+  MessagingBuilder() {
+    this(new FactorySettings(new ConnectionFactory()));
+  }
+
+  MessagingBuilder(FactorySettings base) {
+    this.base = base;
+  }
 
   @Override
   public MessagingBuilder uri(String... uris) {
@@ -144,19 +155,29 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
             .flatMap(uri -> AmqpUri.parseList(Objects.requireNonNull(uri, "uri")))
             .toList();
     List<Endpoint> endpoints =
-        addresses.stream().flatMap(each -> each.endpoints().stream()).toList();
+        addresses.isEmpty()
+            ? List.of(base.endpoint())
+            : addresses.stream().flatMap(each -> each.endpoints().stream()).toList();
     checkTls(endpoints);
-    String virtualHost = Objects.requireNonNullElse(commonVirtualHost(addresses), "/");
-    Credentials user = Objects.requireNonNullElse(commonUser(addresses), Credentials.GUEST);
+    String virtualHost = Objects.requireNonNullElse(commonVirtualHost(addresses), base.virtualHost());
+    Credentials user = commonUser(addresses);
     return new ConnectionSettings(
         shuffleAddresses ? shuffled(endpoints) : endpoints,
         AmqpLimits.requireShortString(
             "virtualHost", Objects.requireNonNullElse(this.virtualHost, virtualHost)),
-        credentialsOr(user),
+        credentialsOr(user == null ? base::credentials : () -> user),
         sslContext,
         Math.max(MIN_INBOUND_BYTES, maxMessageBytes),
         AmqpLimits.requireShortString("connectionName", name),
-        commonParameters(addresses).andThen(clientSettings));
+        baseSettings(user != null).andThen(commonParameters(addresses)).andThen(clientSettings));
+  }
+
+  private Consumer<ConnectionFactory> baseSettings(boolean uriHasUser) {
+    Consumer<ConnectionFactory> settings = base::copyTuning;
+    if (!uriHasUser && password == null) {
+      settings = settings.andThen(base::copyProvider);
+    }
+    return sslContext == null ? settings.andThen(base.tls()) : settings;
   }
 
   /**
@@ -168,10 +189,12 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
     return List.copyOf(order);
   }
 
-  private Supplier<Credentials> credentialsOr(Credentials ofUri) {
-    String user = username == null ? ofUri.username() : username;
-    Supplier<String> secret = password == null ? ofUri::password : password;
-    return () -> new Credentials(user, secret.get());
+  private Supplier<Credentials> credentialsOr(Supplier<Credentials> others) {
+    String user = username;
+    Supplier<String> secret = password;
+    return secret == null
+        ? others
+        : () -> new Credentials(user == null ? others.get().username() : user, secret.get());
   }
 
   private void checkTls(List<Endpoint> endpoints) {

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import java.util.Objects;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.Codec;
@@ -40,6 +41,20 @@ public interface RabbitMessaging extends Messaging {
    */
   static Builder builder() {
     return new MessagingBuilder();
+  }
+
+  /**
+   * Returns a builder that starts with the settings of a factory of amqp-client: its address,
+   * virtual host, credentials or their provider, TLS, sockets, timeouts and limits. The builder's
+   * methods replace them. The factory is not changed, and later changes of it have no effect.
+   *
+   * <p>Where the factory has a timeout or the heartbeat of amqp-client's defaults, that of
+   * Floatvalve applies. Host names are always verified. A TLS context that was set with {@code
+   * setSslContextFactory} or {@code netty} cannot be read, so {@link Builder#build} throws an
+   * {@link IllegalArgumentException} unless it is passed to {@link Builder#sslContext} too.
+   */
+  static Builder builder(ConnectionFactory factory) {
+    return new MessagingBuilder(new FactorySettings(Objects.requireNonNull(factory, "factory")));
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.connection;
 
+import com.rabbitmq.client.impl.CredentialsProvider;
 import com.rabbitmq.client.Address;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -43,6 +44,7 @@ public final class ClientFactory extends ConnectionFactory {
 
   private final Credentials supplied;
   private @Nullable SslContextFactory sslContexts; // the superclass has no getter
+  private boolean hasProvider;
 
   /** Applies Floatvalve's defaults, then the settings of the application. */
   public ClientFactory(ConnectionSettings settings, Credentials credentials, Endpoint endpoint) {
@@ -82,9 +84,15 @@ public final class ClientFactory extends ConnectionFactory {
     setThreadFactory(Threads::daemon);
   }
 
-  /** Returns the builder's password, and not that of a provider, which renews its tokens. */
+  /** Returns the builder's password. It is empty with a provider, which renews its own tokens. */
   String suppliedPassword() {
-    return supplied.password();
+    return hasProvider ? "" : supplied.password();
+  }
+
+  @Override
+  public void setCredentialsProvider(CredentialsProvider provider) {
+    super.setCredentialsProvider(provider);
+    hasProvider = true;
   }
 
   /** Creates the socket that the settings describe. It is not connected yet. */
