@@ -38,7 +38,22 @@ public interface Messaging extends AutoCloseable {
   void resume();
 
   /**
-   * Returns whether publishers and consumers work. Never waits for the network.
+   * Throws unless the broker can be reached and accepts the credentials. Call it at the start of a
+   * program that must not wait for its broker. It fails as soon as each address has failed once,
+   * and waits at most for the timeout. After a failure, this object keeps trying until it is
+   * closed.
+   *
+   * <p>If Pulsar's service URL begins with {@code http}, the credentials are not checked.
+   *
+   * @throws MessagingException with the address and the cause
+   */
+  default void requireConnection(Duration timeout) {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot check its connection");
+  }
+
+  /**
+   * Returns whether publishers and consumers work. Never waits for the network. After {@link
+   * #close}, the status is {@code DOWN}.
    *
    * <p>If the broker's management API is set, the first call of this method, {@link #explain} or
    * {@link #metrics} starts to read its statistics in the background. Later calls include them.

@@ -1,5 +1,6 @@
 package io.floatvalve.internal;
 
+import io.floatvalve.MessagingException;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.DeadLetters;
 import io.floatvalve.Event;
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * RabbitMQ and Pulsar add builders, and declare queues and topics.
  */
 public abstract class BrokerMessaging implements Messaging, MetricPreview {
-  private static final Set<String> DOWN = Set.of("not-connected", "broker-silent");
+  private static final Set<String> DOWN = Set.of("not-connected", "broker-silent", "closed");
 
   private final Broker broker;
   private final EventLog log;
@@ -166,6 +167,14 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   }
 
   private List<Health.Finding> ownFindings() {
+    if (closed) {
+      return List.of(
+          new Health.Finding(
+              "closed",
+              broker.describe(),
+              "The application has closed this Messaging.",
+              "Create another one to publish or consume again."));
+    }
     List<Health.Finding> all = new ArrayList<>(problems.values());
     all.addAll(limitations.values());
     return all;
@@ -188,6 +197,16 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   @Override
   public final void resume() {
     consumers.resume();
+  }
+
+  @Override
+  public final void requireConnection(Duration timeout) {
+    Duration wait = Bounds.waitOf(timeout);
+    if (closed) {
+      throw new MessagingException(
+          "Cannot connect to " + broker.describe() + ": this Messaging is closed", null);
+    }
+    broker.requireConnection(wait);
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.floatvalve.pulsar;
 
+import io.floatvalve.pulsar.internal.client.LoginCheck;
+import java.util.concurrent.FutureTask;
 import io.floatvalve.internal.admin.AdminHttp;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
@@ -160,6 +162,32 @@ final class PulsarBroker implements Broker {
             "floatvalve-pulsar-connect");
     thread.setDaemon(true);
     thread.start();
+  }
+
+  /** Uses another thread, because the probes of several addresses can exceed the timeout. */
+  @Override
+  public void requireConnection(Duration timeout) {
+    FutureTask<Boolean> check = new FutureTask<>(() -> logIn(timeout));
+    Thread thread = new Thread(check, "floatvalve-pulsar-check");
+    thread.setDaemon(true);
+    thread.start();
+    try {
+      check.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException | TimeoutException | InterruptedException e) {
+      check.cancel(/* mayInterruptIfRunning= */ true);
+      throw Failures.toBrokerException("Cannot connect to " + describe() + ": ", timeout, e);
+    }
+  }
+
+  private boolean logIn(Duration timeout) throws Exception {
+    // Pulsar's client would try again until its own timeout.
+    if (!connectionCheck.isReachable(timeout.compareTo(SLOW_ANSWER) < 0 ? timeout : SLOW_ANSWER)) {
+      throw new BrokerException(Kind.UNREACHABLE, "the broker cannot be reached", null);
+    }
+    connectionCheck.checkToken();
+    CompletableFuture<Void> login = LoginCheck.start(client(Purpose.COPY), settings);
+    connectionCheck.await(login, new AnswerWait(timeout, () -> login));
+    return true;
   }
 
   /** Waits for the interval. Returns false if this object is closed before the interval ends. */

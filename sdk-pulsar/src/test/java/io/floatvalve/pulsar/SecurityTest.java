@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Readings.count;
@@ -178,6 +179,27 @@ final class SecurityTest {
   void trustedCertificate_isAccepted() throws Exception {
     assertAccepted(tls(good, client -> client.listenerName("tls0")));
     assertThat(good.clientsThatSentData()).isPositive();
+  }
+
+  private static void requireConnection(Access access) {
+    try (PulsarMessaging messaging = access.connect()) {
+      messaging.requireConnection(TIMEOUT);
+    }
+  }
+
+  @Test
+  void requireConnection_checksTokenAndTls_butNoPermission() {
+    String withoutPermissions = PulsarTokens.issue("nobody", ONE_DAY);
+    requireConnection(new Access(node.serviceUrl(), () -> withoutPermissions, client -> {}));
+    requireConnection(tlsOfTheNode("client"));
+
+    assertThatThrownBy(
+            () -> requireConnection(new Access(node.serviceUrl(), () -> "wrong", client -> {})))
+        .hasMessageContaining("Authentication");
+    try (TlsProxy stranger = tlsProxy(UNKNOWN_AUTHORITY.issue("localhost"))) {
+      assertThatThrownBy(() -> requireConnection(tls(stranger)))
+          .hasMessageContaining("is not signed by a trusted authority");
+    }
   }
 
   @Test

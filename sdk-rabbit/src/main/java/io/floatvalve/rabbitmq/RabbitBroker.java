@@ -114,6 +114,11 @@ final class RabbitBroker implements Broker {
         });
   }
 
+  @Override
+  public void requireConnection(Duration timeout) {
+    var unused = consumeConnection.get(timeout);
+  }
+
   void watchPolicies(HarmfulPolicies policies) {
     this.policies = policies;
   }

@@ -30,6 +30,13 @@ public interface Broker {
   }
 
   /**
+   * Tries each address once, unless there is a connection. Blocks for at most {@code timeout}.
+   *
+   * @throws BrokerException if no broker accepts a connection
+   */
+  default void requireConnection(Duration timeout) throws BrokerException {}
+
+  /**
    * Opens a channel for publishing.
    *
    * <p>All publishing channels share one connection. If the connection is not open, this method

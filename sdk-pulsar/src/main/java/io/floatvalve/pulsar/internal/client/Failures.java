@@ -99,7 +99,7 @@ public final class Failures {
         || cause instanceof PulsarClientException.AuthorizationException
         || cause instanceof PulsarClientException.UnsupportedAuthenticationException
         || cause instanceof PulsarClientException.GettingAuthenticationDataException
-        || HTTP_REFUSAL.matcher(String.valueOf(cause.getMessage())).find()) {
+        || isHttpRefusal(cause)) {
       return Kind.REFUSED;
     }
     if (cause instanceof PulsarClientException.IncompatibleSchemaException
@@ -126,6 +126,10 @@ public final class Failures {
     return cause.getCause() instanceof PulsarClientException inner && inner != cause
         ? openFailureKind(inner)
         : Kind.UNREACHABLE;
+  }
+
+  static boolean isHttpRefusal(Throwable cause) {
+    return HTTP_REFUSAL.matcher(String.valueOf(cause.getMessage())).find();
   }
 
   /**

@@ -1,5 +1,8 @@
 package io.floatvalve.testkit.contract;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.floatvalve.Messaging;
+import io.floatvalve.Health;
 import static io.floatvalve.testkit.contract.Waits.LIMIT;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -54,6 +57,21 @@ interface MonitoringContract {
     assertThat(fixture.consumerMetrics().reconnects()).isZero();
     assertThat(fixture.events(Event.Type.CONNECTION_LOST)).isEmpty();
     fixture.closeAndAssertAllAcknowledged(consumer);
+  }
+
+  @Test
+  default void closedMessaging_isDown(Fixture fixture) throws Exception {
+    Messaging messaging = fixture.messaging();
+    messaging.requireConnection(LIMIT);
+    fixture.consumer().start(delivery -> {});
+
+    messaging.close();
+
+    assertThat(messaging.health().status()).isEqualTo(Health.Status.DOWN);
+    assertThat(messaging.health().findings()).map(Health.Finding::code).containsExactly("closed");
+    assertThat(messaging.explain()).contains("has closed this Messaging");
+    assertThat(messaging.metrics()).noneMatch(each -> each.name().contains("health"));
+    assertThatThrownBy(() -> messaging.requireConnection(LIMIT)).hasMessageContaining("is closed");
   }
 
   @Test

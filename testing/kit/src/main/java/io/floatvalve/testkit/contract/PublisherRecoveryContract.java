@@ -1,5 +1,8 @@
 package io.floatvalve.testkit.contract;
 
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.floatvalve.MessagingException;
 import static io.floatvalve.testkit.contract.Waits.LIMIT;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static io.floatvalve.testkit.contract.Waits.outcome;
@@ -53,6 +56,30 @@ interface PublisherRecoveryContract {
     assertThat(load.longestTime()).as("longest time to an outcome").isLessThan(OUTCOME_LIMIT);
     eventually(() -> assertThat(fixture.publisherMetric("in.flight")).isZero());
     return load;
+  }
+
+  @Test
+  default void requireConnection_failsAtOnce_andLaterSucceeds(Fixture fixture) throws Exception {
+    fixture.proxy.refuse();
+    Duration longerThanAnyTest = Duration.ofDays(1);
+
+    assertThatThrownBy(() -> fixture.messaging().requireConnection(longerThanAnyTest))
+        .isInstanceOf(MessagingException.class)
+        .hasMessageContaining(":" + fixture.proxy.port());
+
+    fixture.proxy.accept();
+    eventually(
+        () ->
+            assertThatNoException().isThrownBy(() -> fixture.messaging().requireConnection(LIMIT)));
+  }
+
+  @Test
+  default void requireConnection_failsIfTheBrokerIsSilent(Fixture fixture) {
+    fixture.proxy.stall();
+
+    assertThatThrownBy(() -> fixture.messaging().requireConnection(Duration.ofMillis(200)))
+        .isInstanceOf(MessagingException.class)
+        .hasMessageContaining(":" + fixture.proxy.port());
   }
 
   private static void assertOutcomesAndOrder(Fixture fixture, Load load) throws Exception {
