@@ -84,7 +84,7 @@ final class FloatvalveAutoConfiguration {
                 new PropertiesConnection(
                     properties, environment.getProperty("floatvalve.virtual-host"), bundles)),
         properties.closeTimeout(),
-        observations.before(interceptors.orderedStream()),
+        observations.addTo(interceptors.orderedStream().toList()),
         event -> {
           if (lifecycle.isRunning()) { // otherwise, the application's listeners may not exist
             publisher.publishEvent(event);

@@ -1,5 +1,6 @@
 package io.floatvalve.spring;
 
+import java.util.ArrayList;
 import io.floatvalve.Delivery;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
@@ -44,9 +45,18 @@ final class Observations implements SmartInitializingSingleton {
     this.context = context;
   }
 
-  /** Returns the interceptors, if needed after the one that observes, so that they see its span. */
-  List<Interceptor> before(Stream<Interceptor> others) {
-    return (isWanted() ? Stream.concat(Stream.of(new Deferred(null)), others) : others).toList();
+  /**
+   * Adds the interceptor if it may be needed. It runs before those of the application, so that they
+   * see its span. It runs after that of OpenTelemetry, because the last one sets the trace ID of a
+   * failure, and an {@code OpenTelemetry} bean beside another tracer often exports no spans.
+   */
+  List<Interceptor> addTo(List<Interceptor> others) {
+    List<Interceptor> all = new ArrayList<>(others);
+    if (isWanted()) {
+      int ownSpans = all.stream().map(each -> each.getClass().getName()).toList().indexOf(OWN_SPANS);
+      all.add(ownSpans + 1, new Deferred(null));
+    }
+    return List.copyOf(all);
   }
 
   private boolean isWanted() {
