@@ -1,5 +1,11 @@
 package shop;
 
+import org.springframework.util.ClassUtils;
+
+import org.springframework.boot.context.annotation.ImportCandidates;
+
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 
@@ -15,5 +21,13 @@ final class Applications {
             "spring.jackson.property-naming-strategy=SNAKE_CASE")
         .properties(properties)
         .run();
+  }
+
+  /** Returns those of spring-rabbit and Floatvalve, for a small application that starts quickly. */
+  static Class<?>[] rabbitAutoConfigurations() {
+    return ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
+        .filter(each -> each.matches(".*\\.(Rabbit|Floatvalve)AutoConfiguration"))
+        .map(each -> ClassUtils.resolveClassName(each, null))
+        .toArray(Class<?>[]::new);
   }
 }

@@ -83,6 +83,11 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
   }
 
   @Override
+  public RabbitConsumerBuilder<T> deadLetterExchange(String exchange) {
+    return deadLetterTo(Addresses.exchange(exchange));
+  }
+
+  @Override
   public RabbitConsumerBuilder<T> deadLetter(String queue) {
     return deadLetterTo(Addresses.queue(queue));
   }

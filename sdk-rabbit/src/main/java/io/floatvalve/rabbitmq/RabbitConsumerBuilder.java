@@ -21,6 +21,14 @@ public interface RabbitConsumerBuilder<T> extends ConsumerBuilder<T> {
   RabbitConsumerBuilder<T> deadLetterExchange(String exchange, String routingKey);
 
   /**
+   * Like {@link #deadLetterExchange(String, String)}, but each message keeps the routing key with
+   * which it was published, as with a queue that has no {@code x-dead-letter-routing-key}.
+   */
+  default RabbitConsumerBuilder<T> deadLetterExchange(String exchange) {
+    throw new UnsupportedOperationException("deadLetterExchange");
+  }
+
+  /**
    * Sets where failed messages wait for the next attempt. If true, they wait in the queue {@code
    * <source>.retry}, which is created if it does not exist. If false, they stay unacknowledged in
    * this process. Default: true.

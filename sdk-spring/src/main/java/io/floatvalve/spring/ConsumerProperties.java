@@ -1,5 +1,7 @@
 package io.floatvalve.spring;
 
+import java.util.Objects;
+
 import io.floatvalve.internal.spi.Setting;
 
 import io.floatvalve.ConsumerBuilder;
@@ -137,18 +139,23 @@ record ConsumerProperties(
   }
 
   private void applyDeadLetterExchange(ConsumerBuilder<?> builder) {
-    if (deadLetterExchange == null || deadLetterRoutingKey == null || deadLetter != null) {
+    if (deadLetterExchange == null || deadLetter != null) {
       throw new IllegalArgumentException(
-          "set dead-letter, or both dead-letter-exchange and dead-letter-routing-key");
+          "set dead-letter, or dead-letter-exchange and perhaps dead-letter-routing-key");
     }
     // Each of these modules can be missing from the class path.
     switch (builder.getClass().getPackageName()) {
-      case "io.floatvalve.rabbitmq" ->
-          ((RabbitConsumerBuilder<?>) builder)
-              .deadLetterExchange(deadLetterExchange, deadLetterRoutingKey);
+      case "io.floatvalve.rabbitmq" -> {
+        var rabbit = (RabbitConsumerBuilder<?>) builder;
+        if (deadLetterRoutingKey == null) {
+          rabbit.deadLetterExchange(deadLetterExchange);
+        } else {
+          rabbit.deadLetterExchange(deadLetterExchange, deadLetterRoutingKey);
+        }
+      }
       case "io.floatvalve.test" ->
           builder.deadLetter(
-              deadLetterExchange.isEmpty() ? deadLetterRoutingKey : deadLetterExchange);
+              deadLetterExchange.isEmpty() ? Objects.requireNonNullElse(deadLetterRoutingKey, "") : deadLetterExchange);
       default -> throw new IllegalArgumentException("dead-letter-exchange needs RabbitMQ");
     }
   }

@@ -220,7 +220,7 @@ final class SettingOverridesTest {
         "consumers.audit.retry-delays=1s,2d | consumers.audit | retryDelays must",
         "consumers.audit.back-off-on=java.lang.String | consumers.audit | classes of exceptions",
         "consumers.audit.outages=network,db | consumers.audit | network or both, not 'db'",
-        "consumers.audit.dead-letter-exchange=x | consumers.audit | dead-letter-routing-key",
+        "consumers.audit.dead-letter-routing-key=x | consumers.audit | dead-letter-exchange",
         "publishers.invoices.timeout=2d | publishers.invoices | timeout must",
         "publishers.invoices.rate-limit.messages-per-second=0 | publishers.invoices | is wrong"
       })

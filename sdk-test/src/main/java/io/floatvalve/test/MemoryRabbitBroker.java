@@ -92,9 +92,10 @@ class MemoryRabbitBroker extends MemoryBroker {
   @Override
   synchronized @Nullable String publishDeadLetter(Address to, Message letter, Message original) {
     prepareDeadLetters(to, QueueType.QUORUM);
+ String key = to.routingKeyOr(Objects.requireNonNullElse(original.routingKey(), ""));
     try {
       Set<String> queues =
-          topology.route(PublishChannel.exchange(to), List.of(to.routingKey()), letter.headers());
+          topology.route(PublishChannel.exchange(to), List.of(key), letter.headers());
       queues.forEach(queue -> storeDeadLetter(queue, letter, original));
       return queues.isEmpty() ? "NO_ROUTE - no queue is bound to " + to : null;
     } catch (BrokerException e) {

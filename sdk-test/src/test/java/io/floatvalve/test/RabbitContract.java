@@ -315,7 +315,26 @@ abstract class RabbitContract {
   }
 
   @Test
-  void deadLetter_isRoutedByItsExchangeAndReplayed() throws Exception {
+  void deadLetterWithoutARoutingKey_keepsItsOwnAfterARetry() throws Exception {
+    messaging.declareExchange(exchange, "topic");
+    messaging.bind(queue, exchange, "orders.*");
+    messaging.bind(other, "amq.direct", "orders.de");
+    messaging
+        .consumer(queue)
+        .retryDelays(Duration.ofMillis(1))
+        .maxAttempts(2)
+        .deadLetterExchange("amq.direct")
+        .start(
+            delivery -> {
+              throw new IOException("planned failure of the handler");
+            });
+
+    publish(exchange, "orders.de");
+
+    assertReady(other, 1);
+  }
+
+  @Test void deadLetter_isRoutedByItsExchangeAndReplayed() throws Exception {
     messaging.declareExchange(exchange, "topic");
     messaging.bind(queue, exchange, "orders.*");
     messaging.bind(other, exchange, "failed.#");

@@ -1,5 +1,7 @@
 package io.floatvalve.internal.spi;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Objects;
 
 /** The address of a RabbitMQ queue or exchange, or of a Pulsar topic. Immutable. */
@@ -13,12 +15,11 @@ public final class Address {
 
   private final Kind kind;
   private final String name;
-  private final String routingKey;
+  private final @Nullable String routingKey;
 
-  private Address(Kind kind, String name, String routingKey) {
-    this.kind = kind;
+  private Address(Kind kind, String name, @Nullable String routingKey) { this.kind = kind;
     this.name = Objects.requireNonNull(name, "name");
-    this.routingKey = Objects.requireNonNull(routingKey, "routingKey");
+    this.routingKey = routingKey;
   }
 
   /** Creates the address of a RabbitMQ queue. */
@@ -33,7 +34,12 @@ public final class Address {
    * @param routingKey the default routing key; may be empty
    */
   public static Address exchange(String name, String routingKey) {
-    return new Address(Kind.EXCHANGE, Objects.requireNonNull(name, "exchange"), routingKey);
+    return new Address(Kind.EXCHANGE, Objects.requireNonNull(name, "exchange"), Objects.requireNonNull(routingKey, "routingKey"));
+  }
+
+  /** Creates the address of a RabbitMQ exchange at which each message keeps its routing key. */
+  public static Address exchange(String name) {
+    return new Address(Kind.EXCHANGE, notEmpty("exchange", name), null);
   }
 
   /**
@@ -65,7 +71,12 @@ public final class Address {
    * Returns the routing key of an exchange, the name of a queue, or an empty string for a topic.
    */
   public String routingKey() {
-    return routingKey;
+    return routingKeyOr("");
+  }
+
+  /** Like {@link #routingKey}, but returns the key of a message if the address has none. */
+  public String routingKeyOr(String ofMessage) {
+    return Objects.requireNonNullElse(routingKey, ofMessage);
   }
 
   @Override
@@ -73,7 +84,7 @@ public final class Address {
     return other instanceof Address that
         && kind == that.kind
         && name.equals(that.name)
-        && routingKey.equals(that.routingKey);
+        && Objects.equals(routingKey, that.routingKey);
   }
 
   @Override
@@ -85,7 +96,7 @@ public final class Address {
   public String toString() {
     return switch (kind) {
       case QUEUE -> "queue '" + name + "'";
-      case EXCHANGE -> "exchange '" + name + "' with routing key '" + routingKey + "'";
+      case EXCHANGE -> "exchange '" + name + (routingKey == null ? "'" : "' with routing key '" + routingKey + "'");
       case TOPIC -> "topic '" + name + "'";
     };
   }

@@ -318,7 +318,7 @@ public final class ReceiveChannel implements ReceiveLink {
       Objects.requireNonNull(deadLetters)
           .send(
               PublishChannel.exchange(to),
-              to.routingKey(),
+              to.routingKeyOr(message.routingKey()),
               CopyProperties.forDeadLetter(message, source.queue(), copy),
               message.body(),
               withDestination(to.toString(), done));

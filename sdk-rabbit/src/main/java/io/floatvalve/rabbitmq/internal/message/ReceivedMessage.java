@@ -75,7 +75,7 @@ public class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLin
   }
 
   /** Returns the routing key with which the message was published, also for a dead letter. */
-  String routingKey() {
+  public String routingKey() {
     String origin = MessageMapper.text(header(StoredHeaders.ORIGIN_QUEUE));
     boolean deadLetter = origin != null && !origin.equals(queue);
     boolean replayed = queue.equals(MessageMapper.text(header(StoredHeaders.REPLAYED_TO)));

@@ -16,4 +16,8 @@ public final class Addresses {
         AmqpLimits.requireShortString("exchange", exchange),
         AmqpLimits.requireShortString("routingKey", routingKey));
   }
+
+  public static Address exchange(String exchange) {
+    return Address.exchange(AmqpLimits.requireShortString("exchange", exchange));
+  }
 }
