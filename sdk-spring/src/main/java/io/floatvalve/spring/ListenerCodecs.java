@@ -2,46 +2,58 @@ package io.floatvalve.spring;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
-import org.springframework.beans.factory.ListableBeanFactory;
+import java.lang.reflect.Type;
+import java.util.List;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.ParameterizedTypeReference;
 import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
 
 /** Chooses how the messages of a listener become its argument. */
 final class ListenerCodecs {
+  private static final boolean SPRING_AMQP =
+      ClassUtils.isPresent(
+          "org.springframework.amqp.support.converter.MessageConverter",
+          ListenerCodecs.class.getClassLoader());
 
-  private final ListableBeanFactory beans;
+  private final ConfigurableListableBeanFactory beans;
 
-  ListenerCodecs(ListableBeanFactory beans) {
+  ListenerCodecs(ConfigurableListableBeanFactory beans) {
     this.beans = beans;
   }
 
+  /** Also warns of what the listener asks for and does not get. */
   Codec<?> of(ListenerMethod listener) {
+    ListenerAnnotations annotations = new ListenerAnnotations(listener);
+    annotations.reportIgnored();
+    return new ListenerValidation(beans, listener, annotations).after(decoding(listener));
+  }
+
+  private Decoding decoding(ListenerMethod listener) {
     ResolvableType type = listener.valueType();
     Codec<?> own =
         beans
             .<Codec<?>>getBeanProvider(ResolvableType.forClassWithGenerics(Codec.class, type))
             .getIfAvailable();
     if (own != null) {
-      return own;
-    } else if (type.toClass() == String.class) {
-      return Codec.text();
-    } else if (type.toClass() == byte[].class) {
-      return Codec.bytes();
+      return own::decode;
     } else if (type.toClass() == Message.class) {
-      return new WholeMessage();
+      return message -> message;
     }
-    return beans.getBean(JsonCodecs.class).of(ParameterizedTypeReference.forType(type.getType()));
+    boolean jsonConverter = SPRING_AMQP && new ConverterBeans(beans).compareWith(listener);
+    if (type.toClass() == String.class) {
+      return new JsonStrings(listener, jsonConverter)::text;
+    } else if (type.toClass() == byte[].class) {
+      return JsonStrings::bytes;
+    }
+    Decoding single = PlainText.orElse(type.toClass(), Subclasses.of(listener, this::json));
+    return listener.takesBatch()
+        ? JsonArray.orElse(
+            listener, single, json(ResolvableType.forClassWithGenerics(List.class, type).getType()))
+        : single;
   }
 
-  private static final class WholeMessage implements Codec<Message> {
-    @Override
-    public Message encode(Message value) {
-      return value;
-    }
-
-    @Override
-    public Message decode(Message message) {
-      return message;
-    }
+  private Decoding json(Type type) {
+    return beans.getBean(JsonCodecs.class).of(ParameterizedTypeReference.forType(type))::decode;
   }
 }

@@ -6,6 +6,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.ResolvableType;
@@ -16,6 +17,8 @@ import org.springframework.util.ReflectionUtils;
 /** A method with {@link FloatvalveListener}, whose signature has been checked. */
 final class ListenerMethod {
   private final Object bean;
+  private final Class<?> beanClass;
+  private final Method declared;
   private final Method method;
   private final boolean batch;
   private final boolean takesDelivery;
@@ -25,6 +28,8 @@ final class ListenerMethod {
   ListenerMethod(Object bean, Class<?> beanClass, Method declared) {
     checkDeclaration(bean, beanClass, declared);
     this.bean = bean;
+    this.beanClass = beanClass;
+    this.declared = declared;
     method = AopUtils.selectInvocableMethod(declared, bean.getClass());
     ReflectionUtils.makeAccessible(method);
     ResolvableType parameter =
@@ -64,8 +69,39 @@ final class ListenerMethod {
     }
   }
 
+  /** Logs what the listener does differently from what its code says. */
+  void warn(String problem) {
+    LoggerFactory.getLogger(FloatvalveListener.class)
+        .warn(
+            "@FloatvalveListener on {}.{}: {}.", beanClass.getName(), declared.getName(), problem);
+  }
+
+  Object bean() {
+    return bean;
+  }
+
+  Class<?> beanClass() {
+    return beanClass;
+  }
+
+  Method declared() {
+    return declared;
+  }
+
   boolean takesBatch() {
     return batch;
+  }
+
+  /** Returns whether more than the {@code List} shows that a batch is meant. */
+  boolean asksForBatches() {
+    FloatvalveListener listener =
+        AnnotatedElementUtils.findMergedAnnotation(declared, FloatvalveListener.class);
+    return takesDelivery
+        || (listener != null && !(listener.batchSize() + listener.batchWait()).isEmpty());
+  }
+
+  boolean takesDelivery() {
+    return takesDelivery;
   }
 
   ResolvableType valueType() {
@@ -76,10 +112,34 @@ final class ListenerMethod {
     call(argument(delivery));
   }
 
+  /** A message with a JSON array gets a call of its own, as in spring-rabbit. */
   void handleBatch(List<? extends Delivery<?>> deliveries) throws Exception {
+    int from = 0;
+    while (from < deliveries.size()) {
+      List<? extends Delivery<?>> part = firstCall(deliveries.subList(from, deliveries.size()));
+      call(arguments(part));
+      from += part.size();
+      if (from < deliveries.size()) {
+        part.forEach(Delivery::ack); // a later call that fails must not repeat this one
+      }
+    }
+  }
+
+  private static List<? extends Delivery<?>> firstCall(List<? extends Delivery<?>> deliveries) {
+    int size = 0;
+    while (size < deliveries.size() && !(deliveries.get(size).value() instanceof JsonArray)) {
+      size++;
+    }
+    return deliveries.subList(0, Math.max(1, size));
+  }
+
+  private List<Object> arguments(List<? extends Delivery<?>> deliveries) {
+    if (deliveries.get(0).value() instanceof JsonArray array) {
+      return new ArrayList<>(array);
+    }
     List<Object> arguments = new ArrayList<>(deliveries.size());
     deliveries.forEach(each -> arguments.add(argument(each)));
-    call(arguments);
+    return arguments;
   }
 
   private Object argument(Delivery<?> delivery) {

@@ -11,4 +11,8 @@ class JsonConverter {
   MessageConverter converter(ObjectMapper mapper) {
     return new Jackson2JsonMessageConverter(mapper, "shop");
   }
+
+  static MessageConverter withOwnMapper() {
+    return new Jackson2JsonMessageConverter();
+  }
 }

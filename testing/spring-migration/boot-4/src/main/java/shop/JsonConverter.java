@@ -11,4 +11,8 @@ class JsonConverter {
   MessageConverter converter(JsonMapper mapper) {
     return new JacksonJsonMessageConverter(mapper, "shop");
   }
+
+  static MessageConverter withOwnMapper() {
+    return new JacksonJsonMessageConverter();
+  }
 }

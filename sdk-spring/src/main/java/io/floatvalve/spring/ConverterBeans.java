@@ -1,0 +1,106 @@
+package io.floatvalve.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.lang.reflect.Modifier;
+import java.util.Set;
+import org.springframework.amqp.core.MessageProperties;
+import org.springframework.amqp.support.converter.MessageConverter;
+import org.springframework.amqp.support.converter.SimpleMessageConverter;
+import org.springframework.beans.BeanWrapper;
+import org.springframework.beans.BeanWrapperImpl;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.util.StringUtils;
+
+/** Warns if a converter bean of spring-rabbit would give a listener another argument. */
+final class ConverterBeans {
+  /** Compared by name, because each version of Spring AMQP has only some of them. */
+  private static final Set<String> JSON =
+      Set.of(
+          "org.springframework.amqp.support.converter.Jackson2JsonMessageConverter",
+          "org.springframework.amqp.support.converter.JacksonJsonMessageConverter");
+
+  /** Shows how a mapper names fields. */
+  record Sample(String customerName) {}
+
+  private final ListableBeanFactory beans;
+
+  ConverterBeans(ListableBeanFactory beans) {
+    this.beans = beans;
+  }
+
+  /** Returns whether the application has a JSON converter. */
+  boolean compareWith(ListenerMethod listener) {
+    boolean json = false;
+    for (String name : beans.getBeanNamesForType(MessageConverter.class, false, false)) {
+      try {
+        MessageConverter converter = beans.getBean(name, MessageConverter.class);
+        if (JSON.contains(converter.getClass().getName())) {
+          json = true;
+          compareJson(name, converter, listener);
+        } else if (converter.getClass() != SimpleMessageConverter.class || !isRaw(listener)) {
+          reportUnused(name, listener);
+        }
+      } catch (Exception e) { // a comparison must not stop the application
+        reportUnused(name, listener);
+      }
+    }
+    if (listener.valueType().toClass() == Object.class) {
+      listener.warn(
+          "an Object receives JSON as maps and lists, unlike in spring-rabbit. Name its class");
+    }
+    return json;
+  }
+
+  private static void reportUnused(String name, ListenerMethod listener) {
+    listener.warn(
+        ("the MessageConverter '%s' is not used, and only text and JSON are read. For another"
+                + " format, define a Codec<%s> bean")
+            .formatted(name, listener.valueType().toClass().getSimpleName()));
+  }
+
+  private static boolean isRaw(ListenerMethod listener) {
+    Class<?> type = listener.valueType().toClass();
+    return type == String.class || type == byte[].class;
+  }
+
+  private void compareJson(String name, MessageConverter converter, ListenerMethod listener)
+      throws Exception {
+    Class<?> type = listener.valueType().toClass();
+    if (type == String.class && listener.takesBatch() && !listener.asksForBatches()) {
+      listener.warn(
+          "a List<String> is a batch, in which a JSON array is one element. For the elements of"
+              + " an array, take Delivery<List<String>>. For a batch, set batchSize");
+    }
+    if (!isRaw(listener) && !namesFieldsAlike(converter)) {
+      listener.warn(
+          ("the MessageConverter '%s' names fields differently from the application's mapper, so"
+                  + " they can be null. Define a bean with JsonCodecs.using(its mapper)")
+              .formatted(name));
+    }
+    if (!Modifier.isFinal(type.getModifiers()) && choosesClasses(converter)) {
+      listener.warn(
+          ("the type mapping of the MessageConverter '%s' is not used. If it chooses subclasses,"
+                  + " publish the class names of a sealed type, or define a Codec<%s> bean")
+              .formatted(name, type.getSimpleName()));
+    }
+  }
+
+  private boolean namesFieldsAlike(MessageConverter converter) throws Exception {
+    Sample sample = new Sample("name");
+    byte[] ours = beans.getBean(JsonCodecs.class).of(Sample.class).encode(sample).payload();
+    byte[] theirs = converter.toMessage(sample, new MessageProperties()).getBody();
+    return withoutIndentation(ours).equals(withoutIndentation(theirs));
+  }
+
+  private static String withoutIndentation(byte[] json) {
+    return StringUtils.trimAllWhitespace(new String(json, UTF_8));
+  }
+
+  private static boolean choosesClasses(MessageConverter converter) {
+    BeanWrapper properties = new BeanWrapperImpl(converter);
+    return properties.getPropertyValue("classMapper") != null
+        || Boolean.TRUE.equals(properties.getPropertyValue("typeMapperSet"))
+        || String.valueOf(properties.getPropertyValue("typePrecedence")).equals("TYPE_ID");
+  }
+}

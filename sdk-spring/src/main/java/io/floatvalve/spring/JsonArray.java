@@ -1,0 +1,49 @@
+package io.floatvalve.spring;
+
+import io.floatvalve.Codec;
+import io.floatvalve.Message;
+import java.util.AbstractList;
+import java.util.List;
+
+/** The value of a message that holds a whole argument of a {@code List} parameter. */
+final class JsonArray extends AbstractList<Object> {
+  private final List<?> elements;
+
+  private JsonArray(List<?> elements) {
+    this.elements = elements;
+  }
+
+  /** Tries one element first, because the JSON of an element can be an array too. */
+  static Decoding orElse(ListenerMethod listener, Decoding element, Decoding list) {
+    return message -> {
+      try {
+        return element.decode(message);
+      } catch (Exception e) {
+        if (!isArray(message)) {
+          throw e;
+        }
+      }
+      List<?> elements = (List<?>) list.decode(message);
+      if (listener.takesDelivery()) {
+        throw new IllegalArgumentException(
+            "the payload is a JSON array, which needs the parameter List<%1$s> or Delivery<List<%1$s>>"
+                .formatted(listener.valueType().toClass().getSimpleName()));
+      }
+      return new JsonArray(elements);
+    };
+  }
+
+  private static boolean isArray(Message message) throws Exception {
+    return Codec.text().decode(message).stripLeading().startsWith("[");
+  }
+
+  @Override
+  public Object get(int index) {
+    return elements.get(index);
+  }
+
+  @Override
+  public int size() {
+    return elements.size();
+  }
+}

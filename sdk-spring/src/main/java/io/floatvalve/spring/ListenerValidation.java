@@ -1,0 +1,62 @@
+package io.floatvalve.spring;
+
+import java.util.Optional;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.util.ClassUtils;
+import org.springframework.validation.Validator;
+
+/**
+ * Validates a value as a part of decoding. So an invalid message is not retried, and does not fail
+ * its batch. This class also loads without Bean Validation.
+ */
+final class ListenerValidation {
+  private static final boolean BEAN_VALIDATION =
+      ClassUtils.isPresent(
+          "jakarta.validation.Validator", ListenerValidation.class.getClassLoader());
+
+  private final ConfigurableListableBeanFactory beans;
+  private final ListenerMethod listener;
+  private final ListenerAnnotations annotations;
+
+  ListenerValidation(
+      ConfigurableListableBeanFactory beans,
+      ListenerMethod listener,
+      ListenerAnnotations annotations) {
+    this.beans = beans;
+    this.listener = listener;
+    this.annotations = annotations;
+  }
+
+  Decoding after(Decoding decoding) {
+    if (annotations.valueGroups().isPresent()) {
+      reportSpringValidators();
+    } else if (annotations.parameterGroups().isEmpty()) {
+      return decoding;
+    }
+    Optional<Decoding> validating =
+        BEAN_VALIDATION
+            ? ValidatedDecoding.of(beans, listener, annotations, decoding)
+            : Optional.empty();
+    if (validating.isEmpty()) {
+      listener.warn(
+          "messages are not validated, because the application has no single"
+              + " jakarta.validation.Validator. Add spring-boot-starter-validation");
+    }
+    return validating.orElse(decoding);
+  }
+
+  /** Such a bean can be meant for spring-rabbit, but also for a web form. */
+  private void reportSpringValidators() {
+    for (String name : beans.getBeanNamesForType(Validator.class, false, false)) {
+      Class<?> type = beans.getType(name, false);
+      if (type != null
+          && !type.getName().startsWith("org.springframework.")
+          && (!(beans.getSingleton(name) instanceof Validator created)
+              || created.supports(listener.valueType().toClass()))) {
+        listener.warn(
+            "the Validator '%s' is not called, only Bean Validation. Call it in the method"
+                .formatted(name));
+      }
+    }
+  }
+}
