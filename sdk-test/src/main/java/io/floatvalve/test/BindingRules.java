@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -69,12 +70,10 @@ final class BindingRules {
 
   /** Compares like RabbitMQ, for which the width of an integer makes no difference. */
   static boolean isSame(@Nullable Object one, @Nullable Object other) {
-    return one == null || other == null
-        ? one == null && other == null
-        : comparable(one).equals(comparable(other));
+    return Objects.equals(comparable(one), comparable(other));
   }
 
-  private static Object comparable(Object value) {
+  private static @Nullable Object comparable(@Nullable Object value) {
     if (value instanceof Byte || value instanceof Short || value instanceof Integer) {
       return ((Number) value).longValue();
     }
