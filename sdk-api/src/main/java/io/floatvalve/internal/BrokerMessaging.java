@@ -1,12 +1,12 @@
 package io.floatvalve.internal;
 
-import io.floatvalve.MessagingException;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.DeadLetters;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Messaging;
+import io.floatvalve.MessagingException;
 import io.floatvalve.Metric;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.consume.ConsumerReader;

@@ -59,7 +59,9 @@ final class LostFields {
   private static Map<String, String> membersOf(Class<?> type, ValueDeserializer<?> owner) {
     Map<String, String> members = new ConcurrentHashMap<>();
     UnknownFields.fieldsOf(owner).forEach(each -> add(members, each.toString()));
-    for (Class<?> each = type; each != null && each.getClassLoader() != null; each = each.getSuperclass()) {
+    for (Class<?> each = type;
+        each != null && each.getClassLoader() != null;
+        each = each.getSuperclass()) {
       for (Field field : each.getDeclaredFields()) {
         if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0) {
           add(members, field.getName());
@@ -68,7 +70,9 @@ final class LostFields {
     }
     for (Method method : type.getMethods()) {
       if (!type.isRecord() && isGetterOfContainer(method)) {
-        add(members, Character.toLowerCase(method.getName().charAt(3)) + method.getName().substring(4));
+        add(
+            members,
+            Character.toLowerCase(method.getName().charAt(3)) + method.getName().substring(4));
       }
     }
     return members;

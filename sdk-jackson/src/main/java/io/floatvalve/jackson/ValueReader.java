@@ -1,11 +1,11 @@
 package io.floatvalve.jackson;
 
-import java.util.ArrayList;
-import java.util.List;
 import io.floatvalve.internal.event.Printable;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -1,7 +1,5 @@
 package io.floatvalve.pulsar;
 
-import io.floatvalve.pulsar.internal.client.LoginCheck;
-import java.util.concurrent.FutureTask;
 import io.floatvalve.internal.admin.AdminHttp;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
@@ -15,6 +13,7 @@ import io.floatvalve.pulsar.internal.client.AnswerWait;
 import io.floatvalve.pulsar.internal.client.ClientSettings;
 import io.floatvalve.pulsar.internal.client.ConnectionCheck;
 import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.client.LoginCheck;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.consume.SubscriptionConsumer;
 import io.floatvalve.pulsar.internal.deadletter.DeadLetterTopicReader;
@@ -36,6 +35,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;

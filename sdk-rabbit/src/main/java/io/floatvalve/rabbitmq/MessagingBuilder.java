@@ -159,7 +159,8 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
             ? List.of(base.endpoint())
             : addresses.stream().flatMap(each -> each.endpoints().stream()).toList();
     checkTls(endpoints);
-    String virtualHost = Objects.requireNonNullElse(commonVirtualHost(addresses), base.virtualHost());
+    String virtualHost =
+        Objects.requireNonNullElse(commonVirtualHost(addresses), base.virtualHost());
     Credentials user = commonUser(addresses);
     return new ConnectionSettings(
         shuffleAddresses ? shuffled(endpoints) : endpoints,

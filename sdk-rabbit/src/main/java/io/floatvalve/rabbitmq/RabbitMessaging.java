@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq;
 
-import java.util.Objects;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.Codec;
@@ -11,6 +10,7 @@ import io.floatvalve.PublisherBuilder;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

@@ -62,7 +62,10 @@ final class GivenFactoryTest {
     }
 
     assertThat(new PlainClient(node).stored(queue)).containsExactly("m");
-    assertThat(factory).usingRecursiveComparison().usingOverriddenEquals().comparingOnlyFields(
+    assertThat(factory)
+        .usingRecursiveComparison()
+        .usingOverriddenEquals()
+        .comparingOnlyFields(
             "socketFactory", "socketConf", "automaticRecovery", "requestedHeartbeat")
         .isEqualTo(before);
     assertThat(factory.getClientProperties()).isEqualTo(properties);

@@ -1,12 +1,12 @@
 package io.floatvalve.spring;
 
-import java.util.ArrayList;
 import io.floatvalve.Delivery;
 import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.micrometer.ObservationInterceptor;
 import io.micrometer.observation.ObservationRegistry;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -53,7 +53,8 @@ final class Observations implements SmartInitializingSingleton {
   List<Interceptor> addTo(List<Interceptor> others) {
     List<Interceptor> all = new ArrayList<>(others);
     if (isWanted()) {
-      int ownSpans = all.stream().map(each -> each.getClass().getName()).toList().indexOf(OWN_SPANS);
+      int ownSpans =
+          all.stream().map(each -> each.getClass().getName()).toList().indexOf(OWN_SPANS);
       all.add(ownSpans + 1, new Deferred(null));
     }
     return List.copyOf(all);
@@ -81,7 +82,8 @@ final class Observations implements SmartInitializingSingleton {
   /** Creates no bean. */
   private boolean hasBean(String type) {
     return load(type)
-        .map(each -> BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, each, true, false))
+        .map(
+            each -> BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, each, true, false))
         .filter(names -> names.length > 0)
         .isPresent();
   }

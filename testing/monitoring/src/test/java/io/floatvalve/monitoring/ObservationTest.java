@@ -12,6 +12,7 @@ import io.floatvalve.Codec;
 import io.floatvalve.Event;
 import io.floatvalve.Message;
 import io.floatvalve.Messaging;
+import io.floatvalve.PublishException;
 import io.floatvalve.micrometer.ObservationInterceptor;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -33,7 +34,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import io.floatvalve.PublishException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -180,9 +180,7 @@ final class ObservationTest {
         .map(
             timer ->
                 timer.getId().getTags().stream()
-                    .collect(
-                        Collectors.toMap(
-                            tag -> tag.getKey(), tag -> tag.getValue())));
+                    .collect(Collectors.toMap(tag -> tag.getKey(), tag -> tag.getValue())));
   }
 
   /** An {@code OpenTelemetry} bean exists too, as it does for exporting logs or metrics. */
@@ -270,7 +268,14 @@ final class ObservationTest {
     @Test
     void failureOfAnUntracedMessage_isLoggedWithItsTrace() {
       String queue = declareQueue(messaging);
-      messaging.consumer(queue).maxAttempts(1).discardFailed().start(each -> { throw new IOException("caused by the test"); });
+      messaging
+          .consumer(queue)
+          .maxAttempts(1)
+          .discardFailed()
+          .start(
+              each -> {
+                throw new IOException("caused by the test");
+              });
       try (var untraced = RabbitMessaging.create(rabbit())) {
         untraced.publisher(queue).open().publish(order());
       }

@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq.internal.connection;
 
-import com.rabbitmq.client.impl.CredentialsProvider;
 import com.rabbitmq.client.Address;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -8,6 +7,7 @@ import com.rabbitmq.client.ExceptionHandler;
 import com.rabbitmq.client.RecoveryDelayHandler;
 import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.client.SslContextFactory;
+import com.rabbitmq.client.impl.CredentialsProvider;
 import com.rabbitmq.client.impl.nio.NioParams;
 import com.rabbitmq.client.impl.recovery.RecoveredQueueNameSupplier;
 import com.rabbitmq.client.impl.recovery.RetryHandler;

@@ -1,15 +1,15 @@
 package io.floatvalve.testkit.contract;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.floatvalve.Messaging;
-import io.floatvalve.Health;
 import static io.floatvalve.testkit.contract.Waits.LIMIT;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.Event;
+import io.floatvalve.Health;
 import io.floatvalve.Latency;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.Messaging;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
