@@ -233,6 +233,8 @@ final class ArchitectureTest {
             .resideOutsideOfPackage("io.floatvalve.internal..")
             .and()
             .resideOutsideOfPackage("io.floatvalve.opentelemetry")
+            .and()
+            .doNotHaveFullyQualifiedName("io.floatvalve.micrometer.ObservationInterceptor")
             .should()
             .notBePublic());
   }

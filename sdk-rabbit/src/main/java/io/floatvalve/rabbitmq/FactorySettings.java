@@ -3,7 +3,6 @@ package io.floatvalve.rabbitmq;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.impl.ConnectionParams;
 import com.rabbitmq.client.impl.CredentialsProvider;
-import com.rabbitmq.client.impl.DefaultCredentialsProvider;
 import io.floatvalve.rabbitmq.internal.connection.Credentials;
 import io.floatvalve.rabbitmq.internal.connection.Endpoint;
 import java.util.HashMap;
@@ -46,7 +45,7 @@ final class FactorySettings {
   /** The client needs the provider itself to renew the token of an open connection. */
   void copyProvider(ConnectionFactory target) {
     CredentialsProvider provider = given.getCredentialsProvider();
-    if (provider.getClass() != DefaultCredentialsProvider.class) {
+    if (provider.getClass() != defaults.getCredentialsProvider().getClass()) {
       target.setCredentialsProvider(provider);
     }
   }

@@ -26,6 +26,7 @@ class ArchitectureTest {
 
   private static final Set<String> FACTORY_PARAMETERS =
       Set.of(
+          "ConnectionParams", // the only way to read the credentials provider of a given factory
           "CredentialsProvider",
           "CredentialsRefreshService",
           "NioParams",
@@ -86,7 +87,7 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat(
                 describe(
-                    "are internal, apart from parameter types of ConnectionFactory",
+                    "are internal, apart from types in the methods of ConnectionFactory",
                     c ->
                         c.getPackageName().startsWith(CLIENT_INTERNALS)
                             && !FACTORY_PARAMETERS.contains(c.getSimpleName())));
