@@ -1,5 +1,7 @@
 package io.floatvalve.pulsar;
 
+import io.floatvalve.internal.util.Ticker;
+
 import io.floatvalve.internal.admin.AdminHttp;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
@@ -72,6 +74,7 @@ final class PulsarBroker implements Broker {
   private final ConnectionCheck connectionCheck;
   private final Declarations declarations;
   private final ScheduledExecutorService scheduler;
+ private final Ticker ticker; // checks connections, because Pulsar's client reports no loss
   // Guarded by the lock of this object.
   private final Map<Purpose, PulsarClient> clients = new EnumMap<>(Purpose.class);
   private boolean closed; // guarded by this
@@ -100,8 +103,9 @@ final class PulsarBroker implements Broker {
               Thread thread = new Thread(task, "floatvalve-pulsar-scheduler");
               thread.setDaemon(true);
               return thread;
-            });
-  }
+ });
+ this.ticker = new Ticker(scheduler, Duration.ofMillis(50), Duration.ofMillis(500));
+ }
 
   @Override
   public String system() {
@@ -223,7 +227,7 @@ final class PulsarBroker implements Broker {
             Producer<byte[]> producer = connectionCheck.await(opening, wait);
             settings.producerOpened();
             return new TopicProducer(
-                producer, configured, () -> lookUp(client, topic, false), listener, scheduler);
+                producer, configured, () -> lookUp(client, topic, false), listener, scheduler, ticker);
           } catch (ExecutionException | TimeoutException | InterruptedException e) {
             // Closes the producer if Pulsar's client opens it later.
             var unused = opening.thenCompose(Producer::closeAsync);
@@ -254,9 +258,7 @@ final class PulsarBroker implements Broker {
           SubscriptionConsumer consumer =
               new SubscriptionConsumer(
                   subscription,
-                  listener,
-                  scheduler,
-                  new CopySender(
+                  listener, ticker, new CopySender(
                       client(Purpose.COPY),
                       this.settings.tokenSupplier(),
                       subscription,

@@ -1,5 +1,7 @@
 package io.floatvalve.internal.consume;
 
+import io.floatvalve.internal.util.Ticker;
+
 import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.event.Events;
@@ -34,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * client library must never take the lock: that could cause a deadlock.
  */
 final class ConsumerEngine {
-  private static final int IDLE_TICKS = 20;
+  private static final long INACTIVE_CHECK_NANOS = 950_000_000L;
 
   /**
    * Gets messages from the engine: a {@link Dispatcher}, or the {@link PullQueue} of a pull
@@ -80,8 +82,8 @@ final class ConsumerEngine {
   private final ConsumerSettings settings;
   private final int maxInHandlers;
   private final boolean pulls;
-  private final ConsumerTimer timer;
-  private final LongConsumer timerTask = this::runTimerTasks;
+  
+  private final Ticker.Entry ticks;
   private final RateLimits rateLimits;
   private final BackPressure backPressure;
   private final PrefetchController prefetch;
@@ -100,7 +102,7 @@ final class ConsumerEngine {
   private final FastForward fastForward = new FastForward(this);
   private volatile @Nullable Receiver receiver;
   private volatile boolean active; // whether the next timer task has something to measure
-  private int idleTicks; // used by the timer only
+  private long checkedNanos; // used by the timer only
 
   ConsumerEngine(
       Consumer<Event> events,
@@ -117,7 +119,8 @@ final class ConsumerEngine {
     this.settings = settings;
     this.maxInHandlers = settings.maxInHandlers();
     this.pulls = pulls;
-    this.timer = timer;
+    this.ticks = timer.entry(this::runTimerTasks);
+ this.checkedNanos = now;
     this.suspension = new Suspension(this, recoveryThreads);
     this.rateLimits = new RateLimits(settings.rateLimits());
     this.backPressure = new BackPressure(settings, now);
@@ -212,7 +215,7 @@ final class ConsumerEngine {
   /** Opens the channel. The broker sends no messages before {@link #start}. */
   void open() {
     recovery.start();
-    timer.add(timerTask);
+    ticks.start();
   }
 
   /** Starts to receive messages. */
@@ -232,7 +235,8 @@ final class ConsumerEngine {
     lock.lock();
     try {
       paused = true;
-      active = true;
+ active = true;
+ ticks.wake();
     } finally {
       lock.unlock();
     }
@@ -274,7 +278,7 @@ final class ConsumerEngine {
     } finally {
       lock.unlock();
     }
-    timer.remove(timerTask);
+    ticks.cancel();
     return true;
   }
 
@@ -389,22 +393,23 @@ final class ConsumerEngine {
     statistics.countArrival(message);
     if (!active) {
       active = true;
-    }
-  }
+ }
+ ticks.wake();
+ }
 
-  /** Makes the receiver check for messages. */
+ /** Makes the receiver check for messages. */
   void wake() {
-    Receiver current = receiver;
+ ticks.wake();
+ Receiver current = receiver;
     if (current != null) {
       current.wake();
     }
   }
 
   /**
-   * Starts retries, adapts the prefetch, and reports slow handlers and stalls. The timer calls this
-   * method every 50 ms.
-   */
-  private void runTimerTasks(long now) {
+   * Starts retries, adapts the prefetch, and reports slow handlers and stalls. Returns whether there is work.
+ */
+ private boolean runTimerTasks(long now) {
     ConsumerChannel channel = channel();
     statistics.detectThrottling(now, channel);
     failures.startDueAttempts(now);
@@ -413,11 +418,20 @@ final class ConsumerEngine {
     if (current != null) {
       current.replaceBusyPoller(now);
     }
-    if (!active && ++idleTicks < IDLE_TICKS) {
-      return;
+    if (active || now - checkedNanos >= INACTIVE_CHECK_NANOS) {
+      active = false;
+      checkedNanos = now;
+      measure(now, channel, current);
     }
-    active = false;
-    idleTicks = 0;
+    lock.lock();
+    try {
+      return active || unsettled.oldest() != null || waiting() > 0;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void measure(long now, @Nullable ConsumerChannel channel, @Nullable Receiver current) {
     slowHandlers.warnings(now).forEach(text -> report(Event.Type.HANDLER_SLOW, text, null));
     followBackOff(now);
     Observation observation = observe(channel);

@@ -1,5 +1,9 @@
 package io.floatvalve.internal.consume;
 
+import java.time.Duration;
+
+import io.floatvalve.internal.util.Ticker;
+
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import java.util.Optional;
 import java.util.Set;
@@ -12,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The timer thread of all consumers of a connection. Every 50 ms, it adapts the prefetch, starts
+ * The timer thread of all consumers of a connection. Every 50 ms, or each second for an idle consumer, it adapts the prefetch, starts
  * retries whose delay has expired, and checks for slow handlers. Its tasks must not block, and must
  * not call code of the application.
  */
@@ -20,25 +24,15 @@ final class ConsumerTimer {
   private static final Logger LOG = LoggerFactory.getLogger(ConsumerTimer.class);
   private static final long TICK_MILLIS = 50;
 
-  /**
-   * If the timer is delayed for this long, the whole process was probably paused, for example by
-   * garbage collection.
-   */
-  private static final long MIN_PAUSE_NANOS = 250_000_000L;
 
-  private static final long MAX_PAUSE_AGE_NANOS = 5_000_000_000L;
-
-  /** The interval between the runs of a task that was passed to {@link #add}. */
+  /** The interval between the ticks of a consumer that has work. */
   static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS);
 
-  private final Set<LongConsumer> all = ConcurrentHashMap.newKeySet();
+  
   private final ScheduledThreadPoolExecutor timer;
-  private boolean ticking; // guarded by the lock of this object
+  private final Ticker ticker;
   private volatile BrokerStatisticsReader statisticsReader =
       (addresses, group, name) -> Optional.empty();
-  private long lastTickNanos; // used by the timer only
-  private volatile long pauseNanos;
-  private volatile long pauseEndNanos;
 
   ConsumerTimer() {
     timer =
@@ -50,24 +44,15 @@ final class ConsumerTimer {
               return thread;
             });
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    timer.setRemoveOnCancelPolicy(true);
+    ticker = new Ticker(timer, Duration.ofMillis(TICK_MILLIS), Duration.ofSeconds(1));
   }
 
-  /** Runs a task every 50 ms. The task gets the {@link System#nanoTime}. */
-  void add(LongConsumer task) {
+  Ticker.Entry entry(Ticker.Task task) {
     timer.prestartCoreThread(); // throws an exception if no thread can be started
-    all.add(task);
-    synchronized (this) {
-      if (!ticking) {
-        ticking = true;
-        runAfter(this::checkConsumers, TICK_NANOS);
-      }
-    }
+    return ticker.entry(task);
   }
 
-  void remove(LongConsumer task) {
-    all.remove(task);
-  }
+
 
   /** Sets the object from which health checks read the broker's own statistics. */
   void setStatisticsReader(BrokerStatisticsReader newReader) {
@@ -83,17 +68,10 @@ final class ConsumerTimer {
    * none.
    */
   long longestPause(long now) {
-    return now - pauseEndNanos < MAX_PAUSE_AGE_NANOS ? pauseNanos : 0;
+    return ticker.longestPause(now);
   }
 
-  private void measurePause(long now) {
-    long late = lastTickNanos == 0 ? 0 : now - lastTickNanos - TICK_MILLIS * 1_000_000;
-    lastTickNanos = now;
-    if (late >= MIN_PAUSE_NANOS && late >= longestPause(now)) {
-      pauseNanos = late;
-      pauseEndNanos = now;
-    }
-  }
+
 
   /**
    * Runs a short task on the timer thread, without delay. After {@link #close}, tasks are ignored.
@@ -115,21 +93,7 @@ final class ConsumerTimer {
     timer.shutdown();
   }
 
-  private void checkConsumers() {
-    long now = System.nanoTime();
-    measurePause(now);
-    for (LongConsumer each : all) {
-      runSafely(() -> each.accept(now));
-    }
-    synchronized (this) {
-      if (all.isEmpty()) {
-        ticking = false;
-        lastTickNanos = 0;
-        return;
-      }
-    }
-    runAfter(this::checkConsumers, TICK_NANOS);
-  }
+
 
   private static void runSafely(Runnable task) {
     try {

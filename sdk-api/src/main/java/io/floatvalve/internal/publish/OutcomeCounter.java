@@ -61,7 +61,11 @@ final class OutcomeCounter {
     return last == null || now - reportedNanos < REPORT_EVERY_NANOS ? null : report(last, now);
   }
 
-  /** Like {@link #report}, but without the minimum of 10 seconds between two reports. */
+  boolean hasUnreported() {
+ return last != null;
+ }
+
+ /** Like {@link #report}, but without the minimum of 10 seconds between two reports. */
   @Nullable String reportNow(long now) {
     return last == null ? null : report(last, now);
   }

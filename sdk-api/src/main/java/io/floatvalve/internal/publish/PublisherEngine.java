@@ -1,5 +1,7 @@
 package io.floatvalve.internal.publish;
 
+import io.floatvalve.internal.util.Ticker;
+
 import io.floatvalve.Event;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
@@ -49,6 +51,7 @@ public final class PublisherEngine implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
   private final PublishLatency latency = new PublishLatency(lock);
   private final PublishWatch watch;
+ private final Ticker.Entry ticks;
 
   // all fields below are guarded by lock
   private final SendQueue queue = new SendQueue();
@@ -74,7 +77,8 @@ public final class PublisherEngine implements AutoCloseable {
     this.name = "publisher '" + settings.name() + "'";
     this.timeoutNanos = settings.timeout().toNanos();
     this.watch = new PublishWatch(latency, publishers.timeouts().stallWarning(), now);
-    this.outcomes = new OutcomeCounter(now);
+    this.ticks = publishers.newTicks(this::runTimerTasks);
+ this.outcomes = new OutcomeCounter(now);
     this.steadyLimit = new SteadyLimit(publishers.broker().hasQuotas(), now);
     this.throttling =
         new RateWatch(name, steadyLimit, settings.rateLimits(), now, Publishers.TICK_NANOS);
@@ -183,8 +187,8 @@ public final class PublisherEngine implements AutoCloseable {
 
   /** Waits for room in the send queue. Returns false if the message got an outcome instead. */
   private boolean enqueue(PendingPublish pending, @Nullable SharedDeadline shared) {
-    if (shared != null) {
-      pending.deadlineNanos = shared.next(pending.deadlineNanos, decider.progress());
+    ticks.wake();
+ if (shared != null) { pending.deadlineNanos = shared.next(pending.deadlineNanos, decider.progress());
     }
     NotSent refused = admission.awaitRoom(pending);
     if (refused == null) {
@@ -222,6 +226,7 @@ public final class PublisherEngine implements AutoCloseable {
     }
     if (started) {
       publishers.sender().schedule(sending);
+ publishers.watchThreads();
     }
   }
 
@@ -233,7 +238,11 @@ public final class PublisherEngine implements AutoCloseable {
     return settings;
   }
 
-  ChannelRecovery recovery() {
+  Ticker.Entry ticks() {
+ return ticks;
+ }
+
+ ChannelRecovery recovery() {
     return recovery;
   }
 
@@ -266,6 +275,7 @@ public final class PublisherEngine implements AutoCloseable {
   void changeState(PublisherState.Event event) {
     assert holdsLock();
     state = state.on(event);
+ ticks.wake();
   }
 
   /** Returns the open channel, or null if there is none. */
@@ -349,9 +359,10 @@ public final class PublisherEngine implements AutoCloseable {
   }
 
   /**
-   * Handles timeouts and delayed messages, and detects problems. The timer calls it every 20 ms.
-   */
-  void runTimerTasks(long now) {
+   * Handles timeouts and delayed messages, and detects problems. The timer calls it every 20 ms while it returns true.
+ */
+ private boolean runTimerTasks(long now) {
+ boolean hasWork;
     ConfirmTracker silent;
     ConfirmTracker nacking;
     List<Event> events;
@@ -383,6 +394,10 @@ public final class PublisherEngine implements AutoCloseable {
       events = throttling.tick(now, channel != null && state.sends(), limitedByBroker);
       status = report.status(now);
       unconfirmed = outcomes.report(now);
+      hasWork =
+          status.queued() + status.inFlight() + admission.waiters() > 0
+              || recovery.latest().outage().isActive()
+              || outcomes.hasUnreported();
     } finally {
       unlock();
     }
@@ -399,7 +414,8 @@ public final class PublisherEngine implements AutoCloseable {
     }
     if (nacking != null) {
       recovery.replace(nacking, Reason.CHANNEL_CLOSED, "the broker nacks all messages");
-    }
+ }
+ return hasWork;
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.floatvalve.internal.publish;
 
+import io.floatvalve.internal.util.Ticker;
+
 import io.floatvalve.Event;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.event.Events;
@@ -39,13 +41,8 @@ public final class Publishers {
   private static final int MAX_OPENERS = 32;
   static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /**
-   * A longer delay of the timer shows that the process was paused, for example by a garbage
-   * collection.
-   */
-  private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
-
-  private static final long MAX_PAUSE_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  /** An idle publisher only lets its old counters expire. */
+  private static final Duration REST = Duration.ofSeconds(5);
 
   private final Broker broker;
   private final Consumer<Event> events;
@@ -56,15 +53,13 @@ public final class Publishers {
   private final SenderThread sender;
   private final OutcomeDispatcher outcomes;
   private final ScheduledThreadPoolExecutor timer;
-  private final ThreadPoolExecutor openers;
+  private final Ticker ticker;
+ private final Ticker.Entry sharedTicks;
+ private final ThreadPoolExecutor openers;
   private volatile Consumer<PublisherEngine> onOpen = publisher -> {};
   private volatile Consumer<PublisherEngine> onClose = publisher -> {};
   private volatile boolean closed;
   private volatile BiConsumer<String, PublisherBuilder<?>> overrides = (name, builder) -> {};
-  // 0 until the first publisher is opened
-  private long lastTick;
-  private volatile long pauseNanos;
-  private volatile long pauseEndNanos;
   private volatile BrokerStatisticsReader statisticsReader =
       (addresses, group, name) -> Optional.empty();
 
@@ -97,8 +92,7 @@ public final class Publishers {
     this.broker = broker;
     this.events = events;
     this.startup = startup;
-    this.outcomes =
-        new OutcomeDispatcher(
+    this.outcomes = new OutcomeDispatcher(
             thread ->
                 report(
                     Event.Type.HANDLER_SLOW,
@@ -106,7 +100,9 @@ public final class Publishers {
                     "a callback of a publish future blocks thread " + thread),
             starter);
     this.timer = new ScheduledThreadPoolExecutor(1, daemonThreads("floatvalve-timer"));
-    this.openers =
+    this.ticker = new Ticker(timer, Duration.ofNanos(TICK_NANOS), REST);
+ this.sharedTicks = ticker.entry(now -> checkThreads());
+ this.openers =
         new ThreadPoolExecutor(
             MAX_OPENERS,
             MAX_OPENERS,
@@ -139,14 +135,10 @@ public final class Publishers {
         throw new BrokerException(
             BrokerException.Kind.CLOSED, broker.describe() + ": the connection was closed", null);
       }
-      if (lastTick == 0) {
-        lastTick = System.nanoTime();
-        var unused =
-            timer.scheduleWithFixedDelay(
-                this::runTimerTasks, TICK_NANOS, TICK_NANOS, TimeUnit.NANOSECONDS);
-      }
       onOpen.accept(publisher);
       publishers.add(publisher);
+ sharedTicks.start();
+ publisher.ticks().start();
     }
     boolean opened = false;
     try {
@@ -193,7 +185,7 @@ public final class Publishers {
 
   /** Returns the nanoseconds of the longest pause of this process in the last 5 seconds, or 0. */
   long longestPause(long now) {
-    return now - pauseEndNanos < MAX_PAUSE_AGE_NANOS ? pauseNanos : 0;
+    return ticker.longestPause(now);
   }
 
   /**
@@ -298,6 +290,11 @@ public final class Publishers {
     return sender;
   }
 
+  /** Must be called when work was passed to the sender or the dispatcher, which may hang. */
+  void watchThreads() {
+    sharedTicks.wake();
+  }
+
   OutcomeDispatcher outcomes() {
     return outcomes;
   }
@@ -356,35 +353,22 @@ public final class Publishers {
     onClose.accept(publisher);
     sharing.closed(publisher);
     publishers.remove(publisher);
+ publisher.ticks().cancel();
   }
 
-  private void runTimerTasks() {
-    try {
-      long now = System.nanoTime();
-      boolean paused = now - lastTick > MIN_PAUSE_NANOS;
-      if (paused && now - lastTick >= longestPause(now)) {
-        pauseNanos = now - lastTick;
-        pauseEndNanos = now;
-      }
-      lastTick = now;
-      outcomes.checkProgress();
-      sender.startIfNeeded();
-      // After a pause of the process, the client library may still have to read confirms that have
-      // arrived. So check the timeouts at the next call.
-      if (!paused) {
-        publishers.forEach(publisher -> runTimerTasks(publisher, now));
-      }
-    } catch (Throwable e) { // an exception would stop the timer
-      LOG.error("A timer task failed", e);
-    }
+  /** Returns whether futures wait for a thread. */
+  private boolean checkThreads() {
+    sender.startIfNeeded();
+    return outcomes.checkProgress();
   }
 
-  private static void runTimerTasks(PublisherEngine publisher, long now) {
-    try {
-      publisher.runTimerTasks(now);
-    } catch (RuntimeException e) { // a bug; the timer must continue for other publishers
-      LOG.error("{}: a timer task failed", publisher, e);
-    }
+  Ticker.Entry newTicks(Ticker.Task ofPublisher) {
+    return ticker.entry(
+        now -> {
+          // After a pause of the process, the client library may still have to read confirms that
+          // have arrived. So check the timeouts at the next tick.
+          return ticker.isAfterPause() || ofPublisher.tick(now);
+        });
   }
 
   Timeouts timeouts() {

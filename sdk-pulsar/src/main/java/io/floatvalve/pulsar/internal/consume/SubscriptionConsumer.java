@@ -1,5 +1,7 @@
 package io.floatvalve.pulsar.internal.consume;
 
+import io.floatvalve.internal.util.Ticker;
+
 import io.floatvalve.Health;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.pulsar.internal.client.Failures;
@@ -68,7 +70,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
 
   private final Subscription subscription;
   private final Listener listener;
-  private final ScheduledExecutorService scheduler;
+  
   private final FailureTopics failureTopics;
   private final ExpiryPolicies policies;
   private final Partitions partitions;
@@ -95,12 +97,12 @@ public final class SubscriptionConsumer implements ReceiveLink {
   public SubscriptionConsumer(
       Subscription subscription,
       Listener listener,
-      ScheduledExecutorService scheduler,
+      Ticker ticker,
       CopySender copies,
       ExpiryPolicies policies) {
     this.subscription = subscription;
     this.listener = listener;
-    this.scheduler = scheduler;
+    
     this.policies = policies;
     this.partitions = new Partitions(subscription, this::handleArrivingMessage);
     this.failureTopics = new FailureTopics(subscription, partitions, copies, policies);
@@ -110,8 +112,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
             subscription,
             partitions,
             sources,
-            listener,
-            this::runPeriodicTasks,
+            listener, ticker, this::runPeriodicTasks,
             this::closeAndReport);
     this.traits =
         new Traits(
@@ -150,7 +151,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
   }
 
   public void start() {
-    watch.start(scheduler);
+    watch.start();
   }
 
   @Override
@@ -230,6 +231,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
   }
 
   private void handleArrivingMessage(ReceiveQueue queue) {
+ watch.wake();
     if (notification.get() == NEEDED && notification.compareAndSet(NEEDED, SCHEDULED)) {
       queue.runWhenMessagesAreQueued(this::notifyEngine);
     }
@@ -241,7 +243,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
     }
   }
 
-  private void runPeriodicTasks() {
+  private boolean runPeriodicTasks() {
     failureTopics.refreshIfDue(System.nanoTime());
     if (subscription.isFailover()) {
       synchronized (polling) {
@@ -257,10 +259,9 @@ public final class SubscriptionConsumer implements ReceiveLink {
       // requeued, and other consumers can handle them.
       int unused = requeueWaiting(0);
     }
-    if (notification.get() != NOT_NEEDED && waiting() > 0) {
-      notifyEngine();
-    }
-  }
+    if (notification.get() != NOT_NEEDED && waiting() > 0) { notifyEngine(); }
+ return waiting() > 0;
+ }
 
   @Override
   public int waiting() {
@@ -284,8 +285,8 @@ public final class SubscriptionConsumer implements ReceiveLink {
     if (closed) {
       return false;
     }
-    if (received.markSettled()) {
-      received.partition().ack(received);
+    watch.wake();
+ if (received.markSettled()) { received.partition().ack(received);
       partitions.pauseIfLimitReached(0);
     }
     return true;
@@ -346,7 +347,10 @@ public final class SubscriptionConsumer implements ReceiveLink {
   @Override
   public void setPaused(boolean pause) {
     synchronized (polling) {
-      paused = pause;
+      if (paused != pause) {
+ watch.wake();
+ }
+ paused = pause;
       pausedNanos = System.nanoTime();
       if (hasWithdrawn()) {
         requestAgainAt = 0;

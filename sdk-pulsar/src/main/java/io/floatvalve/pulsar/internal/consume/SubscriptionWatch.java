@@ -1,5 +1,9 @@
 package io.floatvalve.pulsar.internal.consume;
 
+import java.util.function.BooleanSupplier;
+
+import io.floatvalve.internal.util.Ticker;
+
 import io.floatvalve.Health;
 import io.floatvalve.internal.spi.ReceiveLink.Listener;
 import io.floatvalve.pulsar.internal.client.Failures;
@@ -18,12 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks 20 times a second whether the consumers of a subscription are connected, because Pulsar's
+ * Checks regularly whether the consumers of a subscription are connected, because Pulsar's
  * client does not report lost connections.
  */
 final class SubscriptionWatch {
-  private static final Logger LOG = LoggerFactory.getLogger(SubscriptionWatch.class);
-  private static final long CHECK_MILLIS = 50;
+  
+  
   // The partitions of one connection do not reconnect at the same moment.
   private static final long PARTIAL_OUTAGE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -31,49 +35,51 @@ final class SubscriptionWatch {
   private final Partitions partitions;
   private final SourceTopics sources;
   private final Listener listener;
-  private final Runnable afterCheck;
+  private final Ticker.Entry ticks;
+ private final BooleanSupplier afterCheck;
   private final Consumer<String> onClosed;
   private volatile boolean connected = true; // to all partitions
   private volatile List<String> unavailable = List.of(); // empty unless other partitions work
   private volatile boolean cancelled;
-  private volatile @Nullable ScheduledFuture<?> checking;
+  
   private boolean lossReported; // used by one thread only
   private long allOrNoneUpNanos; // used by one thread only
 
   /**
    * Creates a watch that is not started.
    *
-   * @param afterCheck called after each check that found a consumer of a source topic
-   * @param onClosed called with the reason if no source topic has a consumer any more
+   * @param afterCheck called after each check that found a consumer of a source topic. Returns whether messages wait
+ * @param onClosed called with the reason if no source topic has a consumer any more
    */
   SubscriptionWatch(
       Subscription subscription,
       Partitions partitions,
       SourceTopics sources,
       Listener listener,
-      Runnable afterCheck,
+      Ticker ticker, BooleanSupplier afterCheck,
       Consumer<String> onClosed) {
     this.subscription = subscription;
     this.partitions = partitions;
     this.sources = sources;
     this.listener = listener;
-    this.afterCheck = afterCheck;
+    this.ticks = ticker.entry(this::check);
+ this.afterCheck = afterCheck;
     this.onClosed = onClosed;
   }
 
-  void start(ScheduledExecutorService scheduler) {
+  void start() {
     allOrNoneUpNanos = System.nanoTime();
-    checking =
-        scheduler.scheduleWithFixedDelay(
-            this::check, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    ticks.start();
+  }
+
+  /** Must be called when a message arrives or is acknowledged. Then the checks become frequent. */
+  void wake() {
+    ticks.wake();
   }
 
   void cancel() {
     cancelled = true;
-    ScheduledFuture<?> task = checking;
-    if (task != null) {
-      task.cancel(false);
-    }
+    ticks.cancel();
   }
 
   boolean isConnected() {
@@ -93,23 +99,19 @@ final class SubscriptionWatch {
                     "check the broker that owns it, and look for errors of Pulsar's client in the log"));
   }
 
-  private void check() {
+  private boolean check(long now) {
     if (cancelled) {
-      return;
+      ticks.cancel(); // it may have been cancelled before its start
+      return false;
     }
-    try {
-      long now = System.nanoTime();
-      String lost = detectLoss(now);
-      sources.check(now);
-      if (sources.hasConsumers()) {
-        reportConnections(lost, now);
-        afterCheck.run();
-      } else {
-        onClosed.accept(Failures.describe(sources.whyNoneWorks()));
-      }
-    } catch (RuntimeException e) {
-      LOG.error("Checking subscription '{}' failed", subscription.name(), e);
+    String lost = detectLoss(now);
+    sources.check(now);
+    if (!sources.hasConsumers()) {
+      onClosed.accept(Failures.describe(sources.whyNoneWorks()));
+      return false;
     }
+    reportConnections(lost, now);
+    return afterCheck.getAsBoolean() || lost != null || !connected;
   }
 
   /** Describes a connection that was lost since the last check, or returns null. */

@@ -1,5 +1,7 @@
 package io.floatvalve.pulsar.internal.publish;
 
+import io.floatvalve.internal.util.Ticker;
+
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.pulsar.internal.client.Failures;
@@ -39,7 +41,7 @@ public final class TopicProducer implements PublishLink {
    *   the client refuses       may be stored: unclear         not sent
    */
   private static final Logger LOG = LoggerFactory.getLogger(TopicProducer.class);
-  private static final long CHECK_MILLIS = 50;
+  
   private static final long CLOSE_DELAY_MILLIS = 50;
 
   private final Producer<byte[]> producer;
@@ -51,7 +53,7 @@ public final class TopicProducer implements PublishLink {
   private final ProducerWatch watch;
   private final Listener listener;
   private final ScheduledExecutorService scheduler;
-  private final Future<?> connectionCheck;
+  private final Ticker.Entry connectionCheck;
   private final AtomicBoolean closedAfterFailure = new AtomicBoolean();
   private final ConfirmCollector confirms;
   private final AtomicLong sent = new AtomicLong();
@@ -68,7 +70,7 @@ public final class TopicProducer implements PublishLink {
       ProducerSettings.ConfiguredBuilder configured,
       Supplier<CompletableFuture<?>> lookup,
       Listener listener,
-      ScheduledExecutorService scheduler) {
+      ScheduledExecutorService scheduler, Ticker ticker) {
     this.producer = producer;
     this.router = configured.router();
     this.batching = configured.batching();
@@ -80,8 +82,8 @@ public final class TopicProducer implements PublishLink {
     this.scheduler = scheduler;
     this.confirms = new ConfirmCollector(listener, scheduler, sent::get, () -> closed);
     this.connectionCheck =
-        scheduler.scheduleWithFixedDelay(
-            this::checkConnection, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        ticker.entry(now -> checkConnection());
+ connectionCheck.start();
   }
 
   @Override
@@ -93,6 +95,7 @@ public final class TopicProducer implements PublishLink {
   public void send(long sequence, Message message) {
     long sentMillis = System.currentTimeMillis();
     sent.setRelease(sequence);
+ connectionCheck.wake();
     CompletableFuture<MessageId> answer =
         MessageMapper.toPulsar(producer, schemaType, message).sendAsync();
     Producer<?> partition = partitions.lastUsedOr(producer);
@@ -241,18 +244,17 @@ public final class TopicProducer implements PublishLink {
     return sentMillis <= partition.getLastDisconnectedTimestamp();
   }
 
-  private void checkConnection() {
+  /** Returns whether messages are unanswered, or a connection is lost. */
+  private boolean checkConnection() {
     if (closed) {
-      return;
+      return false;
     }
-    try {
-      String reasonToReplace = watch.check(confirms.allAnswered());
-      if (reasonToReplace != null) {
-        closeAfterFailure(reasonToReplace);
-      }
-    } catch (RuntimeException e) {
-      LOG.warn("Checking the connection of {} failed", producer.getTopic(), e);
+    boolean idle = confirms.allAnswered();
+    String reasonToReplace = watch.check(idle);
+    if (reasonToReplace != null) {
+      closeAfterFailure(reasonToReplace);
     }
+    return !idle || !producer.isConnected();
   }
 
   /**
@@ -306,7 +308,7 @@ public final class TopicProducer implements PublishLink {
   }
 
   private CompletableFuture<Void> closeProducer() {
-    connectionCheck.cancel(false);
+    connectionCheck.cancel();
     return producer.closeAsync();
   }
 

@@ -1,5 +1,7 @@
 package io.floatvalve.pulsar.internal.publish;
 
+import io.floatvalve.internal.util.Ticker;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -107,8 +109,7 @@ final class TopicProducerTest {
         producer.asProducer(),
         configuredBuilder(router),
         CompletableFuture::new,
-        new RecordingListener(),
-        scheduler);
+        new RecordingListener(), scheduler, new Ticker(scheduler, Duration.ofMillis(50), Duration.ofMillis(500)));
   }
 
   /** Records what is reported to the engine. */
