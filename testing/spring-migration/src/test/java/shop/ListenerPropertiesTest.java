@@ -1,5 +1,9 @@
 package shop;
 
+import org.springframework.boot.logging.LoggingSystem;
+
+import org.springframework.boot.logging.LogLevel;
+
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -217,6 +221,7 @@ final class ListenerPropertiesTest {
 
   @Test
   void annotationAlone_saysWhatChanges(CapturedOutput log) {
+ LoggingSystem.get(getClass().getClassLoader()).setLogLevel("io.floatvalve.spring", LogLevel.INFO);
     application(Stream.of())
         .withBean("ownFactory", SimpleRabbitListenerContainerFactory.class)
         .run(context -> assertThat(context).hasNotFailed());
@@ -225,7 +230,8 @@ final class ListenerPropertiesTest {
         .contains(
             "[moved] runs 16 calls at once",
             "Set floatvalve.consumers.moved.dead-letter-exchange=" + name + ".",
-            "The bean ownFactory");
+            "The bean ownFactory",
+ "would reject its content type");
   }
 
   @Test

@@ -19,7 +19,7 @@ final class ForeignProperties {
    * A row of the translation.
    *
    * @param names matches the end of a name, without its dots and dashes, and perhaps the value
-   * @param counterpart settings of {@code floatvalve.defaults.consumer}, or an advice
+   * @param counterpart what to set or to do instead
    */
   private record Row(String names, String counterpart, Predicate<Listener> isTranslated) {}
 
@@ -33,10 +33,8 @@ final class ForeignProperties {
           setting("(prefetch|receiverqueuesize)=.*", "prefetch", ConsumerProperties::prefetch),
           setting("subscriptionname=.*", "subscription", ConsumerProperties::subscription),
           setting("(interval|multiplier)(?<!eventinterval)=.*", "retry-delays", ConsumerProperties::retryDelays),
-          new Row(
-              "(retryenabled|maxattempts|maxretries|maxredelivercount|requeuerejected|deadlettertopic)=.*",
-              "Set floatvalve.defaults.consumer.max-attempts, and dead-letter, dead-letter-exchange or discard-failed.",
-              each -> each.setting(ConsumerProperties::maxAttempts).isPresent() && each.givesUp()),
+          attempts("requeuerejected=.*", "max-attempts=1"),
+          attempts("(retryenabled|maxattempts|maxretries|maxredelivercount|deadlettertopic)=.*", "max-attempts (the retries and 1)"),
           advice("acknowledgemode=.*", "A message is acknowledged when its listener returns, or by delivery.ack()."),
           advice("(batchsize|transactionsize|consumerbatchenabled)=.*", "Take a List, and set batchSize in the annotation."),
           
@@ -57,6 +55,13 @@ final class ForeignProperties {
         names,
         "Set floatvalve.defaults.consumer." + setting + ".",
         listener -> listener.setting(value).isPresent());
+  }
+
+  private static Row attempts(String names, String setting) {
+    return new Row(
+        names,
+        "Set floatvalve.defaults.consumer." + setting + ", and dead-letter, dead-letter-exchange or discard-failed.",
+        listener -> listener.setting(ConsumerProperties::maxAttempts).isPresent() && listener.givesUp());
   }
 
   private static Row advice(String names, String advice) {
