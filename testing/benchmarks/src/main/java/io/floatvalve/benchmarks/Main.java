@@ -5,6 +5,7 @@ import static picocli.CommandLine.ScopeType.INHERIT;
 import io.floatvalve.Messaging;
 import io.floatvalve.benchmarks.fleet.FleetCommand;
 import io.floatvalve.benchmarks.flow.FlowCommand;
+import io.floatvalve.benchmarks.idle.IdleCommand;
 import io.floatvalve.benchmarks.quota.QuotaCommand;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "testing/benchmarks/run",
     description = "Compares Floatvalve with other libraries on private brokers.",
-    subcommands = {RabbitCases.class, FlowCommand.class, FleetCommand.class, QuotaCommand.class},
+    subcommands = {RabbitCases.class, FlowCommand.class, FleetCommand.class, QuotaCommand.class, IdleCommand.class},
     mixinStandardHelpOptions = true,
     showDefaultValues = true)
 final class Main {
