@@ -2,6 +2,7 @@ package io.floatvalve.load;
 
 import io.floatvalve.load.setups.IdleCommand;
 import io.floatvalve.load.setups.SetupsCommand;
+import io.floatvalve.load.setups.SteadyCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -14,6 +15,7 @@ import picocli.CommandLine.Command;
       FaultsCommand.class,
       SetupsCommand.class,
       IdleCommand.class,
+      SteadyCommand.class,
       LatencyCommand.class
     })
 final class Main {
