@@ -76,7 +76,8 @@ public final class IdleCommand implements Callable<Integer> {
       System.err.println("--write needs all rows. Leave out --only");
       return 2;
     }
-    StringBuilder table = new StringBuilder("| | plain client | Floatvalve |\n| --- | --- | --- |\n");
+    StringBuilder table =
+        new StringBuilder("| | plain client | Floatvalve |\n| --- | --- | --- |\n");
     for (Row row : only == null ? List.of(Row.values()) : List.of(only)) {
       List<String> cells = row == Row.PULSAR_100 ? onPulsar(row) : onRabbit(row);
       table.append("| ").append(row.title).append(" | ");

@@ -91,7 +91,8 @@ public final class SteadyCommand implements Callable<Integer> {
       growth.add(level);
       if (round % ROUNDS_PER_MINUTE == 0) {
         System.out.printf(
-            "minute %d: %s; %s, %d restarts%n", round / ROUNDS_PER_MINUTE, level, messages, restarts);
+            "minute %d: %s; %s, %d restarts%n",
+            round / ROUNDS_PER_MINUTE, level, messages, restarts);
       }
     }
     System.out.println(growth);
