@@ -68,7 +68,7 @@ final class Report {
             """
             # Benchmarks
 
-            `testing/with-rabbitmq-4 testing/benchmarks/run` writes this page, except for the fleet and the quotas. It compares libraries \
+            `testing/with-rabbitmq-4 testing/benchmarks/run` writes this page, except for the fleet, the quotas and the idle cost. It compares libraries \
             on a private RabbitMQ 4 and Pulsar 4 on the same machine. Your numbers will differ; compare \
             the ratios. [Flow control](internals/flow-benchmark.md) has a benchmark of its own.
 
@@ -84,15 +84,16 @@ final class Report {
             and waits for the confirms of each list. RabbitMQ writes to the disk, and Pulsar to a file \
             system in memory. The peers on RabbitMQ learn only whether all \
             messages were confirmed. Floatvalve adds one header there, to recognise returned messages. \
-            "Large batches" are up to 10 ms, 10,000 messages and 1 MiB. \
             Floatvalve copies each payload, records three latencies for each message, and on Pulsar \
-            batches by key by default. That costs CPU time, which the broker on the same cores then lacks.
+            batches by key by default. That costs CPU time, which the broker on the same cores then lacks. \
+            The "minimal wrapper" is the limit for Floatvalve: it only copies the payload, returns its own future and records one latency. \
+            `run bulk` has more cases, and `--threads` prints their CPU time by thread.
             - **The other cases** have %,d messages of %d bytes, ten times as many on Pulsar, and an \
             outcome for each. RabbitMQ has a quorum queue. The plain clients have a window and a prefetch \
             of 1,000. amqp-client and the tuned spring-rabbit acknowledge 250 messages at once. \
             The tuned spring-pulsar receives 250 at once; the default one consumes a thirtieth of the messages.
             """,
-            fleetSection(folder.resolve("benchmarks.md")),
+            otherSections(folder.resolve("benchmarks.md")),
             rounds,
             System.getProperty("java.specification.version"),
             Runtime.getRuntime().availableProcessors(),
@@ -115,8 +116,8 @@ final class Report {
     Files.writeString(folder.resolve("benchmarks.md"), page);
   }
 
-  /** Returns the section that another command measures, so that the new page keeps it. */
-  private static String fleetSection(Path page) throws IOException {
+  /** Returns the sections that other commands measure, so that the new page keeps them. */
+  private static String otherSections(Path page) throws IOException {
     String text = Files.exists(page) ? Files.readString(page) : "";
     int begin = text.indexOf("## A fleet\n");
     int end = text.indexOf("## Rates and latencies\n");

@@ -27,6 +27,6 @@ final class FleetPages {
     SECTION.replace(root.resolve("README.md"), new FleetTables(rows, shown).worstCases());
     SECTION.replace(
         root.resolve("docs/benchmarks.md"),
-        FleetTables.descriptions() + "\n" + new FleetTables(rows, all).summary());
+        FleetTables.descriptions() + "\n" + new FleetTables(rows, all).figures());
   }
 }

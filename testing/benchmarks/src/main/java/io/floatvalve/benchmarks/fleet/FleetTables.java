@@ -36,8 +36,11 @@ record FleetTables(List<Row> rows, List<Setting> settings) {
 
   /** Returns the deciding figures on each broker, and the worst cases. */
   String summary() {
-    return brokers().stream().map(each -> figures(each) + "\n").collect(Collectors.joining())
-        + worstCases();
+    return figures() + "\n" + worstCases();
+  }
+
+  String figures() {
+    return brokers().stream().map(this::figures).collect(Collectors.joining("\n"));
   }
 
   static String descriptions() {
