@@ -9,8 +9,11 @@ import java.util.regex.Pattern;
  *
  * @param time the shortest time of one run
  * @param filter is found in the titles of the cases to measure
+ * @param extraCases whether to measure the cases that the report does not have
+ * @param byThread whether to print the CPU time by thread name
  */
-record BulkOptions(int rounds, Duration time, Pattern filter) {
+record BulkOptions(
+    int rounds, Duration time, Pattern filter, boolean extraCases, boolean byThread) {
   void measure(
       Report report,
       String title,
@@ -20,6 +23,9 @@ record BulkOptions(int rounds, Duration time, Pattern filter) {
     if (filter.matcher(title).find()) {
       comparison.measureClients(rounds, run);
       comparison.print(title);
+      if (byThread) {
+        comparison.printThreads();
+      }
       report.addBulk(title, comparison);
     }
   }

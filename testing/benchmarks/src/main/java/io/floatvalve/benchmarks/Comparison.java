@@ -3,8 +3,10 @@ package io.floatvalve.benchmarks;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -84,6 +86,23 @@ final class Comparison<C> {
     Arrays.sort(ratios);
     int middle = ratios.length / 2;
     return new Figure(values[middle], ratios[middle], ratios[0], ratios[ratios.length - 1]);
+  }
+
+  /** Prints the CPU time for each message by thread name, as the mean of all rounds. */
+  void printThreads() {
+    for (Entry<C> each : entries) {
+      Map<String, Long> nanos = new HashMap<>();
+      long messages = 0;
+      for (Progress run : each.runs()) {
+        run.cpuNanosByThread().forEach((thread, used) -> nanos.merge(thread, used, Long::sum));
+        messages += run.measured();
+      }
+      double all = nanos.values().stream().mapToLong(Long::longValue).sum() / 1e3 / messages;
+      String title =
+          String.format(
+              Locale.ROOT, "%n%s: %.3f microseconds of CPU for each message", each.name(), all);
+      CpuTime.print(title, nanos, 1e3 * messages);
+    }
   }
 
   /** Prints the results as a table. */

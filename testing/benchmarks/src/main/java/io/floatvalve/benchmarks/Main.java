@@ -24,7 +24,13 @@ import picocli.CommandLine.Option;
 @Command(
     name = "testing/benchmarks/run",
     description = "Compares Floatvalve with other libraries on private brokers.",
-    subcommands = {RabbitCases.class, FlowCommand.class, FleetCommand.class, QuotaCommand.class, IdleCommand.class},
+    subcommands = {
+      RabbitCases.class,
+      FlowCommand.class,
+      FleetCommand.class,
+      QuotaCommand.class,
+      IdleCommand.class
+    },
     mixinStandardHelpOptions = true,
     showDefaultValues = true)
 final class Main {
@@ -74,7 +80,10 @@ final class Main {
           String broker)
       throws Exception {
     Report report = new Report(messages, SIZE, rounds, bulkMillis);
-    measureBulk(report, broker, Pattern.compile(""));
+    measureBulk(
+        report,
+        broker,
+        new BulkOptions(rounds, Duration.ofMillis(bulkMillis), Pattern.compile(""), false, false));
     if (!broker.equals("pulsar")) {
       measureRabbit(report);
     }
@@ -86,7 +95,7 @@ final class Main {
     return 0;
   }
 
-  @Command(description = "Measures only bulk publishing, and writes no report.")
+  @Command(description = "Measures only bulk publishing, with more cases, and writes no report.")
   int bulk(
       @Option(names = "--broker", defaultValue = "both", description = "rabbit, pulsar or both.")
           String broker,
@@ -94,14 +103,20 @@ final class Main {
               names = "--filter",
               defaultValue = "",
               description = "A regular expression for the titles of the cases.")
-          Pattern filter)
+          Pattern filter,
+      @Option(
+              names = "--threads",
+              description = "Prints the CPU time for each message by thread name.")
+          boolean byThread)
       throws Exception {
-    measureBulk(new Report(messages, SIZE, rounds, bulkMillis), broker, filter);
+    measureBulk(
+        new Report(messages, SIZE, rounds, bulkMillis),
+        broker,
+        new BulkOptions(rounds, Duration.ofMillis(bulkMillis), filter, true, byThread));
     return 0;
   }
 
-  private void measureBulk(Report report, String broker, Pattern filter) throws Exception {
-    BulkOptions options = new BulkOptions(rounds, Duration.ofMillis(bulkMillis), filter);
+  private void measureBulk(Report report, String broker, BulkOptions options) throws Exception {
     if (!broker.equals("pulsar")) {
       try (RabbitNode node = RabbitNode.start();
           RabbitBulk bulk = new RabbitBulk(node.uri(), options)) {

@@ -1,8 +1,8 @@
 package io.floatvalve.benchmarks;
 
-import com.sun.management.OperatingSystemMXBean;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -17,18 +17,16 @@ import org.HdrHistogram.Histogram;
  */
 final class Progress {
   private static final long LIMIT_SECONDS = 120;
-  private static final OperatingSystemMXBean SYSTEM =
-      (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
   /** The time, processor time and memory that this process has used so far. */
-  private record ResourceUsage(long nanos, long cpuNanos, long allocatedBytes) {
+  private record ResourceUsage(long nanos, CpuTime cpu, long allocatedBytes) {
     static ResourceUsage now() {
       long allocated = 0;
       for (long thread : THREADS.getThreadAllocatedBytes(THREADS.getAllThreadIds())) {
         allocated += Math.max(0, thread);
       }
-      return new ResourceUsage(System.nanoTime(), SYSTEM.getProcessCpuTime(), allocated);
+      return new ResourceUsage(System.nanoTime(), CpuTime.now(), allocated);
     }
   }
 
@@ -111,7 +109,16 @@ final class Progress {
 
   /** Returns the CPU time of this process for each message. */
   double cpuMicros() {
-    return (end.cpuNanos() - begin.cpuNanos()) / 1e3 / measured;
+    return end.cpu().nanosSince(begin.cpu()) / 1e3 / measured;
+  }
+
+  Map<String, Long> cpuNanosByThread() {
+    return end.cpu().nanosByThreadSince(begin.cpu());
+  }
+
+  /** Returns the number of messages after the warm-up. */
+  int measured() {
+    return measured;
   }
 
   double allocatedBytes() {

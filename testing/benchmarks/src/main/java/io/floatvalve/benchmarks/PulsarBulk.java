@@ -7,10 +7,12 @@ import io.floatvalve.testkit.PulsarNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.HdrHistogram.Recorder;
 import org.apache.pulsar.client.api.BatcherBuilder;
+import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.ProducerBuilder;
 import org.apache.pulsar.client.api.PulsarClient;
@@ -23,13 +25,6 @@ final class PulsarBulk implements AutoCloseable {
   private static final int LIST = 20_000;
   private static final List<String> KEYS =
       IntStream.range(0, 10).mapToObj(i -> "key-" + i).toList();
-
-  private enum Tuning {
-    NONE,
-    LARGE_BATCHES,
-    BATCHES_BY_KEY,
-    MIXED_BATCHES
-  }
 
   private enum Case {
     BATCHES("`publishAll` of 20,000 × 1 KB", 1_024),
@@ -44,27 +39,26 @@ final class PulsarBulk implements AutoCloseable {
       this.bytes = bytes;
     }
 
-    void configure(ProducerBuilder<?> producer, Tuning tuning) {
+    void configure(ProducerBuilder<?> producer) {
       producer.enableBatching(this != NO_BATCHES);
-      if (this == WITH_KEYS || tuning == Tuning.BATCHES_BY_KEY) {
+      if (this == WITH_KEYS) {
         producer.batcherBuilder(BatcherBuilder.KEY_BASED);
       }
-      if (tuning == Tuning.MIXED_BATCHES) {
-        producer.batcherBuilder(BatcherBuilder.DEFAULT);
-      }
-      if (tuning == Tuning.LARGE_BATCHES) {
-        producer
-            .batchingMaxPublishDelay(10, TimeUnit.MILLISECONDS)
-            .batchingMaxMessages(10_000)
-            .batchingMaxBytes(1 << 20);
-      }
     }
+  }
+
+  /** Sends a message with Pulsar's client. */
+  @FunctionalInterface
+  private interface Send {
+    CompletableFuture<MessageId> with(Producer<byte[]> producer, byte[] payload, String key);
   }
 
   private final PulsarNode node;
   private final PulsarClient client;
   private final PulsarMessaging messaging;
   private final BulkOptions options;
+  private final WaitingThreads threads = new WaitingThreads();
+  private final Recorder latencies = new Recorder(3);
   private int topics;
 
   PulsarBulk(PulsarNode node, BulkOptions options) throws PulsarClientException {
@@ -75,30 +69,51 @@ final class PulsarBulk implements AutoCloseable {
   }
 
   void measure(Report report) throws Exception {
-    for (Case each : Case.values()) {
-      var comparison =
-          new Comparison<BulkSender>("Pulsar's client", plain(each, Tuning.NONE))
-              .add("spring-pulsar", spring(each, Tuning.NONE));
-      if (each != Case.NO_BATCHES) {
-        comparison
-            .add("Pulsar's client, large batches", plain(each, Tuning.LARGE_BATCHES))
-            .add("spring-pulsar, large batches", spring(each, Tuning.LARGE_BATCHES))
-            .add("Floatvalve, large batches", floatvalve(each, Tuning.LARGE_BATCHES));
-      }
-      if (each == Case.BATCHES) {
-        comparison
-            .add("Pulsar's client, batches by key", plain(each, Tuning.BATCHES_BY_KEY))
-            .add("Floatvalve, `BatcherBuilder.DEFAULT`", floatvalve(each, Tuning.MIXED_BATCHES));
-      }
-      comparison.add("Floatvalve", floatvalve(each, Tuning.NONE));
-      options.measure(report, "Pulsar: " + each.title, comparison, sender -> run(sender, each));
+    measureLists(
+        report,
+        Case.BATCHES,
+        peers(Case.BATCHES)
+            .add(
+                "Floatvalve, `BatcherBuilder.DEFAULT`",
+                floatvalve(
+                    Case.BATCHES, producer -> producer.batcherBuilder(BatcherBuilder.DEFAULT))));
+    if (options.extraCases()) {
+      measureLists(report, Case.NO_BATCHES, peers(Case.NO_BATCHES));
     }
+    measureLists(
+        report,
+        Case.WITH_KEYS,
+        peers(Case.WITH_KEYS).add("a minimal wrapper", plain(Case.WITH_KEYS, this::sendWrapped)));
+    options.measure(
+        report,
+        "Pulsar: `publish` of 1 KB from 64 threads",
+        new Comparison<BulkSender>("Pulsar's client", this::sendOnAllThreads)
+            .add("Floatvalve", this::publishOnAllThreads),
+        sender -> run(sender, 1, 1_024));
   }
 
-  private Progress run(BulkSender sender, Case what) throws Exception {
+  private Comparison<BulkSender> peers(Case what) {
+    Send send =
+        what == Case.WITH_KEYS
+            ? PulsarBulk::sendWithKey
+            : (producer, payload, key) -> producer.sendAsync(payload);
+    return new Comparison<BulkSender>("Pulsar's client", plain(what, send))
+        .add("spring-pulsar", spring(what));
+  }
+
+  private void measureLists(Report report, Case what, Comparison<BulkSender> others)
+      throws Exception {
+    options.measure(
+        report,
+        "Pulsar: " + what.title,
+        others.add("Floatvalve", floatvalve(what, what::configure)),
+        sender -> run(sender, LIST, what.bytes));
+  }
+
+  private Progress run(BulkSender sender, int listLength, int bytes) throws Exception {
     String topic = "bulk-" + topics++;
     node.rest().createTopic(topic);
-    Progress progress = options.run(sender, topic, LIST, what.bytes);
+    Progress progress = options.run(sender, topic, listLength, bytes);
     node.rest().deleteTopic(topic);
     return progress;
   }
@@ -112,19 +127,37 @@ final class PulsarBulk implements AutoCloseable {
     return answers;
   }
 
-  private BulkSender plain(Case what, Tuning tuning) {
+  private static CompletableFuture<MessageId> sendWithKey(
+      Producer<byte[]> producer, byte[] payload, String key) {
+    return producer.newMessage().key(key).value(payload).sendAsync();
+  }
+
+  /** Does only what Floatvalve cannot avoid, so its rate is the limit for Floatvalve. */
+  private CompletableFuture<MessageId> sendWrapped(
+      Producer<byte[]> producer, byte[] payload, String key) {
+    long start = System.nanoTime();
+    CompletableFuture<MessageId> own = new CompletableFuture<>();
+    var unused =
+        sendWithKey(producer, payload.clone(), key)
+            .whenComplete(
+                (id, error) -> {
+                  latencies.recordValue((System.nanoTime() - start) / 1_000);
+                  if (error == null) {
+                    own.complete(id);
+                  } else {
+                    own.completeExceptionally(error);
+                  }
+                });
+    return own;
+  }
+
+  private BulkSender plain(Case what, Send send) {
     return (topic, lists) -> {
       ProducerBuilder<byte[]> builder = client.newProducer().topic(topic).blockIfQueueFull(true);
-      what.configure(builder, tuning);
+      what.configure(builder);
       try (Producer<byte[]> producer = builder.create()) {
         for (List<byte[]> list : lists) {
-          var answers =
-              sendEach(
-                  list,
-                  (payload, key) ->
-                      what == Case.WITH_KEYS
-                          ? producer.newMessage().key(key).value(payload).sendAsync()
-                          : producer.sendAsync(payload));
+          var answers = sendEach(list, (payload, key) -> send.with(producer, payload, key));
           producer.flush();
           answers.forEach(CompletableFuture::join);
         }
@@ -132,11 +165,11 @@ final class PulsarBulk implements AutoCloseable {
     };
   }
 
-  private BulkSender spring(Case what, Tuning tuning) {
+  private BulkSender spring(Case what) {
     return (topic, lists) -> {
       var producers =
           SpringPulsar.producers(
-              client, producer -> what.configure(producer.blockIfQueueFull(true), tuning));
+              client, producer -> what.configure(producer.blockIfQueueFull(true)));
       PulsarTemplate<byte[]> template = new PulsarTemplate<>(producers);
       try {
         for (List<byte[]> list : lists) {
@@ -159,13 +192,10 @@ final class PulsarBulk implements AutoCloseable {
     };
   }
 
-  private BulkSender floatvalve(Case what, Tuning tuning) {
+  private BulkSender floatvalve(Case what, Consumer<ProducerBuilder<?>> settings) {
     return (topic, lists) -> {
       try (Publisher<byte[]> publisher =
-          messaging
-              .publisher(topic)
-              .configureProducer(producer -> what.configure(producer, tuning))
-              .open()) {
+          messaging.publisher(topic).configureProducer(settings::accept).open()) {
         lists.forEach(
             what == Case.WITH_KEYS
                 ? list -> publishWithKeys(publisher, list)
@@ -184,8 +214,30 @@ final class PulsarBulk implements AutoCloseable {
     }
   }
 
+  private void sendOnAllThreads(String topic, Iterable<List<byte[]>> lists) throws Exception {
+    try (Producer<byte[]> producer = client.newProducer().topic(topic).create()) {
+      threads
+          .onAll(
+              (same, own) -> {
+                for (List<byte[]> single : own) {
+                  producer.send(single.get(0));
+                }
+              })
+          .publish(topic, lists);
+    }
+  }
+
+  private void publishOnAllThreads(String topic, Iterable<List<byte[]>> lists) throws Exception {
+    try (Publisher<byte[]> publisher = messaging.publisher(topic).open()) {
+      threads
+          .onAll((same, own) -> own.forEach(single -> publisher.publish(single.get(0))))
+          .publish(topic, lists);
+    }
+  }
+
   @Override
   public void close() throws PulsarClientException {
+    threads.close();
     messaging.close();
     client.close();
   }
