@@ -1,13 +1,10 @@
 package shop;
 
-import org.springframework.util.ClassUtils;
-
-import org.springframework.boot.context.annotation.ImportCandidates;
-
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.util.ClassUtils;
 
 /** Starts a service with snake-case JSON. */
 final class Applications {

@@ -1,9 +1,5 @@
 package shop;
 
-import org.springframework.boot.logging.LoggingSystem;
-
-import org.springframework.boot.logging.LogLevel;
-
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -40,6 +36,8 @@ import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.logging.LogLevel;
+import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -100,7 +98,8 @@ final class ListenerPropertiesTest {
         Queue queue = QueueBuilder.durable(name + "." + library).deadLetterExchange(name).build();
         Queue dead = new Queue(queue.getName() + ".dead");
         all.getDeclarables()
-            .addAll(List.of(queue, dead, BindingBuilder.bind(dead).to(exchange).with(queue.getName())));
+            .addAll(
+                List.of(queue, dead, BindingBuilder.bind(dead).to(exchange).with(queue.getName())));
       }
       return all;
     }
@@ -153,7 +152,9 @@ final class ListenerPropertiesTest {
                     .atMost(ofMinutes(1))
                     .during(ofMillis(200))
                     .untilAsserted(
-                        () -> assertThat(LIBRARIES.stream().map(each -> result(context, each))).containsExactly(result, result));
+                        () ->
+                            assertThat(LIBRARIES.stream().map(each -> result(context, each)))
+                                .containsExactly(result, result));
               } finally {
                 context.getBean(Shop.class).gate.release(100);
               }
@@ -188,11 +189,18 @@ final class ListenerPropertiesTest {
 
     assertThat(all)
         .hasSizeGreaterThan(25)
-        .allSatisfy(each -> assertThat(log).contains(each + " does not apply to the @FloatvalveListener [moved]"));
+        .allSatisfy(
+            each ->
+                assertThat(log)
+                    .contains(each + " does not apply to the @FloatvalveListener [moved]"));
     assertThat(log)
         .contains(
-            "concurrency does not apply to the @FloatvalveListener [moved]. Set " + DEFAULTS + "concurrency.",
-            "auto-startup does not apply to the @FloatvalveListener [moved]. Set " + DEFAULTS + "auto-startup.");
+            "concurrency does not apply to the @FloatvalveListener [moved]. Set "
+                + DEFAULTS
+                + "concurrency.",
+            "auto-startup does not apply to the @FloatvalveListener [moved]. Set "
+                + DEFAULTS
+                + "auto-startup.");
   }
 
   private static String unusualValue(String property) {
@@ -207,11 +215,18 @@ final class ListenerPropertiesTest {
 
   /** Returns the listener properties that this release of Spring Boot describes. */
   private static Set<String> propertiesOfBoot() {
-    Pattern property = Pattern.compile("\"(spring\\.rabbitmq\\.listener\\.[a-z.-]+)\",\\s+\"type\": \"(java|.*AcknowledgeMode)");
+    Pattern property =
+        Pattern.compile(
+            "\"(spring\\.rabbitmq\\.listener\\.[a-z.-]+)\",\\s+\"type\": \"(java|.*AcknowledgeMode)");
     Set<String> all = new TreeSet<>();
     try {
-      for (var file : new PathMatchingResourcePatternResolver().getResources("classpath*:META-INF/spring-configuration-metadata.json")) {
-        property.matcher(file.getContentAsString(StandardCharsets.UTF_8)).results().forEach(each -> all.add(each.group(1)));
+      for (var file :
+          new PathMatchingResourcePatternResolver()
+              .getResources("classpath*:META-INF/spring-configuration-metadata.json")) {
+        property
+            .matcher(file.getContentAsString(StandardCharsets.UTF_8))
+            .results()
+            .forEach(each -> all.add(each.group(1)));
       }
     } catch (IOException e) {
       throw new AssertionError(e);
@@ -221,7 +236,8 @@ final class ListenerPropertiesTest {
 
   @Test
   void annotationAlone_saysWhatChanges(CapturedOutput log) {
- LoggingSystem.get(getClass().getClassLoader()).setLogLevel("io.floatvalve.spring", LogLevel.INFO);
+    LoggingSystem.get(getClass().getClassLoader())
+        .setLogLevel("io.floatvalve.spring", LogLevel.INFO);
     application(Stream.of())
         .withBean("ownFactory", SimpleRabbitListenerContainerFactory.class)
         .run(context -> assertThat(context).hasNotFailed());
@@ -231,7 +247,7 @@ final class ListenerPropertiesTest {
             "[moved] runs 16 calls at once",
             "Set floatvalve.consumers.moved.dead-letter-exchange=" + name + ".",
             "The bean ownFactory",
- "would reject its content type");
+            "would reject its content type");
   }
 
   @Test
@@ -245,7 +261,9 @@ final class ListenerPropertiesTest {
               shop.gate.release(10);
               admin.deleteQueue(name + ".floatvalve");
 
-              await().atMost(ofMinutes(1)).until(() -> admin.getQueueInfo(name + ".floatvalve") != null);
+              await()
+                  .atMost(ofMinutes(1))
+                  .until(() -> admin.getQueueInfo(name + ".floatvalve") != null);
               send(context, "floatvalve", "wait");
               await().atMost(ofMinutes(1)).until(() -> shop.calls.get("floatvalve").get() == 10);
             });

@@ -1,7 +1,5 @@
 package shop;
 
-import org.springframework.boot.env.RandomValuePropertySource;
-
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -23,6 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.env.RandomValuePropertySource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 /** A service with 50 listeners, each with a backlog in which each ID comes twice. */
@@ -70,10 +69,12 @@ final class ManyListenersTest {
     var application =
         new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(Applications.rabbitAutoConfigurations()))
-            .withInitializer(context -> RandomValuePropertySource.addToEnvironment(context.getEnvironment()))
+            .withInitializer(
+                context -> RandomValuePropertySource.addToEnvironment(context.getEnvironment()))
             .withBean(HikariDataSource.class, () -> pool)
             .withPropertyValues(
-                "spring.rabbitmq.port=" + broker.port(), "floatvalve.defaults.consumer.concurrency=1");
+                "spring.rabbitmq.port=" + broker.port(),
+                "floatvalve.defaults.consumer.concurrency=1");
     for (int i = 0; i < LISTENERS; i++) {
       application = application.withBean("mailer" + i, Mailer.class, Mailer::new);
     }

@@ -1,7 +1,5 @@
 package io.floatvalve.pulsar;
 
-import io.floatvalve.internal.util.Ticker;
-
 import io.floatvalve.internal.admin.AdminHttp;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
@@ -11,6 +9,7 @@ import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveSession;
+import io.floatvalve.internal.util.Ticker;
 import io.floatvalve.pulsar.internal.client.AnswerWait;
 import io.floatvalve.pulsar.internal.client.ClientSettings;
 import io.floatvalve.pulsar.internal.client.ConnectionCheck;
@@ -74,7 +73,7 @@ final class PulsarBroker implements Broker {
   private final ConnectionCheck connectionCheck;
   private final Declarations declarations;
   private final ScheduledExecutorService scheduler;
- private final Ticker ticker; // checks connections, because Pulsar's client reports no loss
+  private final Ticker ticker; // checks connections, because Pulsar's client reports no loss
   // Guarded by the lock of this object.
   private final Map<Purpose, PulsarClient> clients = new EnumMap<>(Purpose.class);
   private boolean closed; // guarded by this
@@ -103,9 +102,14 @@ final class PulsarBroker implements Broker {
               Thread thread = new Thread(task, "floatvalve-pulsar-scheduler");
               thread.setDaemon(true);
               return thread;
- });
- this.ticker = new Ticker(scheduler, Duration.ofMillis(50), Duration.ofMillis(500));
- }
+            });
+    this.ticker =
+        new Ticker(
+            scheduler,
+            Duration.ofMillis(50),
+            Duration.ofMillis(500),
+            bug -> LOG.error("Checking a connection failed", bug));
+  }
 
   @Override
   public String system() {
@@ -227,7 +231,12 @@ final class PulsarBroker implements Broker {
             Producer<byte[]> producer = connectionCheck.await(opening, wait);
             settings.producerOpened();
             return new TopicProducer(
-                producer, configured, () -> lookUp(client, topic, false), listener, scheduler, ticker);
+                producer,
+                configured,
+                () -> lookUp(client, topic, false),
+                listener,
+                scheduler,
+                ticker);
           } catch (ExecutionException | TimeoutException | InterruptedException e) {
             // Closes the producer if Pulsar's client opens it later.
             var unused = opening.thenCompose(Producer::closeAsync);
@@ -258,7 +267,9 @@ final class PulsarBroker implements Broker {
           SubscriptionConsumer consumer =
               new SubscriptionConsumer(
                   subscription,
-                  listener, ticker, new CopySender(
+                  listener,
+                  ticker,
+                  new CopySender(
                       client(Purpose.COPY),
                       this.settings.tokenSupplier(),
                       subscription,

@@ -1,22 +1,21 @@
 package io.floatvalve.spring;
 
-import java.util.Objects;
-
-import io.floatvalve.internal.spi.Setting;
-
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Message;
 import io.floatvalve.Outages;
+import io.floatvalve.internal.spi.Setting;
 import io.floatvalve.rabbitmq.RabbitConsumerBuilder;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.unit.DataSize;
 
 /**
- * The properties {@code floatvalve.consumers.NAME.*} and {@code floatvalve.defaults.consumer.*}. Null and false keep what the code has set.
+ * The properties {@code floatvalve.consumers.NAME.*} and {@code floatvalve.defaults.consumer.*}.
+ * Null and false keep what the code has set.
  *
  * <p>Spring Boot's metadata file can only name the type of a map's values, so the descriptions for
  * IDEs are here.
@@ -32,8 +31,9 @@ import org.springframework.util.unit.DataSize;
  *     1s,10s,1m,5m.
  * @param maxAttempts Attempts before a message is dead-lettered or discarded. The default is 5.
  * @param deadLetter Queue or topic for messages that keep failing.
- * @param deadLetterExchange Exchange of RabbitMQ for messages that keep failing. 
- * @param deadLetterRoutingKey Routing key for dead-letter-exchange. It may be empty. By default, a message keeps its own.
+ * @param deadLetterExchange Exchange of RabbitMQ for messages that keep failing.
+ * @param deadLetterRoutingKey Routing key for dead-letter-exchange. It may be empty. By default, a
+ *     message keeps its own.
  * @param discardFailed Whether messages that keep failing are dropped.
  * @param outages Kinds of outages that the consumer waits out without using attempts: database,
  *     network, or both. They are added to back-off-on and to those of the code.
@@ -47,7 +47,7 @@ import org.springframework.util.unit.DataSize;
  */
 record ConsumerProperties(
     @Nullable Boolean autoStartup,
-@Nullable String subscription,
+    @Nullable String subscription,
     @Nullable Integer concurrency,
     @Nullable Integer prefetch,
     @Nullable DataSize memoryLimit,
@@ -71,13 +71,30 @@ record ConsumerProperties(
       @Nullable String subscription,
       @Nullable Integer concurrency,
       @Nullable String deadLetter) {
-    return new ConsumerProperties(autoStartup, subscription, concurrency, null, null, null, null, null, null, deadLetter, null, null, null, null, null, null, null, null);
+    return new ConsumerProperties(
+        autoStartup,
+        subscription,
+        concurrency,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        deadLetter,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
   /** Returns whether these properties decide a setting, so that no default does. */
   boolean decide(Setting setting) {
     return switch (setting) {
-      
       case ORDER -> ordered != null || orderedByKey != null;
       case GIVING_UP -> deadLetter != null || deadLetterExchange != null || discardFailed != null;
       default -> false;
@@ -89,8 +106,14 @@ record ConsumerProperties(
     filter.pass(Setting.SUBSCRIPTION, subscription).ifPresent(builder::subscription);
     filter.pass(Setting.CONCURRENCY, concurrency).ifPresent(builder::concurrency);
     filter.pass(Setting.PREFETCH, prefetch).ifPresent(builder::prefetch);
-    filter.pass(Setting.MEMORY_LIMIT, memoryLimit).map(DataSize::toBytes).ifPresent(builder::memoryLimit);
-    filter.pass(Setting.RATE_LIMIT, rateLimit).map(RateProperties::limits).ifPresent(builder::rateLimit);
+    filter
+        .pass(Setting.MEMORY_LIMIT, memoryLimit)
+        .map(DataSize::toBytes)
+        .ifPresent(builder::memoryLimit);
+    filter
+        .pass(Setting.RATE_LIMIT, rateLimit)
+        .map(RateProperties::limits)
+        .ifPresent(builder::rateLimit);
     if (applies.test(Setting.ORDER)) {
       applyOrder(builder);
     }
@@ -122,10 +145,18 @@ record ConsumerProperties(
   private void applyRetries(ConsumerBuilder<?> builder, SettingFilter filter) {
     filter.pass(Setting.MAX_ATTEMPTS, maxAttempts).ifPresent(builder::maxAttempts);
     filter.pass(Setting.HANDLER_TIMEOUT, handlerTimeout).ifPresent(builder::handlerTimeout);
-    filter.pass(Setting.RETRY_DELAYS, retryDelays).ifPresent(all -> builder.retryDelays(all.toArray(Duration[]::new)));
-    filter.pass(Setting.BACK_OFF_ON, outages).ifPresent(all -> all.forEach(each -> builder.backOffOn(outage(each))));
-    filter.pass(Setting.BACK_OFF_ON, backOffOn).ifPresent(all -> all.forEach(each -> builder.backOffOn(each)));
-    filter.pass(Setting.NO_RETRY_ON, noRetryOn).ifPresent(all -> all.forEach(each -> builder.noRetryOn(each)));
+    filter
+        .pass(Setting.RETRY_DELAYS, retryDelays)
+        .ifPresent(all -> builder.retryDelays(all.toArray(Duration[]::new)));
+    filter
+        .pass(Setting.BACK_OFF_ON, outages)
+        .ifPresent(all -> all.forEach(each -> builder.backOffOn(outage(each))));
+    filter
+        .pass(Setting.BACK_OFF_ON, backOffOn)
+        .ifPresent(all -> all.forEach(each -> builder.backOffOn(each)));
+    filter
+        .pass(Setting.NO_RETRY_ON, noRetryOn)
+        .ifPresent(all -> all.forEach(each -> builder.noRetryOn(each)));
   }
 
   private static Predicate<Throwable> outage(String name) {
@@ -155,7 +186,9 @@ record ConsumerProperties(
       }
       case "io.floatvalve.test" ->
           builder.deadLetter(
-              deadLetterExchange.isEmpty() ? Objects.requireNonNullElse(deadLetterRoutingKey, "") : deadLetterExchange);
+              deadLetterExchange.isEmpty()
+                  ? Objects.requireNonNullElse(deadLetterRoutingKey, "")
+                  : deadLetterExchange);
       default -> throw new IllegalArgumentException("dead-letter-exchange needs RabbitMQ");
     }
   }

@@ -14,10 +14,14 @@ import java.lang.annotation.Target;
  * <p>The method returns {@code void} and has one parameter: {@code T} or {@code Delivery<T>}, or a
  * {@code List} of one of these for batches. A bean of type {@code Codec<T>} decodes the messages.
  * Without one, {@code String} is text, {@code byte[]} and {@code Message} are not decoded, and all
- * other types are read by {@link JsonCodecs}. A {@code String} or {@code byte[]} that a JSON converter of Spring wrote is decoded. For a sealed type, the header {@code __TypeId__} chooses a permitted subclass. A value that fails {@code @Valid} or {@code @Validated} is treated like a message that cannot be decoded.
+ * other types are read by {@link JsonCodecs}. A {@code String} or {@code byte[]} that a JSON
+ * converter of Spring wrote is decoded. For a sealed type, the header {@code __TypeId__} chooses a
+ * permitted subclass. A value that fails {@code @Valid} or {@code @Validated} is treated like a
+ * message that cannot be decoded.
  *
  * <p>All attributes accept property placeholders, but no expressions. The properties {@code
- * floatvalve.consumers.NAME.*} replace the attributes, and have further settings. Those of {@code floatvalve.defaults.consumer.*} apply where neither says anything.
+ * floatvalve.consumers.NAME.*} replace the attributes, and have further settings. Those of {@code
+ * floatvalve.defaults.consumer.*} apply where neither says anything.
  */
 @Documented
 @Target(ElementType.METHOD)

@@ -4,8 +4,8 @@ import java.util.Set;
 
 /**
  * Starts and stops methods with {@link FloatvalveListener} while the application runs. The starter
- * has a bean of this type. A name is that of the queue or topic, unless the annotation sets one.
- * An unknown name throws {@link IllegalArgumentException}.
+ * has a bean of this type. A name is that of the queue or topic, unless the annotation sets one. An
+ * unknown name throws {@link IllegalArgumentException}.
  */
 public interface FloatvalveListeners {
 

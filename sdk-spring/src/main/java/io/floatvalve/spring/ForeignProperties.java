@@ -26,19 +26,30 @@ final class ForeignProperties {
   private static final List<Row> ROWS =
       List.of(
           same("autostartup=true|acknowledgemode=auto|defaultrequeuerejected=true"),
-          same("missingqueuesfatal=true|debatchingenabled=true|(consumerbatchenabled|forcestop)=false"),
+          same(
+              "missingqueuesfatal=true|debatchingenabled=true|(consumerbatchenabled|forcestop)=false"),
           same("(listenertype|observationenabled|retrystateless)=.*|retryenabled=false"),
-          setting("(concurrency|consumersperqueue)=.*", "concurrency", ConsumerProperties::concurrency),
+          setting(
+              "(concurrency|consumersperqueue)=.*", "concurrency", ConsumerProperties::concurrency),
           setting("autostartup=.*", "auto-startup", ConsumerProperties::autoStartup),
           setting("(prefetch|receiverqueuesize)=.*", "prefetch", ConsumerProperties::prefetch),
           setting("subscriptionname=.*", "subscription", ConsumerProperties::subscription),
-          setting("(interval|multiplier)(?<!eventinterval)=.*", "retry-delays", ConsumerProperties::retryDelays),
+          setting(
+              "(interval|multiplier)(?<!eventinterval)=.*",
+              "retry-delays",
+              ConsumerProperties::retryDelays),
           attempts("requeuerejected=.*", "max-attempts=1"),
-          attempts("(retryenabled|maxattempts|maxretries|maxredelivercount|deadlettertopic)=.*", "max-attempts (the retries and 1)"),
-          advice("acknowledgemode=.*", "A message is acknowledged when its listener returns, or by delivery.ack()."),
-          advice("(batchsize|transactionsize|consumerbatchenabled)=.*", "Take a List, and set batchSize in the annotation."),
-          
-          advice("missingqueuesfatal=.*", "A missing queue stops the start. Declare it with a bean."),
+          attempts(
+              "(retryenabled|maxattempts|maxretries|maxredelivercount|deadlettertopic)=.*",
+              "max-attempts (the retries and 1)"),
+          advice(
+              "acknowledgemode=.*",
+              "A message is acknowledged when its listener returns, or by delivery.ack()."),
+          advice(
+              "(batchsize|transactionsize|consumerbatchenabled)=.*",
+              "Take a List, and set batchSize in the annotation."),
+          advice(
+              "missingqueuesfatal=.*", "A missing queue stops the start. Declare it with a bean."),
           advice("forcestop=.*", "Running calls get floatvalve.close-timeout."),
           advice(".*", "It has no counterpart among the properties."));
 
@@ -60,8 +71,11 @@ final class ForeignProperties {
   private static Row attempts(String names, String setting) {
     return new Row(
         names,
-        "Set floatvalve.defaults.consumer." + setting + ", and dead-letter, dead-letter-exchange or discard-failed.",
-        listener -> listener.setting(ConsumerProperties::maxAttempts).isPresent() && listener.givesUp());
+        "Set floatvalve.defaults.consumer."
+            + setting
+            + ", and dead-letter, dead-letter-exchange or discard-failed.",
+        listener ->
+            listener.setting(ConsumerProperties::maxAttempts).isPresent() && listener.givesUp());
   }
 
   private static Row advice(String names, String advice) {

@@ -22,7 +22,10 @@ final class Listener {
    * @param settings its properties, attributes and defaults, those that count most first
    */
   Listener(
-      String name, String source, List<ConsumerProperties> settings, Supplier<MessageConsumer> starter) {
+      String name,
+      String source,
+      List<ConsumerProperties> settings,
+      Supplier<MessageConsumer> starter) {
     this.name = name;
     this.source = source;
     this.settings = settings;
@@ -39,7 +42,9 @@ final class Listener {
 
   /** Returns the value of a setting, if the application has chosen one. */
   <V> Optional<V> setting(Function<ConsumerProperties, @Nullable V> value) {
-    return settings.stream().flatMap(each -> Optional.ofNullable(value.apply(each)).stream()).findFirst();
+    return settings.stream()
+        .flatMap(each -> Optional.ofNullable(value.apply(each)).stream())
+        .findFirst();
   }
 
   /** Returns whether a message that keeps failing has a last attempt. */

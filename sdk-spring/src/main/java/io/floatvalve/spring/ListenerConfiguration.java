@@ -1,28 +1,20 @@
 package io.floatvalve.spring;
 
-import org.springframework.context.PayloadApplicationEvent;
-
-import org.springframework.context.ApplicationListener;
-
-import org.slf4j.LoggerFactory;
-
-import org.slf4j.Logger;
-
-import java.util.stream.Stream;
-
-import java.util.List;
-
-import io.floatvalve.Messaging;
-
 import io.floatvalve.Event;
-
+import io.floatvalve.Messaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
+import java.util.List;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.amqp.rabbit.core.RabbitAdmin;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
@@ -92,7 +84,8 @@ final class ListenerConfiguration {
       LOG.info(
           "Floatvalve's listeners handle each message that fits their parameter, also if spring-rabbit would reject its content type or type ID.");
     }
-    return Stream.concat( ForeignProperties.describe(environment, listeners, "spring.rabbitmq.listener"),
+    return Stream.concat(
+        ForeignProperties.describe(environment, listeners, "spring.rabbitmq.listener"),
         beans.containsBean(QUEUE_BEANS)
             ? new ForeignBeans(beans).describe(listeners)
             : Stream.empty());
@@ -116,7 +109,8 @@ final class ListenerConfiguration {
     }
 
     @Bean
-    ApplicationListener<PayloadApplicationEvent<Event>> floatvalveQueueBeansAfterLoss(QueueBeans queues) {
+    ApplicationListener<PayloadApplicationEvent<Event>> floatvalveQueueBeansAfterLoss(
+        QueueBeans queues) {
       return ApplicationListener.forPayload(queues::declareAfter);
     }
   }

@@ -1,31 +1,22 @@
 package io.floatvalve.spring;
 
-import java.util.stream.Collectors;
-
-import java.util.function.Supplier;
-
-import java.util.function.Function;
-
-import java.util.concurrent.CopyOnWriteArrayList;
-
-import java.util.TreeSet;
-
-import java.util.Set;
-
-import java.util.ArrayList;
-
-import java.util.List;
-
-import io.floatvalve.MessageConsumer;
-
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.MessagingException;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
@@ -40,17 +31,18 @@ import org.springframework.util.ClassUtils;
 final class Listeners implements FloatvalveListeners {
   private final ConfigurableListableBeanFactory beans;
   private final Environment environment;
- private final SettingOverrides overrides;
- private final List<Listener> all = new CopyOnWriteArrayList<>();
+  private final SettingOverrides overrides;
+  private final List<Listener> all = new CopyOnWriteArrayList<>();
 
-  Listeners(ConfigurableListableBeanFactory beans, Environment environment, SettingOverrides overrides) {
+  Listeners(
+      ConfigurableListableBeanFactory beans, Environment environment, SettingOverrides overrides) {
     this.beans = beans;
     this.environment = environment;
-this.overrides = overrides;
+    this.overrides = overrides;
   }
 
   /** Returns all listeners. Also creates lazy beans that have such a method. */
- List<Listener> startAll() {
+  List<Listener> startAll() {
     for (String name : beans.getBeanNamesForType(Object.class)) {
       Class<?> type = AutoProxyUtils.determineTargetClass(beans, name);
       if (type != null
@@ -161,8 +153,6 @@ this.overrides = overrides;
     }
     return builder -> builder.start(handler::handle);
   }
-
-
 
   private Optional<String> text(String attribute) {
     if (attribute.contains("#{")) {

@@ -1,11 +1,7 @@
 package io.floatvalve.spring;
 
-import org.springframework.boot.context.properties.bind.BindResult;
-
-import java.util.List;
-
 import io.floatvalve.MessagingException;
-import java.util.Locale;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -14,16 +10,16 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.BindResult;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
-import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
-import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.core.env.Environment;
 
 /**
- * The properties {@code floatvalve.KINDs.NAME.*} and {@code floatvalve.defaults.KIND.*}. The former are bound for each name when it is used, and
- * not as a map, because the keys of a map lose the dots that many queues have in their names.
+ * The properties {@code floatvalve.KINDs.NAME.*} and {@code floatvalve.defaults.KIND.*}. The former
+ * are bound for each name when it is used, and not as a map, because the keys of a map lose the
+ * dots that many queues have in their names.
  */
 final class NamedProperties<P> {
   private static final int MAX_LISTED_NAMES = 100;
@@ -105,8 +101,6 @@ final class NamedProperties<P> {
             "The properties %s have no effect: the name or the setting is unknown, or the value is empty. The %ss of this application are %s."
                 .formatted(unused, kind, new TreeSet<>(names)));
   }
-
-
 
   private final class RecordUse implements BindHandler {
     @Override

@@ -1,18 +1,15 @@
 package io.floatvalve.spring;
 
-import java.util.function.Predicate;
-
-import io.floatvalve.internal.spi.Setting;
-
 import io.floatvalve.PublisherBuilder;
-import io.floatvalve.internal.publish.AbstractPublisherBuilder;
+import io.floatvalve.internal.spi.Setting;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.unit.DataSize;
 
 /**
- * The properties {@code floatvalve.publishers.NAME.*} and {@code floatvalve.defaults.publisher.*}. Null keeps what the code has set.
+ * The properties {@code floatvalve.publishers.NAME.*} and {@code floatvalve.defaults.publisher.*}.
+ * Null keeps what the code has set.
  *
  * @param timeout Longest time from a publish to its outcome. The default is 30s.
  * @param resendUnconfirmed Whether a message without a confirm is sent again, so that it may be
@@ -22,7 +19,8 @@ import org.springframework.util.unit.DataSize;
  * @param memoryLimit Limit for the size of all messages without an outcome. The default is 64MB.
  * @param blockIfQueueFull Whether a caller waits while the send queue is full. The default is true.
  * @param rateLimit Limits for the rate at which messages are sent. By default, there are none.
- * @param typeId Value of the header __TypeId__, by which spring-rabbit chooses a class. It has no default.
+ * @param typeId Value of the header __TypeId__, by which spring-rabbit chooses a class. It has no
+ *     default.
  */
 record PublisherProperties(
     @Nullable Duration timeout,
@@ -36,10 +34,18 @@ record PublisherProperties(
   void applyTo(PublisherBuilder<?> builder, Predicate<Setting> applies) {
     SettingFilter filter = new SettingFilter(applies);
     filter.pass(Setting.TIMEOUT, timeout).ifPresent(builder::timeout);
-    filter.pass(Setting.RESEND_UNCONFIRMED, resendUnconfirmed).ifPresent(builder::resendUnconfirmed);
+    filter
+        .pass(Setting.RESEND_UNCONFIRMED, resendUnconfirmed)
+        .ifPresent(builder::resendUnconfirmed);
     filter.pass(Setting.MAX_IN_FLIGHT, maxInFlight).ifPresent(builder::maxInFlight);
-    filter.pass(Setting.MEMORY_LIMIT, memoryLimit).map(DataSize::toBytes).ifPresent(builder::memoryLimit);
+    filter
+        .pass(Setting.MEMORY_LIMIT, memoryLimit)
+        .map(DataSize::toBytes)
+        .ifPresent(builder::memoryLimit);
     filter.pass(Setting.BLOCK_IF_QUEUE_FULL, blockIfQueueFull).ifPresent(builder::blockIfQueueFull);
-    filter.pass(Setting.RATE_LIMIT, rateLimit).map(RateProperties::limits).ifPresent(builder::rateLimit);
+    filter
+        .pass(Setting.RATE_LIMIT, rateLimit)
+        .map(RateProperties::limits)
+        .ifPresent(builder::rateLimit);
   }
 }

@@ -1,41 +1,30 @@
 package io.floatvalve.spring;
 
-import org.springframework.core.task.VirtualThreadTaskExecutor;
-
-import java.util.stream.Stream;
-
-import java.util.function.Predicate;
-
-import java.util.concurrent.ConcurrentHashMap;
-
-import java.util.Set;
-
-import java.util.Optional;
-
-import java.util.Collections;
-
-import java.util.ArrayList;
-
-import java.util.List;
-
-import io.floatvalve.internal.publish.AbstractPublisherBuilder;
-
-import io.floatvalve.internal.consume.AbstractConsumerBuilder;
-
-import io.floatvalve.internal.spi.Setting;
-
 import io.floatvalve.Messaging;
 import io.floatvalve.MessagingException;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.BrokerMessaging;
+import io.floatvalve.internal.consume.AbstractConsumerBuilder;
+import io.floatvalve.internal.publish.AbstractPublisherBuilder;
+import io.floatvalve.internal.spi.Setting;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.env.Environment;
+import org.springframework.core.task.VirtualThreadTaskExecutor;
 
 /**
- * Applies the properties of consumers and publishers to the builders of each {@link Messaging} bean. The properties of a name count most, then the code, then the defaults.
+ * Applies the properties of consumers and publishers to the builders of each {@link Messaging}
+ * bean. The properties of a name count most, then the code, then the defaults.
  */
 final class SettingOverrides implements BeanPostProcessor {
   private static final Logger LOG = LoggerFactory.getLogger(SettingOverrides.class);
@@ -108,7 +97,8 @@ final class SettingOverrides implements BeanPostProcessor {
     }
     consumers.describeUnused().ifPresent(this::report);
     publishers.describeUnused().ifPresent(this::report);
-    UnknownProperties.describe(environment, Stream.concat(consumers.possible(), publishers.possible()))
+    UnknownProperties.describe(
+            environment, Stream.concat(consumers.possible(), publishers.possible()))
         .forEach(each -> LOG.warn("{}", each));
   }
 

@@ -1,20 +1,19 @@
 package io.floatvalve.spring;
 
-import io.floatvalve.Publisher;
-
-import java.util.regex.Pattern;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Messaging;
 import io.floatvalve.PublishOutcome;
+import io.floatvalve.Publisher;
 import io.floatvalve.test.InMemoryMessaging;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -25,7 +24,6 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.io.ClassPathResource;
-import java.nio.charset.StandardCharsets;
 
 /** The properties that concern all consumers and publishers, and those that do not exist. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -101,7 +99,8 @@ final class DefaultsTest {
               assertThat(context).hasNotFailed();
               deliver(queue);
               assertThat(shop.calls).hasSize(calls);
-              assertThat(Stream.of("own", "all").filter(each -> !messaging.messages(each).isEmpty()))
+              assertThat(
+                      Stream.of("own", "all").filter(each -> !messaging.messages(each).isEmpty()))
                   .containsExactlyElementsOf(Stream.ofNullable(deadLetters).toList());
               assertThat(log).doesNotContain("property floatvalve.defaults");
             });
@@ -121,11 +120,13 @@ final class DefaultsTest {
 
   @Test
   void defaultsOfPublishers_yieldToTheCode() {
-    application("defaults.publisher.rate-limit.bytes-per-second=1KB defaults.publisher.timeout=100ms")
+    application(
+            "defaults.publisher.rate-limit.bytes-per-second=1KB defaults.publisher.timeout=100ms")
         .run(
             context -> {
               var plain = messaging.publisher("files").open();
-              var own = messaging.publisher("files").rateLimit().timeout(Duration.ofMinutes(1)).open();
+              var own =
+                  messaging.publisher("files").rateLimit().timeout(Duration.ofMinutes(1)).open();
               assertThat(secondOutcome(plain)).isInstanceOf(PublishOutcome.NotSent.class);
               assertThat(secondOutcome(own)).isInstanceOf(PublishOutcome.Confirmed.class);
             });
@@ -165,10 +166,15 @@ final class DefaultsTest {
     }
   }
 
-  @Test void autoStartupOfAConsumerThatCodeStarts_isRefused() {
+  @Test
+  void autoStartupOfAConsumerThatCodeStarts_isRefused() {
     application("consumers.audit.auto-startup=false")
         .withBean(Audit.class)
- .run(context -> assertThat(context).getFailure().hasStackTraceContaining("because code starts this consumer"));
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .hasStackTraceContaining("because code starts this consumer"));
   }
 
   @Test
@@ -190,7 +196,8 @@ final class DefaultsTest {
     "defaults.publisher.rate-limit.messages, defaults.publisher.rate-limit.messages-per-second",
     "pasword, password"
   })
-  void unknownProperty_isAWarningWithTheNearestName(String name, String nearest, CapturedOutput log) {
+  void unknownProperty_isAWarningWithTheNearestName(
+      String name, String nearest, CapturedOutput log) {
     application(name + "=secret").run(context -> assertThat(context).hasNotFailed());
 
     assertThat(log)

@@ -1,24 +1,20 @@
 package io.floatvalve.spring;
 
-import org.springframework.boot.micrometer.metrics.autoconfigure.MetricsAutoConfiguration;
-
-import org.junit.jupiter.params.provider.ValueSource;
-
-import org.junit.jupiter.params.ParameterizedTest;
-
-import io.floatvalve.test.InMemoryMessaging;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Messaging;
 import io.floatvalve.Metric;
 import io.floatvalve.micrometer.FloatvalveMetrics;
+import io.floatvalve.test.InMemoryMessaging;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.micrometer.metrics.autoconfigure.MetricsAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 final class MetricsConfigurationTest {
@@ -45,15 +41,21 @@ final class MetricsConfigurationTest {
     messaging.publisher("orders").open().publish(new byte[1]);
     messaging.awaitIdle();
     new ApplicationContextRunner()
-        .withConfiguration(AutoConfigurations.of(FloatvalveActuatorAutoConfiguration.class, MetricsAutoConfiguration.class))
+        .withConfiguration(
+            AutoConfigurations.of(
+                FloatvalveActuatorAutoConfiguration.class, MetricsAutoConfiguration.class))
         .withBean(Messaging.class, () -> messaging)
         .withBean(SimpleMeterRegistry.class, SimpleMeterRegistry::new)
         .withPropertyValues("floatvalve.metrics.latency-buckets=" + buckets)
         .run(
             context -> {
-              var names = context.getBean(SimpleMeterRegistry.class).getMeters().stream().map(each -> each.getId().getName()).toList();
+              var names =
+                  context.getBean(SimpleMeterRegistry.class).getMeters().stream()
+                      .map(each -> each.getId().getName())
+                      .toList();
               assertThat(names).contains("floatvalve.consumer.latency.seconds");
-              assertThat(names.stream().filter(each -> each.endsWith(".buckets")).distinct()).hasSize(buckets ? 2 : 0);
+              assertThat(names.stream().filter(each -> each.endsWith(".buckets")).distinct())
+                  .hasSize(buckets ? 2 : 0);
             });
   }
 

@@ -101,7 +101,8 @@ final class TopologyBeansTest {
     application(Topology.class)
         .withInitializer(
             context ->
-                context.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor()))
+                context.addBeanFactoryPostProcessor(
+                    new LazyInitializationBeanFactoryPostProcessor()))
         .run(context -> assertThat(publishAndCount()).isEqualTo(1));
   }
 
@@ -111,7 +112,9 @@ final class TopologyBeansTest {
         .run(
             context -> {
               publishAndCount();
-              await().atMost(ofMinutes(1)).until(() -> context.getBean(Receiver.class).received.contains("a"));
+              await()
+                  .atMost(ofMinutes(1))
+                  .until(() -> context.getBean(Receiver.class).received.contains("a"));
             });
   }
 

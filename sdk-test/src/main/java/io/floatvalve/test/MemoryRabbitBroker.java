@@ -92,7 +92,7 @@ class MemoryRabbitBroker extends MemoryBroker {
   @Override
   synchronized @Nullable String publishDeadLetter(Address to, Message letter, Message original) {
     prepareDeadLetters(to, QueueType.QUORUM);
- String key = to.routingKeyOr(Objects.requireNonNullElse(original.routingKey(), ""));
+    String key = to.routingKeyOr(Objects.requireNonNullElse(original.routingKey(), ""));
     try {
       Set<String> queues =
           topology.route(PublishChannel.exchange(to), List.of(key), letter.headers());

@@ -334,7 +334,8 @@ abstract class RabbitContract {
     assertReady(other, 1);
   }
 
-  @Test void deadLetter_isRoutedByItsExchangeAndReplayed() throws Exception {
+  @Test
+  void deadLetter_isRoutedByItsExchangeAndReplayed() throws Exception {
     messaging.declareExchange(exchange, "topic");
     messaging.bind(queue, exchange, "orders.*");
     messaging.bind(other, exchange, "failed.#");

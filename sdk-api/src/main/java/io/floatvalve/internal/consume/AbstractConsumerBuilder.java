@@ -1,11 +1,5 @@
 package io.floatvalve.internal.consume;
 
-import java.util.Set;
-
-import java.util.EnumSet;
-
-import io.floatvalve.internal.spi.Setting;
-
 import static io.floatvalve.internal.util.Bounds.within;
 
 import io.floatvalve.BatchHandler;
@@ -21,10 +15,13 @@ import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerEndpoint;
 import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.internal.spi.Setting;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -347,7 +344,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   /** Returns the decoder. An adapter can override this to decode the client library's message. */
   protected Decoder<T> decoder() {
     Codec<T> own = codec;
- return received -> own.decode(received.message());
+    return received -> own.decode(received.message());
   }
 
   private HandlerChain<T> chain() {

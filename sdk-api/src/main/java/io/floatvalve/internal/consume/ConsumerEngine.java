@@ -1,7 +1,5 @@
 package io.floatvalve.internal.consume;
 
-import io.floatvalve.internal.util.Ticker;
-
 import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.event.Events;
@@ -15,12 +13,12 @@ import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink.Observation;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.util.Ticker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,7 +80,7 @@ final class ConsumerEngine {
   private final ConsumerSettings settings;
   private final int maxInHandlers;
   private final boolean pulls;
-  
+
   private final Ticker.Entry ticks;
   private final RateLimits rateLimits;
   private final BackPressure backPressure;
@@ -120,7 +118,7 @@ final class ConsumerEngine {
     this.maxInHandlers = settings.maxInHandlers();
     this.pulls = pulls;
     this.ticks = timer.entry(this::runTimerTasks);
- this.checkedNanos = now;
+    this.checkedNanos = now;
     this.suspension = new Suspension(this, recoveryThreads);
     this.rateLimits = new RateLimits(settings.rateLimits());
     this.backPressure = new BackPressure(settings, now);
@@ -235,8 +233,8 @@ final class ConsumerEngine {
     lock.lock();
     try {
       paused = true;
- active = true;
- ticks.wake();
+      active = true;
+      ticks.wake();
     } finally {
       lock.unlock();
     }
@@ -393,23 +391,24 @@ final class ConsumerEngine {
     statistics.countArrival(message);
     if (!active) {
       active = true;
- }
- ticks.wake();
- }
+    }
+    ticks.wake();
+  }
 
- /** Makes the receiver check for messages. */
+  /** Makes the receiver check for messages. */
   void wake() {
- ticks.wake();
- Receiver current = receiver;
+    ticks.wake();
+    Receiver current = receiver;
     if (current != null) {
       current.wake();
     }
   }
 
   /**
-   * Starts retries, adapts the prefetch, and reports slow handlers and stalls. Returns whether there is work.
- */
- private boolean runTimerTasks(long now) {
+   * Starts retries, adapts the prefetch, and reports slow handlers and stalls. Returns whether
+   * there is work.
+   */
+  private boolean runTimerTasks(long now) {
     ConsumerChannel channel = channel();
     statistics.detectThrottling(now, channel);
     failures.startDueAttempts(now);

@@ -1,34 +1,27 @@
 package io.floatvalve.internal.consume;
 
-import java.time.Duration;
-
-import io.floatvalve.internal.util.Ticker;
-
 import io.floatvalve.internal.health.BrokerStatisticsReader;
+import io.floatvalve.internal.util.Ticker;
+import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The timer thread of all consumers of a connection. Every 50 ms, or each second for an idle consumer, it adapts the prefetch, starts
- * retries whose delay has expired, and checks for slow handlers. Its tasks must not block, and must
- * not call code of the application.
+ * The timer thread of all consumers of a connection. Every 50 ms, or each second for an idle
+ * consumer, it adapts the prefetch, starts retries whose delay has expired, and checks for slow
+ * handlers. Its tasks must not block, and must not call code of the application.
  */
 final class ConsumerTimer {
   private static final Logger LOG = LoggerFactory.getLogger(ConsumerTimer.class);
   private static final long TICK_MILLIS = 50;
 
-
   /** The interval between the ticks of a consumer that has work. */
   static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS);
 
-  
   private final ScheduledThreadPoolExecutor timer;
   private final Ticker ticker;
   private volatile BrokerStatisticsReader statisticsReader =
@@ -44,15 +37,18 @@ final class ConsumerTimer {
               return thread;
             });
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    ticker = new Ticker(timer, Duration.ofMillis(TICK_MILLIS), Duration.ofSeconds(1));
+    ticker =
+        new Ticker(
+            timer,
+            Duration.ofMillis(TICK_MILLIS),
+            Duration.ofSeconds(1),
+            ConsumerTimer::logFailure);
   }
 
   Ticker.Entry entry(Ticker.Task task) {
     timer.prestartCoreThread(); // throws an exception if no thread can be started
     return ticker.entry(task);
   }
-
-
 
   /** Sets the object from which health checks read the broker's own statistics. */
   void setStatisticsReader(BrokerStatisticsReader newReader) {
@@ -70,8 +66,6 @@ final class ConsumerTimer {
   long longestPause(long now) {
     return ticker.longestPause(now);
   }
-
-
 
   /**
    * Runs a short task on the timer thread, without delay. After {@link #close}, tasks are ignored.
@@ -93,13 +87,15 @@ final class ConsumerTimer {
     timer.shutdown();
   }
 
-
-
   private static void runSafely(Runnable task) {
     try {
       task.run();
     } catch (Throwable e) { // a bug; the timer must continue for other consumers
-      LOG.warn("A timer task of a consumer failed", e);
+      logFailure(e);
     }
+  }
+
+  private static void logFailure(Throwable bug) {
+    LOG.warn("A timer task of a consumer failed", bug);
   }
 }

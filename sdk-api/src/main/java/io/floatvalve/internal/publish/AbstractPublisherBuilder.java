@@ -1,11 +1,5 @@
 package io.floatvalve.internal.publish;
 
-import java.util.Set;
-
-import java.util.EnumSet;
-
-import io.floatvalve.internal.spi.Setting;
-
 import static io.floatvalve.internal.util.Bounds.within;
 
 import io.floatvalve.Codec;
@@ -15,9 +9,12 @@ import io.floatvalve.PublisherBuilder;
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerEndpoint;
+import io.floatvalve.internal.spi.Setting;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**

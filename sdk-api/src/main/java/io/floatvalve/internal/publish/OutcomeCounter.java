@@ -62,10 +62,10 @@ final class OutcomeCounter {
   }
 
   boolean hasUnreported() {
- return last != null;
- }
+    return last != null;
+  }
 
- /** Like {@link #report}, but without the minimum of 10 seconds between two reports. */
+  /** Like {@link #report}, but without the minimum of 10 seconds between two reports. */
   @Nullable String reportNow(long now) {
     return last == null ? null : report(last, now);
   }

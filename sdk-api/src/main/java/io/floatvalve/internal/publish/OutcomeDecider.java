@@ -136,7 +136,7 @@ final class OutcomeDecider {
     last = null;
     if (from != null && to != null) {
       engine.publishers().outcomes().add(from, to); // under the lock, to keep the order
- engine.publishers().watchThreads();
+      engine.publishers().watchThreads();
     }
   }
 }

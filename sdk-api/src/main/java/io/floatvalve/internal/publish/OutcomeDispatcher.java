@@ -145,17 +145,17 @@ final class OutcomeDispatcher {
   /**
    * Called by the timer. If a callback has been running since the previous call, another thread
    * becomes active. If a thread could not be started, this method tries again.
- *
- * @return whether futures wait
- */
- boolean checkProgress() {
- String name = null;
- boolean waiting;
+   *
+   * @return whether futures wait
+   */
+  boolean checkProgress() {
+    String name = null;
+    boolean waiting;
     lock.lock();
     try {
       Worker now = active;
- waiting = head != null;
- if (now == null && head != null) {
+      waiting = head != null;
+      if (now == null && head != null) {
         activateWorker();
       }
       if (now == null || head == null) {
@@ -174,8 +174,8 @@ final class OutcomeDispatcher {
     }
     if (name != null) {
       onBlocked.accept(name);
- }
- return waiting;
+    }
+    return waiting;
   }
 
   /** Ends the threads when all futures are complete. */

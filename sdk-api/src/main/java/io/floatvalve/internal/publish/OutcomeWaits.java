@@ -61,7 +61,7 @@ final class OutcomeWaits {
       if (pending.waiterCompletes) {
         pending.waiterCompletes = false;
         engine.publishers().outcomes().add(pending);
- engine.publishers().watchThreads();
+        engine.publishers().watchThreads();
       }
     } finally {
       engine.unlock();

@@ -1,7 +1,5 @@
 package io.floatvalve.internal.publish;
 
-import io.floatvalve.internal.util.Ticker;
-
 import io.floatvalve.Event;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
@@ -16,6 +14,7 @@ import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.rate.SteadyLimit;
 import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.util.Ticker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +50,7 @@ public final class PublisherEngine implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
   private final PublishLatency latency = new PublishLatency(lock);
   private final PublishWatch watch;
- private final Ticker.Entry ticks;
+  private final Ticker.Entry ticks;
 
   // all fields below are guarded by lock
   private final SendQueue queue = new SendQueue();
@@ -78,7 +77,7 @@ public final class PublisherEngine implements AutoCloseable {
     this.timeoutNanos = settings.timeout().toNanos();
     this.watch = new PublishWatch(latency, publishers.timeouts().stallWarning(), now);
     this.ticks = publishers.newTicks(this::runTimerTasks);
- this.outcomes = new OutcomeCounter(now);
+    this.outcomes = new OutcomeCounter(now);
     this.steadyLimit = new SteadyLimit(publishers.broker().hasQuotas(), now);
     this.throttling =
         new RateWatch(name, steadyLimit, settings.rateLimits(), now, Publishers.TICK_NANOS);
@@ -188,7 +187,8 @@ public final class PublisherEngine implements AutoCloseable {
   /** Waits for room in the send queue. Returns false if the message got an outcome instead. */
   private boolean enqueue(PendingPublish pending, @Nullable SharedDeadline shared) {
     ticks.wake();
- if (shared != null) { pending.deadlineNanos = shared.next(pending.deadlineNanos, decider.progress());
+    if (shared != null) {
+      pending.deadlineNanos = shared.next(pending.deadlineNanos, decider.progress());
     }
     NotSent refused = admission.awaitRoom(pending);
     if (refused == null) {
@@ -226,7 +226,7 @@ public final class PublisherEngine implements AutoCloseable {
     }
     if (started) {
       publishers.sender().schedule(sending);
- publishers.watchThreads();
+      publishers.watchThreads();
     }
   }
 
@@ -239,10 +239,10 @@ public final class PublisherEngine implements AutoCloseable {
   }
 
   Ticker.Entry ticks() {
- return ticks;
- }
+    return ticks;
+  }
 
- ChannelRecovery recovery() {
+  ChannelRecovery recovery() {
     return recovery;
   }
 
@@ -275,7 +275,7 @@ public final class PublisherEngine implements AutoCloseable {
   void changeState(PublisherState.Event event) {
     assert holdsLock();
     state = state.on(event);
- ticks.wake();
+    ticks.wake();
   }
 
   /** Returns the open channel, or null if there is none. */
@@ -359,10 +359,11 @@ public final class PublisherEngine implements AutoCloseable {
   }
 
   /**
-   * Handles timeouts and delayed messages, and detects problems. The timer calls it every 20 ms while it returns true.
- */
- private boolean runTimerTasks(long now) {
- boolean hasWork;
+   * Handles timeouts and delayed messages, and detects problems. The timer calls it every 20 ms
+   * while it returns true.
+   */
+  private boolean runTimerTasks(long now) {
+    boolean hasWork;
     ConfirmTracker silent;
     ConfirmTracker nacking;
     List<Event> events;
@@ -414,8 +415,8 @@ public final class PublisherEngine implements AutoCloseable {
     }
     if (nacking != null) {
       recovery.replace(nacking, Reason.CHANNEL_CLOSED, "the broker nacks all messages");
- }
- return hasWork;
+    }
+    return hasWork;
   }
 
   /**

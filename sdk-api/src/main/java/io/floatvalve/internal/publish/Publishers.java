@@ -1,7 +1,5 @@
 package io.floatvalve.internal.publish;
 
-import io.floatvalve.internal.util.Ticker;
-
 import io.floatvalve.Event;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.event.Events;
@@ -12,6 +10,7 @@ import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.internal.util.Ticker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,8 +53,8 @@ public final class Publishers {
   private final OutcomeDispatcher outcomes;
   private final ScheduledThreadPoolExecutor timer;
   private final Ticker ticker;
- private final Ticker.Entry sharedTicks;
- private final ThreadPoolExecutor openers;
+  private final Ticker.Entry sharedTicks;
+  private final ThreadPoolExecutor openers;
   private volatile Consumer<PublisherEngine> onOpen = publisher -> {};
   private volatile Consumer<PublisherEngine> onClose = publisher -> {};
   private volatile boolean closed;
@@ -92,7 +91,8 @@ public final class Publishers {
     this.broker = broker;
     this.events = events;
     this.startup = startup;
-    this.outcomes = new OutcomeDispatcher(
+    this.outcomes =
+        new OutcomeDispatcher(
             thread ->
                 report(
                     Event.Type.HANDLER_SLOW,
@@ -100,9 +100,14 @@ public final class Publishers {
                     "a callback of a publish future blocks thread " + thread),
             starter);
     this.timer = new ScheduledThreadPoolExecutor(1, daemonThreads("floatvalve-timer"));
-    this.ticker = new Ticker(timer, Duration.ofNanos(TICK_NANOS), REST);
- this.sharedTicks = ticker.entry(now -> checkThreads());
- this.openers =
+    this.ticker =
+        new Ticker(
+            timer,
+            Duration.ofNanos(TICK_NANOS),
+            REST,
+            bug -> LOG.error("A timer task failed", bug));
+    this.sharedTicks = ticker.entry(now -> checkThreads());
+    this.openers =
         new ThreadPoolExecutor(
             MAX_OPENERS,
             MAX_OPENERS,
@@ -137,8 +142,8 @@ public final class Publishers {
       }
       onOpen.accept(publisher);
       publishers.add(publisher);
- sharedTicks.start();
- publisher.ticks().start();
+      sharedTicks.start();
+      publisher.ticks().start();
     }
     boolean opened = false;
     try {
@@ -353,7 +358,7 @@ public final class Publishers {
     onClose.accept(publisher);
     sharing.closed(publisher);
     publishers.remove(publisher);
- publisher.ticks().cancel();
+    publisher.ticks().cancel();
   }
 
   /** Returns whether futures wait for a thread. */

@@ -1,8 +1,7 @@
 package io.floatvalve.internal.spi;
 
-import org.jspecify.annotations.Nullable;
-
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The address of a RabbitMQ queue or exchange, or of a Pulsar topic. Immutable. */
 public final class Address {
@@ -17,7 +16,8 @@ public final class Address {
   private final String name;
   private final @Nullable String routingKey;
 
-  private Address(Kind kind, String name, @Nullable String routingKey) { this.kind = kind;
+  private Address(Kind kind, String name, @Nullable String routingKey) {
+    this.kind = kind;
     this.name = Objects.requireNonNull(name, "name");
     this.routingKey = routingKey;
   }
@@ -34,7 +34,10 @@ public final class Address {
    * @param routingKey the default routing key; may be empty
    */
   public static Address exchange(String name, String routingKey) {
-    return new Address(Kind.EXCHANGE, Objects.requireNonNull(name, "exchange"), Objects.requireNonNull(routingKey, "routingKey"));
+    return new Address(
+        Kind.EXCHANGE,
+        Objects.requireNonNull(name, "exchange"),
+        Objects.requireNonNull(routingKey, "routingKey"));
   }
 
   /** Creates the address of a RabbitMQ exchange at which each message keeps its routing key. */
@@ -96,7 +99,10 @@ public final class Address {
   public String toString() {
     return switch (kind) {
       case QUEUE -> "queue '" + name + "'";
-      case EXCHANGE -> "exchange '" + name + (routingKey == null ? "'" : "' with routing key '" + routingKey + "'");
+      case EXCHANGE ->
+          "exchange '"
+              + name
+              + (routingKey == null ? "'" : "' with routing key '" + routingKey + "'");
       case TOPIC -> "topic '" + name + "'";
     };
   }

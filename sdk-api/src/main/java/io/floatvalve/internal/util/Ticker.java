@@ -6,15 +6,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Consumer;
 
 /**
  * Runs the recurring tasks of many publishers or consumers on one thread: often while they have
  * work, and seldom while they rest. A task rests after 3 seconds without work. Thread-safe.
  */
 public final class Ticker {
-  private static final Logger LOG = LoggerFactory.getLogger(Ticker.class);
 
   /** Longer than the two seconds over which health checks measure rates. */
   private static final long AWAKE_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -34,6 +32,7 @@ public final class Ticker {
   private final ScheduledExecutorService thread;
   private final long tickNanos;
   private final long restNanos;
+  private final Consumer<Throwable> onFailure;
   private final Set<Entry> entries = ConcurrentHashMap.newKeySet();
 
   // Guarded by this object. A planned tick is dropped when an earlier one replaces it.
@@ -52,8 +51,14 @@ public final class Ticker {
    * @param thread has a single thread. The ticks end when it is shut down
    * @param tick the interval of a task that has work
    * @param rest the interval of a task that rests
+   * @param onFailure gets what a task throws
    */
-  public Ticker(ScheduledExecutorService thread, Duration tick, Duration rest) {
+  public Ticker(
+      ScheduledExecutorService thread,
+      Duration tick,
+      Duration rest,
+      Consumer<Throwable> onFailure) {
+    this.onFailure = onFailure;
     this.thread = thread;
     this.tickNanos = tick.toNanos();
     this.restNanos = rest.toNanos();
@@ -93,7 +98,7 @@ public final class Ticker {
     try {
       var unused = thread.schedule(() -> tick(number, due), nanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
-      LOG.debug("No further ticks, because the connection was closed");
+      // The connection was closed, so no further tick is needed.
     }
   }
 
@@ -173,7 +178,7 @@ public final class Ticker {
       try {
         return task.tick(now);
       } catch (Throwable e) { // a bug; the other tasks must continue
-        LOG.error("A timer task failed", e);
+        onFailure.accept(e);
         return true;
       }
     }

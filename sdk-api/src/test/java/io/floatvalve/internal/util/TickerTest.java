@@ -1,10 +1,11 @@
 package io.floatvalve.internal.util;
 
-import java.util.concurrent.Delayed;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Delayed;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -15,6 +16,9 @@ import org.junit.jupiter.api.Test;
 
 final class TickerTest {
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
+  private final List<Throwable> failures = new CopyOnWriteArrayList<>();
+  private final Ticker ticker =
+      new Ticker(thread, Duration.ofMillis(5), Duration.ofDays(1), failures::add);
   private final Semaphore ticks = new Semaphore(0);
 
   @AfterEach
@@ -22,7 +26,7 @@ final class TickerTest {
     thread.shutdownNow();
   }
 
-  private Ticker.Entry start(Ticker ticker, Ticker.Task task) {
+  private Ticker.Entry start(Ticker.Task task) {
     Ticker.Entry entry = ticker.entry(task);
     entry.start();
     return entry;
@@ -40,11 +44,10 @@ final class TickerTest {
 
   @Test
   void taskWithoutWork_restsBesideABusyOneUntilItIsWoken() throws InterruptedException {
-    Ticker ticker = new Ticker(thread, Duration.ofMillis(5), Duration.ofDays(1));
     AtomicInteger ofIdle = new AtomicInteger();
     AtomicBoolean busy = new AtomicBoolean(true);
-    Ticker.Entry idle = start(ticker, now -> ofIdle.incrementAndGet() < 0);
-    start(ticker, now -> countTick(busy.get()));
+    Ticker.Entry idle = start(now -> ofIdle.incrementAndGet() < 0);
+    start(now -> countTick(busy.get()));
     awaitTicks(700); // at least 3.5 seconds
 
     int before = ofIdle.get();
@@ -58,8 +61,7 @@ final class TickerTest {
 
   @Test
   void tickerAtRest_ticksSeldomUntilItIsWoken() throws InterruptedException {
-    Ticker ticker = new Ticker(thread, Duration.ofMillis(5), Duration.ofDays(1));
-    Ticker.Entry entry = start(ticker, now -> countTick(false));
+    Ticker.Entry entry = start(now -> countTick(false));
     long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
     while (!isNextTickFarAway()) {
       assertThat(deadline - System.nanoTime()).isPositive();
@@ -73,26 +75,23 @@ final class TickerTest {
   }
 
   private boolean isNextTickFarAway() {
-    return thread.getQueue().peek() instanceof Delayed next
-        && next.getDelay(TimeUnit.HOURS) > 0;
+    return thread.getQueue().peek() instanceof Delayed next && next.getDelay(TimeUnit.HOURS) > 0;
   }
 
   @Test
   void taskThatThrows_stopsNoOther() throws InterruptedException {
-    Ticker ticker = new Ticker(thread, Duration.ofMillis(5), Duration.ofDays(1));
     AtomicBoolean thrown = new AtomicBoolean();
     start(
-        ticker,
         now -> {
           if (!thrown.getAndSet(true)) {
             throw new AssertionError("planned failure of a task");
           }
           return false;
         });
-    start(ticker, now -> countTick(true));
+    start(now -> countTick(true));
 
     awaitTicks(10);
 
-    assertThat(thrown).isTrue();
+    assertThat(failures).hasSize(1);
   }
 }

@@ -1,9 +1,8 @@
 package io.floatvalve.pulsar.internal.consume;
 
-import io.floatvalve.internal.util.Ticker;
-
 import io.floatvalve.Health;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.util.Ticker;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.message.EntryId;
 import io.floatvalve.pulsar.internal.partition.BatchTracker;
@@ -28,7 +27,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -70,7 +68,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
 
   private final Subscription subscription;
   private final Listener listener;
-  
+
   private final FailureTopics failureTopics;
   private final ExpiryPolicies policies;
   private final Partitions partitions;
@@ -102,18 +100,14 @@ public final class SubscriptionConsumer implements ReceiveLink {
       ExpiryPolicies policies) {
     this.subscription = subscription;
     this.listener = listener;
-    
+
     this.policies = policies;
     this.partitions = new Partitions(subscription, this::handleArrivingMessage);
     this.failureTopics = new FailureTopics(subscription, partitions, copies, policies);
     this.sources = new SourceTopics(subscription, partitions);
     this.watch =
         new SubscriptionWatch(
-            subscription,
-            partitions,
-            sources,
-            listener, ticker, this::runPeriodicTasks,
-            this::closeAndReport);
+            partitions, sources, listener, ticker, this::runPeriodicTasks, this::closeAndReport);
     this.traits =
         new Traits(
             subscription.resizable(),
@@ -231,7 +225,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
   }
 
   private void handleArrivingMessage(ReceiveQueue queue) {
- watch.wake();
+    watch.wake();
     if (notification.get() == NEEDED && notification.compareAndSet(NEEDED, SCHEDULED)) {
       queue.runWhenMessagesAreQueued(this::notifyEngine);
     }
@@ -259,9 +253,11 @@ public final class SubscriptionConsumer implements ReceiveLink {
       // requeued, and other consumers can handle them.
       int unused = requeueWaiting(0);
     }
-    if (notification.get() != NOT_NEEDED && waiting() > 0) { notifyEngine(); }
- return waiting() > 0;
- }
+    if (notification.get() != NOT_NEEDED && waiting() > 0) {
+      notifyEngine();
+    }
+    return waiting() > 0;
+  }
 
   @Override
   public int waiting() {
@@ -286,7 +282,8 @@ public final class SubscriptionConsumer implements ReceiveLink {
       return false;
     }
     watch.wake();
- if (received.markSettled()) { received.partition().ack(received);
+    if (received.markSettled()) {
+      received.partition().ack(received);
       partitions.pauseIfLimitReached(0);
     }
     return true;
@@ -348,9 +345,9 @@ public final class SubscriptionConsumer implements ReceiveLink {
   public void setPaused(boolean pause) {
     synchronized (polling) {
       if (paused != pause) {
- watch.wake();
- }
- paused = pause;
+        watch.wake();
+      }
+      paused = pause;
       pausedNanos = System.nanoTime();
       if (hasWithdrawn()) {
         requestAgainAt = 0;

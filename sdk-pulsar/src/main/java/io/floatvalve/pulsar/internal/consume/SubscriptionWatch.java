@@ -1,69 +1,61 @@
 package io.floatvalve.pulsar.internal.consume;
 
-import java.util.function.BooleanSupplier;
-
-import io.floatvalve.internal.util.Ticker;
-
 import io.floatvalve.Health;
 import io.floatvalve.internal.spi.ReceiveLink.Listener;
+import io.floatvalve.internal.util.Ticker;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.partition.PartitionConsumer;
 import io.floatvalve.pulsar.internal.partition.Partitions;
-import io.floatvalve.pulsar.internal.partition.Subscription;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Checks regularly whether the consumers of a subscription are connected, because Pulsar's
- * client does not report lost connections.
+ * Checks regularly whether the consumers of a subscription are connected, because Pulsar's client
+ * does not report lost connections.
  */
 final class SubscriptionWatch {
-  
-  
+
   // The partitions of one connection do not reconnect at the same moment.
   private static final long PARTIAL_OUTAGE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private final Subscription subscription;
   private final Partitions partitions;
   private final SourceTopics sources;
   private final Listener listener;
   private final Ticker.Entry ticks;
- private final BooleanSupplier afterCheck;
+  private final BooleanSupplier afterCheck;
   private final Consumer<String> onClosed;
   private volatile boolean connected = true; // to all partitions
   private volatile List<String> unavailable = List.of(); // empty unless other partitions work
   private volatile boolean cancelled;
-  
+
   private boolean lossReported; // used by one thread only
   private long allOrNoneUpNanos; // used by one thread only
 
   /**
    * Creates a watch that is not started.
    *
-   * @param afterCheck called after each check that found a consumer of a source topic. Returns whether messages wait
- * @param onClosed called with the reason if no source topic has a consumer any more
+   * @param afterCheck called after each check that found a consumer of a source topic. Returns
+   *     whether messages wait
+   * @param onClosed called with the reason if no source topic has a consumer any more
    */
   SubscriptionWatch(
-      Subscription subscription,
       Partitions partitions,
       SourceTopics sources,
       Listener listener,
-      Ticker ticker, BooleanSupplier afterCheck,
+      Ticker ticker,
+      BooleanSupplier afterCheck,
       Consumer<String> onClosed) {
-    this.subscription = subscription;
+
     this.partitions = partitions;
     this.sources = sources;
     this.listener = listener;
     this.ticks = ticker.entry(this::check);
- this.afterCheck = afterCheck;
+    this.afterCheck = afterCheck;
     this.onClosed = onClosed;
   }
 

@@ -1,15 +1,13 @@
 package io.floatvalve.pulsar.internal.publish;
 
-import io.floatvalve.internal.util.Ticker;
-
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.PublishLink;
+import io.floatvalve.internal.util.Ticker;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.message.MessageMapper;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -41,7 +39,7 @@ public final class TopicProducer implements PublishLink {
    *   the client refuses       may be stored: unclear         not sent
    */
   private static final Logger LOG = LoggerFactory.getLogger(TopicProducer.class);
-  
+
   private static final long CLOSE_DELAY_MILLIS = 50;
 
   private final Producer<byte[]> producer;
@@ -70,7 +68,8 @@ public final class TopicProducer implements PublishLink {
       ProducerSettings.ConfiguredBuilder configured,
       Supplier<CompletableFuture<?>> lookup,
       Listener listener,
-      ScheduledExecutorService scheduler, Ticker ticker) {
+      ScheduledExecutorService scheduler,
+      Ticker ticker) {
     this.producer = producer;
     this.router = configured.router();
     this.batching = configured.batching();
@@ -81,9 +80,8 @@ public final class TopicProducer implements PublishLink {
     this.listener = listener;
     this.scheduler = scheduler;
     this.confirms = new ConfirmCollector(listener, scheduler, sent::get, () -> closed);
-    this.connectionCheck =
-        ticker.entry(now -> checkConnection());
- connectionCheck.start();
+    this.connectionCheck = ticker.entry(now -> checkConnection());
+    connectionCheck.start();
   }
 
   @Override
@@ -95,7 +93,7 @@ public final class TopicProducer implements PublishLink {
   public void send(long sequence, Message message) {
     long sentMillis = System.currentTimeMillis();
     sent.setRelease(sequence);
- connectionCheck.wake();
+    connectionCheck.wake();
     CompletableFuture<MessageId> answer =
         MessageMapper.toPulsar(producer, schemaType, message).sendAsync();
     Producer<?> partition = partitions.lastUsedOr(producer);

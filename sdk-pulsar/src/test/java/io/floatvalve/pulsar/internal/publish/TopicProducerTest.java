@@ -1,12 +1,11 @@
 package io.floatvalve.pulsar.internal.publish;
 
-import io.floatvalve.internal.util.Ticker;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.PublishLink;
+import io.floatvalve.internal.util.Ticker;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
@@ -109,7 +108,13 @@ final class TopicProducerTest {
         producer.asProducer(),
         configuredBuilder(router),
         CompletableFuture::new,
-        new RecordingListener(), scheduler, new Ticker(scheduler, Duration.ofMillis(50), Duration.ofMillis(500)));
+        new RecordingListener(),
+        scheduler,
+        new Ticker(
+            scheduler,
+            Duration.ofMillis(50),
+            Duration.ofMillis(500),
+            bug -> reports.add(bug.toString())));
   }
 
   /** Records what is reported to the engine. */
