@@ -195,7 +195,7 @@ final class PulsarBulk implements AutoCloseable {
   private BulkSender floatvalve(Case what, Consumer<ProducerBuilder<?>> settings) {
     return (topic, lists) -> {
       try (Publisher<byte[]> publisher =
-          messaging.publisher(topic).configureProducer(settings::accept).open()) {
+          messaging.publisher(topic).configureProducer(settings).open()) {
         lists.forEach(
             what == Case.WITH_KEYS
                 ? list -> publishWithKeys(publisher, list)
