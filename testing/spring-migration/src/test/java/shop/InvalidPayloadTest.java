@@ -20,6 +20,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -192,6 +193,51 @@ final class InvalidPayloadTest {
             context ->
                 assertThat(reasonOf(service.toFloatvalve("spring.value", message(BAD))))
                     .endsWith(VIOLATION));
+  }
+
+  @Retention(RetentionPolicy.RUNTIME)
+  @Constraint(validatedBy = StoredValidator.class)
+  @interface Stored {
+    String message() default "is not stored";
+
+    Class<?>[] groups() default {};
+
+    Class<? extends Payload>[] payload() default {};
+  }
+
+  record StoredValidator(AtomicBoolean databaseIsDown)
+      implements ConstraintValidator<Stored, Integer> {
+    @Override
+    public boolean isValid(Integer weight, ConstraintValidatorContext context) {
+      if (databaseIsDown.getAndSet(false)) {
+        throw new IllegalStateException("planned failure of the validator");
+      }
+      return true;
+    }
+  }
+
+  record StoredParcel(@Stored Integer weight) {}
+
+  static class WithDatabase {
+    @FloatvalveListener(value = "spring.value", deadLetter = BothLibraries.DEAD)
+    void on(@Valid StoredParcel parcel) {
+      got(parcel);
+    }
+  }
+
+  @Test
+  void validatorThatThrows_causesARetry(RabbitNode broker) throws Exception {
+    AtomicBoolean databaseIsDown = new AtomicBoolean(true);
+    BothLibraries.onlyFloatvalve(broker)
+        .withBean(WithDatabase.class)
+        .withBean(AtomicBoolean.class, () -> databaseIsDown)
+        .withPropertyValues("floatvalve.defaults.consumer.retry-delays=10ms")
+        .run(
+            context ->
+                assertThat(service.toFloatvalve("spring.value", message(GOOD)))
+                    .isEqualTo(new StoredParcel(3)));
+
+    assertThat(databaseIsDown).isFalse();
   }
 
   @Test

@@ -42,6 +42,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Scope;
 import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 
 /**
@@ -234,12 +235,21 @@ final class ListenerPropertiesTest {
     return all;
   }
 
+  static class QueueFactory {
+    @Bean
+    @Scope("prototype")
+    Queue queueOfTenant(UUID tenant) {
+      return new Queue(tenant.toString());
+    }
+  }
+
   @Test
   void annotationAlone_saysWhatChanges(CapturedOutput log) {
     LoggingSystem.get(getClass().getClassLoader())
         .setLogLevel("io.floatvalve.spring", LogLevel.INFO);
     application(Stream.of())
         .withBean("ownFactory", SimpleRabbitListenerContainerFactory.class)
+        .withUserConfiguration(QueueFactory.class)
         .run(context -> assertThat(context).hasNotFailed());
 
     assertThat(log)

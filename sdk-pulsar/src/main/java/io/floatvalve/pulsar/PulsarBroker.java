@@ -107,7 +107,7 @@ final class PulsarBroker implements Broker {
         new Ticker(
             scheduler,
             Duration.ofMillis(50),
-            Duration.ofMillis(500),
+            Duration.ofMillis(200),
             bug -> LOG.error("Checking a connection failed", bug));
   }
 

@@ -64,8 +64,8 @@ final class ForeignBeans {
 
   private Stream<Queue> queues() {
     return Stream.concat(
-        beans.getBeanProvider(Queue.class).stream(),
-        beans.getBeanProvider(Declarables.class).stream()
+        beans.getBeansOfType(Queue.class, false, true).values().stream(),
+        beans.getBeansOfType(Declarables.class, false, true).values().stream()
             .flatMap(each -> each.getDeclarablesByType(Queue.class).stream()));
   }
 

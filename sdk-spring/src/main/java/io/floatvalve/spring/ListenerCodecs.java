@@ -26,18 +26,19 @@ final class ListenerCodecs {
   Codec<?> of(ListenerMethod listener) {
     ListenerAnnotations annotations = new ListenerAnnotations(listener);
     annotations.reportIgnored();
-    return new ListenerValidation(beans, listener, annotations).after(decoding(listener));
+    Codec<?> own =
+        beans
+            .<Codec<?>>getBeanProvider(
+                ResolvableType.forClassWithGenerics(Codec.class, listener.valueType()))
+            .getIfAvailable();
+    Decoding plain = own == null ? decoding(listener) : own::decode;
+    Decoding validated = new ListenerValidation(beans, listener, annotations).after(plain);
+    return own != null && validated.equals(plain) ? own : validated;
   }
 
   private Decoding decoding(ListenerMethod listener) {
     ResolvableType type = listener.valueType();
-    Codec<?> own =
-        beans
-            .<Codec<?>>getBeanProvider(ResolvableType.forClassWithGenerics(Codec.class, type))
-            .getIfAvailable();
-    if (own != null) {
-      return own::decode;
-    } else if (type.toClass() == Message.class) {
+    if (type.toClass() == Message.class) {
       return message -> message;
     }
     boolean jsonConverter = SPRING_AMQP && new ConverterBeans(beans).compareWith(listener);

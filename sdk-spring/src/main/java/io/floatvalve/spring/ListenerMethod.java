@@ -143,6 +143,9 @@ final class ListenerMethod {
   }
 
   private Object argument(Delivery<?> delivery) {
+    if (delivery.value() instanceof Unvalidated value) {
+      throw value.failure();
+    }
     return takesDelivery ? delivery : delivery.value();
   }
 

@@ -18,7 +18,8 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /**
  * Declares the {@link RabbitExchange} and {@link RabbitQueue} beans with the primary {@link
- * RabbitMessaging} bean, before other beans can use it.
+ * RabbitMessaging} bean, before other beans can use it if it is the only or the primary {@link
+ * Messaging}.
  */
 final class TopologyBeans implements BeanPostProcessor {
 
@@ -41,7 +42,7 @@ final class TopologyBeans implements BeanPostProcessor {
   }
 
   private boolean isPrimary(String name) {
-    return Stream.of(beans.getBeanNamesForType(RabbitMessaging.class)).allMatch(name::equals)
+    return Stream.of(beans.getBeanNamesForType(Messaging.class)).allMatch(name::equals)
         || (beans.containsBeanDefinition(name) && beans.getBeanDefinition(name).isPrimary());
   }
 

@@ -72,11 +72,15 @@ final class ValidatedDecoding implements Decoding {
   public Object decode(Message message) throws Exception {
     Object value = decoding.decode(message);
     Violations violations = new Violations();
-    if (valueGroups != null) {
-      validateValue(value, "", valueGroups, violations);
-    }
-    if (parameterGroups != null && violations.isEmpty()) {
-      validateParameter(value, message, parameterGroups, violations);
+    try {
+      if (valueGroups != null) {
+        validateValue(value, "", valueGroups, violations);
+      }
+      if (parameterGroups != null && violations.isEmpty()) {
+        validateParameter(value, message, parameterGroups, violations);
+      }
+    } catch (RuntimeException e) {
+      return new Unvalidated(e);
     }
     if (!violations.isEmpty()) {
       throw new ValidationException("the payload is invalid: " + violations);

@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.Codec;
+import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
 import io.floatvalve.rabbitmq.RabbitExchange;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.rabbitmq.RabbitQueue;
+import io.floatvalve.test.InMemoryRabbitMessaging;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.util.List;
@@ -24,6 +26,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Primary;
 
 @NeedsRabbit
 @ExtendWith(OutputCaptureExtension.class)
@@ -116,6 +119,25 @@ final class TopologyBeansTest {
                   .atMost(ofMinutes(1))
                   .until(() -> context.getBean(Receiver.class).received.contains("a"));
             });
+  }
+
+  static class TwoBrokers {
+    @Bean
+    Messaging other() {
+      return InMemoryRabbitMessaging.create();
+    }
+
+    @Bean
+    @Primary
+    Messaging own(@Value("${floatvalve.uri}") String uri) {
+      return RabbitMessaging.create(uri);
+    }
+  }
+
+  @Test
+  void primaryMessaging_getsThemAlthoughAnotherIsCreatedFirst() {
+    application(TwoBrokers.class, Topology.class)
+        .run(context -> assertThat(publishAndCount()).isEqualTo(1));
   }
 
   @Test

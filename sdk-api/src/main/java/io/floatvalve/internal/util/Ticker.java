@@ -42,6 +42,8 @@ public final class Ticker {
   // Written by the thread only.
   private long allTickedNanos = System.nanoTime();
   private boolean late;
+  private boolean anyAwake;
+  private long tickedNanos;
   private volatile long pauseNanos;
   private volatile long pauseEndNanos;
 
@@ -112,10 +114,12 @@ public final class Ticker {
       return;
     }
     long now = System.nanoTime();
-    measurePause(now, now - due);
+    // A pause can also begin during the previous tick.
+    measurePause(now, now - (anyAwake ? tickedNanos + tickNanos : due));
+    tickedNanos = now;
     boolean all = now - allTickedNanos >= restNanos;
     allTickedNanos = all ? now : allTickedNanos;
-    boolean anyAwake = false;
+    anyAwake = false;
     for (Entry each : entries) {
       anyAwake |= each.tick(now, all);
     }
@@ -138,7 +142,8 @@ public final class Ticker {
   public final class Entry {
     private final Task task;
     private volatile boolean woken; // since the last tick
-    private long workedNanos; // used by the thread only
+    private boolean awake; // used by the thread only, like the next field
+    private long workedNanos;
 
     private Entry(Task task) {
       this.task = task;
@@ -166,12 +171,14 @@ public final class Ticker {
     private boolean tick(long now, boolean evenAtRest) {
       if (woken) {
         woken = false;
+        awake = true;
         workedNanos = now;
       }
-      if ((evenAtRest || now - workedNanos < AWAKE_NANOS) && runSafely(now)) {
+      if ((evenAtRest || awake) && runSafely(now)) {
         workedNanos = now;
       }
-      return now - workedNanos < AWAKE_NANOS;
+      awake = now - workedNanos < AWAKE_NANOS;
+      return awake;
     }
 
     private boolean runSafely(long now) {

@@ -11,6 +11,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -76,6 +78,25 @@ final class TickerTest {
 
   private boolean isNextTickFarAway() {
     return thread.getQueue().peek() instanceof Delayed next && next.getDelay(TimeUnit.HOURS) > 0;
+  }
+
+  @Test
+  void longPauseDuringATick_isMeasuredAndEndsNoWork() throws InterruptedException {
+    AtomicInteger calls = new AtomicInteger();
+    AtomicLong longestPause = new AtomicLong();
+    start(
+        now -> {
+          while (calls.get() == 0 && System.nanoTime() - now < 3_200_000_000L) {
+            LockSupport.parkNanos(10_000_000); // like a garbage collection
+          }
+          calls.incrementAndGet();
+          longestPause.accumulateAndGet(ticker.longestPause(now), Math::max);
+          return countTick(true);
+        });
+
+    awaitTicks(10);
+
+    assertThat(longestPause).hasValueGreaterThan(3_000_000_000L);
   }
 
   @Test

@@ -305,7 +305,7 @@ public final class RetrySubscription implements ConnectionTimer.Task {
 
   /** Returns whether messages have become ready. */
   private boolean advance(long now) {
-    nextRunNanos = now + SECOND;
+    nextRunNanos = inAboutASecond(now);
     consumer.advance();
     if (consumer.isForeign()) {
       startClosing();
@@ -319,7 +319,7 @@ public final class RetrySubscription implements ConnectionTimer.Task {
       return false;
     }
     if (now >= nextCheckNanos) {
-      nextCheckNanos = now + SECOND;
+      nextCheckNanos = inAboutASecond(now);
       noticeEmptyQueue();
       planMoves(now);
     }
@@ -327,6 +327,11 @@ public final class RetrySubscription implements ConnectionTimer.Task {
     nextRunNanos = Math.min(nextCheckNanos, buffer.nextDueNanos());
     mover.sendCopies();
     return newlyReady;
+  }
+
+  /** Returns a whole second, so that the timer wakes once for all consumers of the connection. */
+  private static long inAboutASecond(long now) {
+    return (now + SECOND + SECOND / 2) / SECOND * SECOND;
   }
 
   /** The buffer is also empty for a moment between two consumers, so one check proves nothing. */
