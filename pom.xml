@@ -31,6 +31,7 @@
     <module>sdk-pulsar</module>
     <module>sdk-spring</module>
     <module>cli</module>
+    <module>testing/memory-contracts</module>
     <module>testing/published</module>
     <module>testing/compatibility</module>
     <module>testing/load</module>

@@ -20,6 +20,8 @@ import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.pulsar.client.api.ProducerAccessMode;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,6 +51,15 @@ final class FencingTest {
             .create()) {
       next.send("new".getBytes(UTF_8));
     }
+  }
+
+  /** A reader of several partitions finds no message while one moves between its queues. */
+  private static List<String> storedInPartitions(PulsarNode node, String topic) throws Exception {
+    List<String> all = new ArrayList<>();
+    for (String partition : pulsarClient(node).getPartitionsForTopic(topic, false).get()) {
+      all.addAll(stored(node, partition));
+    }
+    return all;
   }
 
   private static void assertFenced(PulsarMessaging messaging, Publisher<String> old) {
@@ -82,7 +93,7 @@ final class FencingTest {
       takeOverAndLeave(node, topic);
 
       assertFenced(messaging, old);
-      assertThat(stored(node, topic)).containsExactlyInAnyOrder("old", "new");
+      assertThat(storedInPartitions(node, topic)).containsExactlyInAnyOrder("old", "new");
     }
   }
 

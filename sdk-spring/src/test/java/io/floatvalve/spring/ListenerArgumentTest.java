@@ -41,6 +41,7 @@ final class ListenerArgumentTest {
   private final ApplicationContextRunner application =
       new ApplicationContextRunner()
           .withConfiguration(AutoConfigurations.of(FloatvalveAutoConfiguration.class))
+          .withPropertyValues("floatvalve.defaults.consumer.concurrency=16")
           .withBean(Messaging.class, () -> messaging);
 
   sealed interface Event {}
