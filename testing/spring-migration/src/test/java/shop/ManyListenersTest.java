@@ -42,7 +42,7 @@ final class ManyListenersTest {
 
   /** Looks the ID up, acts, and stores it. */
   final class Mailer {
-    @FloatvalveListener(value = "mails-${random.uuid}", autoStartup = "false")
+    @FloatvalveListener("mails-${random.uuid}")
     void send(String id) throws SQLException, InterruptedException {
       mostRunning.accumulateAndGet(running.incrementAndGet(), Math::max);
       try (Connection unused = pool.getConnection()) {
@@ -74,6 +74,7 @@ final class ManyListenersTest {
             .withBean(HikariDataSource.class, () -> pool)
             .withPropertyValues(
                 "spring.rabbitmq.port=" + broker.port(),
+                "floatvalve.defaults.consumer.auto-startup=false", // until the queues are filled
                 "floatvalve.defaults.consumer.concurrency=1");
     for (int i = 0; i < LISTENERS; i++) {
       application = application.withBean("mailer" + i, Mailer.class, Mailer::new);

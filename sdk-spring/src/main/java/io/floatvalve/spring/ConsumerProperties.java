@@ -67,12 +67,9 @@ record ConsumerProperties(
 
   /** Returns the settings that {@link FloatvalveListener} has too. */
   static ConsumerProperties ofAttributes(
-      @Nullable Boolean autoStartup,
-      @Nullable String subscription,
-      @Nullable Integer concurrency,
-      @Nullable String deadLetter) {
+      @Nullable String subscription, @Nullable Integer concurrency, @Nullable String deadLetter) {
     return new ConsumerProperties(
-        autoStartup,
+        null,
         subscription,
         concurrency,
         null,

@@ -36,12 +36,6 @@ public @interface FloatvalveListener {
   /** The subscription, which Pulsar requires. */
   String subscription() default "";
 
-  /**
-   * Whether the listener starts with the application. Otherwise, {@link FloatvalveListeners} starts
-   * it. Default: {@code true}.
-   */
-  String autoStartup() default "";
-
   /** How many calls may run at once. Default: 16. */
   String concurrency() default "";
 

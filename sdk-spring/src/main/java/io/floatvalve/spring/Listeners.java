@@ -122,7 +122,6 @@ final class Listeners implements FloatvalveListeners {
     String name = text(listener.name()).orElse(source);
     ConsumerProperties attributes =
         ConsumerProperties.ofAttributes(
-            flag("autoStartup", listener.autoStartup()).orElse(null),
             text(listener.subscription()).orElse(null),
             number("concurrency", listener.concurrency()).orElse(null),
             text(listener.deadLetter()).orElse(null));
@@ -170,13 +169,5 @@ final class Listeners implements FloatvalveListeners {
     } catch (NumberFormatException e) {
       throw new IllegalArgumentException(name + " must be a number, was " + text.orElse(""), e);
     }
-  }
-
-  private Optional<Boolean> flag(String name, String attribute) {
-    Optional<String> text = text(attribute);
-    if (text.filter(each -> !each.matches("(?i)true|false")).isPresent()) {
-      throw new IllegalArgumentException(name + " must be true or false, was " + text.get());
-    }
-    return text.map(Boolean::valueOf);
   }
 }

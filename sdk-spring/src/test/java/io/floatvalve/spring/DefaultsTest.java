@@ -49,7 +49,7 @@ final class DefaultsTest {
       }
     }
 
-    @FloatvalveListener(value = "reports", autoStartup = "false")
+    @FloatvalveListener("reports")
     void print(String report) {
       calls.add(Thread.currentThread());
     }
@@ -87,7 +87,7 @@ final class DefaultsTest {
     "ALL.dead-letter=all ALL.no-retry-on=java.io.IOException, orders, 1, own",
     "ALL.auto-startup=false, orders, 0, ",
     "ALL.auto-startup=false consumers.orders.auto-startup=true, orders, 5, own",
-    "ALL.auto-startup=true, reports, 0, ",
+    "ALL.auto-startup=true consumers.reports.auto-startup=false, reports, 0, ",
     "consumers.orders.auto-startup=false consumers.orders.max-attempts=2, orders, 0, ",
     "consumers.reports.auto-startup=true, reports, 1, "
   })
@@ -139,7 +139,7 @@ final class DefaultsTest {
 
   @Test
   void listener_startsAndStopsOnRequest() {
-    application("ALL.concurrency=1")
+    application("consumers.reports.auto-startup=false")
         .run(
             context -> {
               var listeners = context.getBean(FloatvalveListeners.class);
