@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,7 @@ public final class AmqpConnection {
   private final AbortableSocket socket;
   private final Endpoint endpoint;
   private final TokenExpiry expiry;
+  private final AtomicReference<@Nullable Channel> spare = new AtomicReference<>();
   // Changed only while `lock` is held.
   private final List<ConnectionListener> listeners = new CopyOnWriteArrayList<>();
   private final Object lock = new Object();
@@ -122,25 +124,52 @@ public final class AmqpConnection {
    */
   public <T> T onNewChannel(ChannelCommands<T> commands) throws IOException {
     Channel channel = newChannel();
-    boolean answered = true;
+    T result = closeIfFailing(channel, commands);
+    abort(channel);
+    return result;
+  }
+
+  /**
+   * Like {@link #onNewChannel}, for commands that leave nothing in their channel. One such channel
+   * stays open, because opening and closing it cost more than a command.
+   */
+  public <T> T onSpareChannel(ChannelCommands<T> commands) throws IOException {
+    Channel channel = takeSpare();
+    if (channel == null) {
+      channel = newChannel();
+    }
+    T result = closeIfFailing(channel, commands);
+    if (!spare.compareAndSet(null, channel)) {
+      abort(channel);
+    }
+    return result;
+  }
+
+  private @Nullable Channel takeSpare() {
+    Channel channel = spare.getAndSet(null);
+    return channel != null && channel.isOpen() ? channel : null;
+  }
+
+  private static <T> T closeIfFailing(Channel channel, ChannelCommands<T> commands)
+      throws IOException {
     try {
       return commands.run(channel);
     } catch (ChannelContinuationTimeoutException e) {
-      answered = false;
+      abortWhenAnswered(channel);
       throw e;
-    } finally {
-      if (answered) {
-        abort(channel);
-      } else {
-        abortWhenAnswered(channel);
-      }
+    } catch (Throwable e) {
+      abort(channel);
+      throw e;
     }
   }
 
-  /** Runs commands on a new channel. Returns the text of the broker's refusal; empty if none. */
+  /**
+   * Runs commands {@linkplain #onSpareChannel on the spare channel}. Returns the text of the
+   * broker's refusal; empty if none.
+   */
   public String refusalOf(ChannelCommands<?> commands) throws IOException {
     try {
-      onNewChannel(commands);
+      onSpareChannel(commands);
       return "";
     } catch (IOException e) {
       BrokerErrors.CloseReason closing = BrokerErrors.closeReason(e);
@@ -153,11 +182,15 @@ public final class AmqpConnection {
 
   public Channel newChannel() throws IOException {
     Channel channel = connection.createChannel();
+    if (channel != null) {
+      channel.addShutdownListener(expiry);
+      return channel;
+    }
+    channel = takeSpare();
     if (channel == null) {
       throw new IOException(
           "all " + connection.getChannelMax() + " channels of the connection are in use");
     }
-    channel.addShutdownListener(expiry);
     return channel;
   }
 

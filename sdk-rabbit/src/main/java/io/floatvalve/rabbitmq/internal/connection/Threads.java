@@ -3,7 +3,9 @@ package io.floatvalve.rabbitmq.internal.connection;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -13,6 +15,18 @@ public final class Threads {
   /** Runs a task after one second, on a thread of the JDK. */
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
+
+  /**
+   * Starting a consumer has ten brief tasks. A thread for each would cost a quarter of its time.
+   */
+  private static final Executor REUSED =
+      new ThreadPoolExecutor(
+          0,
+          Integer.MAX_VALUE,
+          100,
+          TimeUnit.MILLISECONDS,
+          new SynchronousQueue<>(),
+          Threads::daemon);
 
   static {
     // Starts the JDK's thread now, because the process may have too many threads later.
@@ -37,6 +51,25 @@ public final class Threads {
       thread.start();
     } catch (OutOfMemoryError e) {
       LATER.execute(() -> start(thread));
+    }
+  }
+
+  /** Like {@link #start(String, Runnable)}, but may use a thread that has just ended its task. */
+  public static void run(String name, Runnable work) {
+    ClassLoader loader = Thread.currentThread().getContextClassLoader();
+    execute(
+        () -> {
+          Thread.currentThread().setName(name);
+          Thread.currentThread().setContextClassLoader(loader);
+          work.run();
+        });
+  }
+
+  private static void execute(Runnable work) {
+    try {
+      REUSED.execute(work);
+    } catch (OutOfMemoryError e) {
+      LATER.execute(() -> execute(work));
     }
   }
 

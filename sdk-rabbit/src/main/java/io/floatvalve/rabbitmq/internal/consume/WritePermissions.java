@@ -41,7 +41,7 @@ final class WritePermissions {
   }
 
   private void inBackground(Questions questions) {
-    Threads.start(
+    Threads.run(
         "floatvalve-rabbit-permissions",
         () -> {
           try {

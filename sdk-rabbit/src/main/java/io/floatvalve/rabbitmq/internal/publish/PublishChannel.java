@@ -175,7 +175,7 @@ public final class PublishChannel implements PublishLink {
     if (!channel.isOpen()) {
       return null;
     }
-    Threads.start("floatvalve-rabbit-guard", connection::abortIfWriteIsStuck);
+    Threads.run("floatvalve-rabbit-guard", connection::abortIfWriteIsStuck);
     return Threads.start("floatvalve-rabbit-close", () -> AmqpConnection.abort(channel));
   }
 

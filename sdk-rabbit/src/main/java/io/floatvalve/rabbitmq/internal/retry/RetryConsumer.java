@@ -182,7 +182,7 @@ final class RetryConsumer implements RetryChannel.Listener {
 
   private void change(Commands commands) {
     changing = true;
-    Threads.start(
+    Threads.run(
         "floatvalve-rabbit-retries",
         () -> {
           try {

@@ -44,7 +44,7 @@ public final class OtherConsumers {
   public synchronized @Nullable Answer exist() {
     long now = System.nanoTime();
     if (!asking && now - nextQuestionNanos >= 0) {
-      Threads.start("floatvalve-rabbit-consumers", () -> answered(ask()));
+      Threads.run("floatvalve-rabbit-consumers", () -> answered(ask()));
       asking = true;
     }
     return now - answeredNanos < VALID_NANOS ? answer : null;
@@ -53,7 +53,7 @@ public final class OtherConsumers {
   private Answer ask() {
     try {
       int ownBefore = own.getAsInt();
-      long all = connection.onNewChannel(c -> c.consumerCount(queue));
+      long all = connection.onSpareChannel(c -> c.consumerCount(queue));
       int ours = Math.max(ownBefore, own.getAsInt());
       return ours == UNSURE ? Answer.UNKNOWN : all > ours ? Answer.YES : Answer.NO;
     } catch (IOException | RuntimeException e) {

@@ -412,7 +412,7 @@ final class PrefetchSwitcher {
 
   private void startThread(String name, BrokerCommands commands) {
     waitingForBroker = true;
-    Threads.start(
+    Threads.run(
         name,
         () -> {
           try {

@@ -553,7 +553,7 @@ public final class QueueSubscription
     if (!markClosed(ChannelEnd.CLOSED_BY_CLIENT)) {
       return;
     }
-    Threads.start("floatvalve-rabbit-guard", connection::abortIfWriteIsStuck);
+    Threads.run("floatvalve-rabbit-guard", connection::abortIfWriteIsStuck);
     Thread closer =
         Threads.start(
             "floatvalve-rabbit-close",

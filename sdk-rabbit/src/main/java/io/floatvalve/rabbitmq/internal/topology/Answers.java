@@ -50,7 +50,7 @@ final class Answers<T> {
     Running<T> fresh = new Running<>(new CompletableFuture<>(), System.nanoTime());
     Running<T> earlier = running.putIfAbsent(key, fresh);
     if (earlier == null) {
-      Threads.start("floatvalve-rabbit-request", () -> send(key, request, fresh.answer()));
+      Threads.run("floatvalve-rabbit-request", () -> send(key, request, fresh.answer()));
     }
     Running<T> current = earlier == null ? fresh : earlier;
     try {

@@ -62,7 +62,7 @@ public abstract class ChannelOpener<L> {
 
   /** Opens the channel and returns it. Fails when the broker has been silent for the timeout. */
   public final L await() {
-    Threads.start("floatvalve-rabbit-open", this::openOnSharedConnection);
+    Threads.run("floatvalve-rabbit-open", this::openOnSharedConnection);
     BrokerException failure;
     try {
       return awaitUntilSilence();

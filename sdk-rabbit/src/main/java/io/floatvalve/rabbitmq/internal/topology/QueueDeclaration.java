@@ -97,7 +97,7 @@ public record QueueDeclaration(
    */
   QueueDeclaration create(AmqpConnection connection) throws IOException {
     try {
-      connection.onNewChannel(this::send);
+      connection.onSpareChannel(this::send);
       return this;
     } catch (IOException e) {
       if (arguments.containsKey(DELIVERY_LIMIT)
@@ -106,7 +106,7 @@ public record QueueDeclaration(
       }
       QueueDeclaration unlimited = withoutDeliveryLimit(connection);
       try {
-        connection.onNewChannel(unlimited::send);
+        connection.onSpareChannel(unlimited::send);
       } catch (IOException second) {
         throw DELIVERY_LIMIT.equals(BrokerErrors.inequivalentArgument(second)) ? e : second;
       }
@@ -120,7 +120,7 @@ public record QueueDeclaration(
    */
   public boolean createIfMissing(AmqpConnection connection) throws IOException {
     try {
-      return connection.onNewChannel(this::send);
+      return connection.onSpareChannel(this::send);
     } catch (IOException e) {
       if (BrokerErrors.inequivalentArgument(e) != null
           || BrokerErrors.hasCode(e, AMQP.RESOURCE_LOCKED)

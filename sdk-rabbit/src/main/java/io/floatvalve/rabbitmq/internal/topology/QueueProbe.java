@@ -16,6 +16,6 @@ public final class QueueProbe {
   /** Throws a failure that {@link BrokerErrors#isQueueUnavailable} knows if the node is down. */
   public AMQP.Queue.DeclareOk ask(AmqpConnection connection, String queue) throws IOException {
     return answers.await(
-        connection, queue, on -> on.onNewChannel(c -> c.queueDeclarePassive(queue)));
+        connection, queue, on -> on.onSpareChannel(c -> c.queueDeclarePassive(queue)));
   }
 }

@@ -61,11 +61,13 @@ public enum QueueType {
         connection.refusalOf(
             c -> {
               c.basicQos(1);
-              return c.basicConsume(
+              c.basicConsume(
                   queue,
                   false,
                   Map.of(ReceivedMessage.STREAM_OFFSET, "next"),
                   new DefaultConsumer(c));
+              AmqpConnection.abort(c); // a channel with a consumer must not be used again
+              return true;
             });
     return refusal.isEmpty() ? STREAM : named(refusal.substring(refusal.lastIndexOf(' ') + 1));
   }

@@ -19,7 +19,7 @@ public final class Queues {
    */
   public static boolean exists(AmqpConnection connection, String queue) throws IOException {
     try {
-      connection.onNewChannel(channel -> find(channel, queue));
+      connection.onSpareChannel(channel -> find(channel, queue));
       return true;
     } catch (IOException e) {
       if (isMissing(e)) {
