@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.consume;
 
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ChannelContinuationTimeoutException;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
@@ -9,6 +10,7 @@ import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.connection.WriteBuffer;
 import io.floatvalve.rabbitmq.internal.topology.QueueProbe;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,11 +26,20 @@ final class QueueLease implements ConnectionTimer.Task {
   /** The broker logs each failure, such as that for a deleted queue. */
   private static final long AFTER_FAILURE_NANOS = 30_000_000_000L;
 
+  /** Renewals begin at multiples of this time, so that the timer wakes once for many. */
+  private static final long STEP_NANOS = 500_000_000L;
+
   /** Commands that the broker counts as a use of the queue. */
   interface Renewal {
-    void run(Channel channel) throws IOException;
+    /** The result completes when the broker has answered. */
+    CompletableFuture<?> start(Channel channel) throws IOException;
 
-    /** Returns the time between two calls of {@link #isDue}. */
+    /** Returns whether {@link #start} waits for the broker, and so needs a thread. */
+    default boolean waits() {
+      return false;
+    }
+
+    /** Returns the time between two calls of {@link #isDue}; half a second or more. */
     default long intervalNanos() {
       return INTERVAL_NANOS;
     }
@@ -58,6 +69,11 @@ final class QueueLease implements ConnectionTimer.Task {
     renewIn(renewal.intervalNanos());
   }
 
+  static QueueLease ofClassicQueue(AmqpConnection connection, String queue) throws IOException {
+    AMQP.Queue.Declare question = new AMQP.Queue.Declare.Builder().queue(queue).passive().build();
+    return new QueueLease(connection, queue, channel -> channel.asyncCompletableRpc(question));
+  }
+
   @Override
   public long nextRunNanos() {
     return nextNanos;
@@ -70,35 +86,49 @@ final class QueueLease implements ConnectionTimer.Task {
       return;
     }
     nextNanos = ConnectionTimer.NEVER;
-    Threads.start("floatvalve-rabbit-lease", this::renew);
+    Channel last = channel;
+    Channel open = last != null && last.isOpen() ? last : null;
+    if (open == null || renewal.waits()) {
+      Threads.run("floatvalve-rabbit-lease", () -> renew(open));
+    } else {
+      renew(open);
+    }
   }
 
-  private void renew() {
+  /** Waits for a new channel if {@code open} is null. */
+  private void renew(@Nullable Channel open) {
     try {
-      Channel current = channel;
-      if (current == null || !current.isOpen()) {
-        current = connection.newChannel();
+      Channel current = open == null ? connection.newChannel() : open;
+      if (open == null) {
         channel = current;
       }
       renewingSince = timer.now();
-      renewal.run(current);
-      unavailability = null;
-      renewIn(renewal.intervalNanos());
+      var unused = renewal.start(current).whenComplete((answer, failure) -> ended(failure));
     } catch (IOException | RuntimeException e) {
-      LOG.debug("renewing {} failed", queue, e);
-      boolean silent = e instanceof ChannelContinuationTimeoutException;
-      if (silent) {
-        closeChannel();
-        unavailability = QueueProbe.SILENCE;
-      } else {
-        unavailability = BrokerErrors.isQueueUnavailable(e) ? BrokerErrors.detail(e) : null;
-      }
-      renewIn(unavailability == null ? AFTER_FAILURE_NANOS : INTERVAL_NANOS);
+      ended(e);
     }
-    renewingSince = ConnectionTimer.NEVER;
     if (closed) {
       close();
     }
+  }
+
+  /** May run on the connection's reader thread, so it must not wait. */
+  private void ended(@Nullable Throwable failure) {
+    renewingSince = ConnectionTimer.NEVER;
+    if (failure == null) {
+      unavailability = null;
+      renewIn(renewal.intervalNanos());
+      return;
+    }
+    LOG.debug("renewing {} failed", queue, failure);
+    if (failure instanceof ChannelContinuationTimeoutException) {
+      closeChannel();
+      unavailability = QueueProbe.SILENCE;
+    } else {
+      unavailability =
+          BrokerErrors.isQueueUnavailable(failure) ? BrokerErrors.detail(failure) : null;
+    }
+    renewIn(unavailability == null ? AFTER_FAILURE_NANOS : INTERVAL_NANOS);
   }
 
   /** Returns why the queue cannot be used although it exists, or null. */
@@ -109,7 +139,7 @@ final class QueueLease implements ConnectionTimer.Task {
   }
 
   private void renewIn(long nanos) {
-    nextNanos = timer.now() + nanos;
+    nextNanos = (timer.now() + nanos) / STEP_NANOS * STEP_NANOS;
     timer.wakeAt(nextNanos);
   }
 

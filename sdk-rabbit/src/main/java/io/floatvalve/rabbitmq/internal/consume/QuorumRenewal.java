@@ -58,7 +58,12 @@ final class QuorumRenewal implements QueueLease.Renewal {
   }
 
   @Override
-  public void run(Channel channel) throws IOException {
+  public boolean waits() {
+    return true;
+  }
+
+  @Override
+  public CompletableFuture<?> start(Channel channel) throws IOException {
     DeliveryLimit limit = limit();
     if (limit.requeues() >= MIN_DELIVERY_LIMIT && !limit.isNear(deliveries)) {
       requeueFirst(channel);
@@ -66,6 +71,7 @@ final class QuorumRenewal implements QueueLease.Renewal {
       moveFirstToEnd(channel);
     }
     nextNanos = System.nanoTime() + expiresMillis().orElse(0) / 4 * 1_000_000;
+    return CompletableFuture.completedFuture(true);
   }
 
   private void requeueFirst(Channel channel) throws IOException {

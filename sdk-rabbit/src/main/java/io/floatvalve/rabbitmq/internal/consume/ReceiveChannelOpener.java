@@ -260,7 +260,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
       return null;
     }
     if (queues.type() == QueueType.CLASSIC) {
-      return new QueueLease(openConnection, name, c -> c.queueDeclarePassive(name));
+      return QueueLease.ofClassicQueue(openConnection, name);
     }
     return policies == null
         ? null

@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq.internal.topology;
 
-import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ChannelContinuationTimeoutException;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
@@ -74,7 +73,7 @@ final class Answers<T> {
   /** On a slow link, all answers are late. */
   private T getAfterLaterRequest(AmqpConnection connection, CompletableFuture<T> answer)
       throws IOException {
-    connection.onNewChannel(Channel::getChannelNumber);
+    connection.onNewChannel(Queues::awaitEarlierCommands);
     try {
       return get(answer, 0);
     } catch (TimeoutException e) {

@@ -33,6 +33,7 @@ public final class IdleCommand implements Callable<Integer> {
   private enum Row {
     RABBIT_30("RabbitMQ, 30 idle consumers and 30 publishers", 30),
     RABBIT_300("RabbitMQ, 300 of each", 300),
+    DEAD_LETTERS("RabbitMQ, 300 of each, with dead-letter queues", 300),
     PULSAR_100("Pulsar, 100 of each", 100),
     START("starting 300 of each on RabbitMQ: the first time; later", 300);
 
@@ -55,7 +56,7 @@ public final class IdleCommand implements Callable<Integer> {
   private @Nullable Row only;
 
   @Option(names = "--wait", description = "The seconds between the start and the measurement.")
-  private int waitSeconds = 5;
+  private int waitSeconds = 90;
 
   @Option(names = "--seconds", description = "How long the CPU time is measured.")
   private int seconds = 15;
@@ -123,17 +124,16 @@ public final class IdleCommand implements Callable<Integer> {
   }
 
   private String cell(Row row, String library, String url) throws Exception {
-    List<String> names = row.names(library);
     if (row != Row.START) {
       return String.format(
-          Locale.ROOT, "%.1f %% of a core", run(library, url, names, seconds).idlePercent());
+          Locale.ROOT, "%.1f %% of a core", run(row, library, url, seconds).idlePercent());
     }
-    double first = run(library, url, names, 0).startSeconds();
-    double later = run(library, url, names, 0).startSeconds();
+    double first = run(row, library, url, 0).startSeconds();
+    double later = run(row, library, url, 0).startSeconds();
     return String.format(Locale.ROOT, "%.1f s; %.1f s", first, later);
   }
 
-  private Result run(String library, String url, List<String> names, int idleSeconds)
+  private Result run(Row row, String library, String url, int idleSeconds)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -141,7 +141,8 @@ public final class IdleCommand implements Callable<Integer> {
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
     command.addAll(List.of(IdleService.class.getName(), library, url));
     command.addAll(List.of("" + waitSeconds, "" + idleSeconds, "" + byThread));
-    command.addAll(names);
+    command.add("" + (row == Row.DEAD_LETTERS));
+    command.addAll(row.names(library));
     Process process =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     try {

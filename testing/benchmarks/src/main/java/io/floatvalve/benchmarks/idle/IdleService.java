@@ -29,22 +29,26 @@ final class IdleService {
   private static final byte[] PAYLOAD = new byte[100];
 
   private final String url;
+  private final boolean deadLetters;
   private final List<String> names;
   private final CountDownLatch handled;
 
   /** Keeps the publishers reachable, as an application does. */
   private final List<Object> publishers = new ArrayList<>();
 
-  private IdleService(String url, List<String> names) {
+  private IdleService(String url, boolean deadLetters, List<String> names) {
+    this.deadLetters = deadLetters;
     this.url = url;
     this.names = names;
     handled = new CountDownLatch(names.size());
   }
 
-  /** Takes the library, the URL, the seconds to wait, those to measure, a flag, and the names. */
+  /**
+   * Takes the library, the URL, the seconds to wait, those to measure, two flags, and the names.
+   */
   public static void main(String[] args) {
     try {
-      new IdleService(args[1], List.of(args).subList(5, args.length))
+      new IdleService(args[1], Boolean.parseBoolean(args[5]), List.of(args).subList(6, args.length))
           .measure(
               args[0],
               Integer.parseInt(args[2]),
@@ -97,7 +101,11 @@ final class IdleService {
 
   private AutoCloseable startFloatvalve(Messaging messaging) {
     for (String name : names) {
-      messaging.consumer(name).subscription(SUBSCRIPTION).start(delivery -> handled.countDown());
+      var consumer = messaging.consumer(name).subscription(SUBSCRIPTION);
+      if (deadLetters) {
+        consumer.deadLetter(name + ".dead");
+      }
+      consumer.start(delivery -> handled.countDown());
       Publisher<byte[]> publisher = messaging.publisher(name).open();
       publisher.publish(PAYLOAD);
       publishers.add(publisher);
