@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -128,6 +129,27 @@ final class DeadLettersTest {
                     .hasMessageContainingAll("not 3 more", cause));
 
     assertThat(f.broker.stored(queue)).isEqualTo(numbers(3));
+  }
+
+  @Test
+  void readerThatIsJustEnding_isNoConsumer() throws Exception {
+    String queue = f.queue("quorum");
+    String origin = f.queue("classic");
+    f.publish(queue, 0, 3);
+    DeadLetters dead = f.messaging.deadLetters(queue).defaultOrigin(origin);
+    f.messaging.declare(ConsumerFixture.newName("connects"));
+
+    CompletableFuture<Long> replayed =
+        f.broker.withChannel(
+            channel -> {
+              long tag = channel.basicGet(queue, false).getEnvelope().getDeliveryTag();
+              CompletableFuture<Long> next = CompletableFuture.supplyAsync(dead::replay);
+              next.copy().completeOnTimeout(0L, 300, TimeUnit.MILLISECONDS).join();
+              channel.basicAck(tag, false);
+              return next;
+            });
+
+    assertThat(replayed.join()).isEqualTo(2);
   }
 
   @Test

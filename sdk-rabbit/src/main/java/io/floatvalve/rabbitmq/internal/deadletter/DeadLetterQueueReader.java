@@ -76,6 +76,7 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
     }
     countsDeliveries = type != QueueType.CLASSIC;
     check = new LiveQueueCheck(request, consumers, countsDeliveries);
+    check.awaitEarlierReaders(connection);
     routes = new ReplayRoutes(connection, queue, policies, listener);
     others = new OtherReaders(connection, queue, listener);
     if (countsDeliveries) {

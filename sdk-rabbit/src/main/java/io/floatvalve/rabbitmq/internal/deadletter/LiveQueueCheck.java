@@ -3,6 +3,9 @@ package io.floatvalve.rabbitmq.internal.deadletter;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.DeadLetterReader.Request;
+import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import java.io.IOException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
 /** Refuses a queue of ordinary messages, because reading it would change their order. */
@@ -10,8 +13,11 @@ final class LiveQueueCheck {
   private static final Pattern USUAL_NAME =
       Pattern.compile("(?is)(.*[^a-z])?(dead|dlq|dead.?letters?)");
 
+  private static final int MAX_QUESTIONS = 40;
+  private static final long PAUSE_NANOS = 50_000_000;
+
   private final Request request;
-  private final int consumers;
+  private int consumers;
   private final boolean republishes;
   private final boolean trusted;
 
@@ -20,6 +26,19 @@ final class LiveQueueCheck {
     this.consumers = consumers;
     this.republishes = republishes;
     this.trusted = request.anyQueue() || USUAL_NAME.matcher(request.name()).matches();
+  }
+
+  /**
+   * A quorum queue counts a reader as a consumer until it has stored that reader's
+   * acknowledgements. So this method waits up to 2 seconds for consumers to vanish. Must be called
+   * before reading.
+   */
+  void awaitEarlierReaders(AmqpConnection connection) throws IOException {
+    for (int i = 0; i < MAX_QUESTIONS && consumers > 0 && republishes && !trusted; i++) {
+      LockSupport.parkNanos(PAUSE_NANOS);
+      consumers =
+          connection.onSpareChannel(c -> c.queueDeclarePassive(request.name())).getConsumerCount();
+    }
   }
 
   /** The first message decides, because a dead-letter queue can have any name, and consumers. */
