@@ -139,6 +139,14 @@ final class PublisherFaultsTest {
     }
   }
 
+  /** Without a subscription, the broker deletes the messages from before a reload of the topic. */
+  private static String keptTopic(PulsarNode node, String what) {
+    String topic = topic(what);
+    node.rest().createTopic(topic);
+    node.rest().createSubscriptionFromFirst(topic, "keeper");
+    return topic;
+  }
+
   /** Waits until the publisher is connected. Returns the number of its producer. */
   private int firstGeneration(PulsarMessaging messaging) {
     await().atMost(TIMEOUT).until(() -> isConnected(messaging));
@@ -156,8 +164,8 @@ final class PublisherFaultsTest {
   @Test
   @Tag("slow")
   void killedBroker_losesNoConfirmedMessage() throws Exception {
-    String topic = topic("killed");
     PulsarNode node = PulsarNode.sharedProcess();
+    String topic = keptTopic(node, "killed");
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       Publisher<byte[]> publisher =
           to(messaging, topic).configureProducer(p -> p.enableBatching(false)).open();
@@ -215,7 +223,7 @@ final class PublisherFaultsTest {
 
   @Test
   void producer_isNotReplacedWhenItsTopicIsUnloaded(PulsarNode node) throws Exception {
-    String topic = topic("unloaded");
+    String topic = keptTopic(node, "unloaded");
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       Publisher<byte[]> publisher = to(messaging, topic).timeout(TIMEOUT).open();
       int generation = firstGeneration(messaging);
@@ -225,6 +233,7 @@ final class PublisherFaultsTest {
         node.rest().unloadTopic(topic);
         load.awaitMoreConfirmed(200);
       }
+      node.rest().send("POST", "persistent/public/default/" + topic + "/trim", "");
       load.assertOutcomesMatch(PublisherIncidentsTest.stored(node, topic));
       assertThat(producers.get()).isEqualTo(generation);
       assertThat(load.count(Kind.NACKED)).isZero();
