@@ -7,6 +7,7 @@ import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,22 +17,29 @@ import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.ConsumerEventListener;
+import org.apache.pulsar.client.api.Producer;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.SubscriptionInitialPosition;
 import org.apache.pulsar.client.api.SubscriptionType;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The broker gives the partition of an ordered consumer to another consumer. */
 @NeedsPulsar(ownProcess = true)
 @Timeout(300)
 final class ActiveConsumerTest {
   private static final Duration QUIET = Duration.ofMillis(500);
+  private static final int MORE_THAN_SOCKET_BUFFERS = 5_000_000;
 
   private final String topic = topic("active");
   private final String partition = topic + "-partition-0";
@@ -132,6 +140,54 @@ final class ActiveConsumerTest {
     }
   }
 
+  /**
+   * The broker reads on when its write to the predecessor ends. If that is before it has gone back
+   * to the oldest unacknowledged message, it sends the newer ones first, and then waits for more.
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 5})
+  void standby_takesOverInOrder_ifTheBrokerStillWritesToItsPredecessor(int newer, PulsarNode node)
+      throws Exception {
+    try (FaultProxy proxy = node.openProxy();
+        PulsarClient slowClient =
+            PulsarClient.builder()
+                .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
+                .listenerName(PulsarNode.PROXY_LISTENER)
+                .build();
+        PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      Consumer<byte[]> predecessor = subscribeFirst(slowClient);
+      assertThat(predecessor.receive(60, TimeUnit.SECONDS)).isNotNull();
+      consumer(messaging).ordered().start(delivery -> started.add(numberOf(delivery)));
+      assertThat(inactive.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      String beforeLargeMessage = readPosition(node, partition);
+
+      proxy.stall(FaultProxy.Direction.FROM_BROKER);
+      try (Producer<byte[]> producer =
+          BrokerFixture.pulsarClient(node).newProducer().topic(partition).create()) {
+        producer.send(("0".repeat(MORE_THAN_SOCKET_BUFFERS) + 20).getBytes(UTF_8));
+      }
+      await()
+          .atMost(TIMEOUT)
+          .until(() -> !readPosition(node, partition).equals(beforeLargeMessage));
+      send(node, partition, 21, 21 + newer);
+      CompletableFuture<Void> closed = predecessor.closeAsync();
+      await().atMost(TIMEOUT).until(() -> consumers(node, partition) == 1);
+      proxy.unstall();
+      closed.join();
+
+      awaitEmptyBacklog(node);
+      assertThat(started).containsExactlyElementsOf(numbers(0, 21 + newer));
+    }
+  }
+
+  private static String readPosition(PulsarNode node, String topic) {
+    return node.rest().internalStats(topic).text("cursors", "s", "readPosition");
+  }
+
+  private static int consumers(PulsarNode node, String topic) {
+    return node.rest().topicStats(topic).size("subscriptions", "s", "consumers");
+  }
+
   private void assertOnlyTheFirstHasStarted() {
     await()
         .pollDelay(QUIET)
@@ -156,15 +212,19 @@ final class ActiveConsumerTest {
   }
 
   /** The broker gives the first partition to the consumer with the first name. */
+  private Consumer<byte[]> subscribeFirst(PulsarClient client) throws Exception {
+    return client
+        .newConsumer()
+        .topic(partition)
+        .subscriptionName("s")
+        .subscriptionType(SubscriptionType.Failover)
+        .subscriptionInitialPosition(SubscriptionInitialPosition.Earliest)
+        .consumerName("a")
+        .subscribe();
+  }
+
   private Consumer<byte[]> takeOver(PulsarNode node) throws Exception {
-    Consumer<byte[]> other =
-        BrokerFixture.pulsarClient(node)
-            .newConsumer()
-            .topic(partition)
-            .subscriptionName("s")
-            .subscriptionType(SubscriptionType.Failover)
-            .consumerName("a")
-            .subscribe();
+    Consumer<byte[]> other = subscribeFirst(BrokerFixture.pulsarClient(node));
     assertThat(inactive.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     return other;
   }
@@ -172,7 +232,14 @@ final class ActiveConsumerTest {
   private void giveBack(PulsarNode node, Consumer<byte[]> other) throws Exception {
     send(node, partition, 20, 40);
     other.close();
-    await().atMost(TIMEOUT).until(() -> backlog(node, partition) == 0);
+    awaitEmptyBacklog(node);
+  }
+
+  private void awaitEmptyBacklog(PulsarNode node) {
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () -> assertThat(backlog(node, partition)).as("backlog after %s", started).isZero());
   }
 
   private static List<Integer> numbers(int from, int to) {

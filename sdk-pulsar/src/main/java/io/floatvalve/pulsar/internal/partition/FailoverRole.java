@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar.internal.partition;
 
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.ConsumerEventListener;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A generation ends when the broker reports the consumer as inactive. Another consumer then
  * receives its unacknowledged messages, but Pulsar's client keeps them in the receive queue.
+ *
+ * <p>A generation also ends if messages arrive before the broker reports the consumer as active.
+ * They can be newer than those that its predecessor has left.
  */
 final class FailoverRole {
   enum State {
@@ -18,10 +22,29 @@ final class FailoverRole {
     INACTIVE
   }
 
-  private final AtomicInteger generation = new AtomicInteger();
+  /** Lets the broker end its takeover, during which it ignores a request for redelivery. */
+  private static final long TAKEOVER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /**
+   * A consumer that has had messages for this long is active, even if the broker has not said so.
+   */
+  private static final long UNREPORTED_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final LongSupplier arrivals;
+
+  // Changed under the lock of this object.
   private volatile State state = State.UNKNOWN;
-  private volatile int queueGeneration; // changed by the thread that receives messages
-  private long arrivalsAtClearing; // used by the thread that receives messages
+  private volatile int generation;
+  private volatile int queueGeneration;
+  private long arrivalsAtClearing;
+  private boolean takingOver;
+  private long activatedNanos;
+  private long asReportedNanos = System.nanoTime(); // last check that did not contradict `state`
+
+  /** Creates the role of a consumer. {@code arrivals} counts all messages that it has ever got. */
+  FailoverRole(LongSupplier arrivals) {
+    this.arrivals = arrivals;
+  }
 
   /** Returns the listener for the Pulsar consumer. It also calls that of the application. */
   ConsumerEventListener listener(@Nullable ConsumerEventListener application) {
@@ -38,39 +61,65 @@ final class FailoverRole {
   }
 
   boolean hasEnded(int messageGeneration) {
-    return messageGeneration != generation.get();
+    return messageGeneration != generation;
+  }
+
+  /** Returns whether the messages of the receive queue must not be handled. */
+  boolean isQueueOutdated() {
+    return state == State.INACTIVE || hasEnded(queueGeneration);
   }
 
   /**
-   * Clears the receive queue if its generation has ended, and returns whether it did. No message
-   * may be received meanwhile.
+   * Clears the receive queue if its generation has ended, or if a takeover has brought no message.
+   * The broker then starts again at the oldest unacknowledged message, unless the consumer is
+   * inactive. No message may be received meanwhile.
    *
-   * <p>Events and messages arrive on different threads, so the consumer may be active again
-   * already. The broker then sends the messages again. Otherwise it ignores the request.
-   *
-   * @param arrivals how many messages have ever arrived
+   * @return whether messages had arrived, which can now arrive again
    */
-  boolean clearOutdatedQueue(Consumer<?> consumer, long arrivals) {
-    int current = generation.get();
+  synchronized boolean clearOutdatedQueue(Consumer<?> consumer, long nowNanos) {
+    long total = arrivals.getAsLong();
+    boolean arrived = total != arrivalsAtClearing;
+    if (state != State.INACTIVE || !arrived || hasEnded(queueGeneration)) {
+      asReportedNanos = nowNanos;
+    } else if (nowNanos - asReportedNanos >= UNREPORTED_NANOS) {
+      activate(nowNanos);
+    }
     // During a reconnect, the client would raise its epoch without notifying the broker, and then
     // drop all messages.
-    if (current == queueGeneration || !consumer.isConnected()) {
+    if (!consumer.isConnected() || (takingOver && nowNanos - activatedNanos < TAKEOVER_NANOS)) {
       return false;
     }
-    boolean needed = arrivals != arrivalsAtClearing;
+    boolean needed = arrived ? hasEnded(queueGeneration) : takingOver;
     if (needed) {
-      arrivalsAtClearing = arrivals;
+      arrivalsAtClearing = total;
       consumer.redeliverUnacknowledgedMessages();
     }
-    queueGeneration = current;
-    return needed;
+    queueGeneration = generation;
+    takingOver = false;
+    return needed && arrived;
+  }
+
+  private synchronized void activate(long nowNanos) {
+    if (state == State.INACTIVE) {
+      if (arrivals.getAsLong() != arrivalsAtClearing) {
+        generation = queueGeneration + 1;
+      }
+      takingOver = true;
+      activatedNanos = nowNanos;
+    }
+    state = State.ACTIVE;
+  }
+
+  private synchronized void deactivate() {
+    generation = queueGeneration + 1;
+    state = State.INACTIVE;
   }
 
   private record Listener(FailoverRole role, @Nullable ConsumerEventListener application)
       implements ConsumerEventListener {
     @Override
     public void becameActive(Consumer<?> consumer, int partition) {
-      role.state = State.ACTIVE;
+      role.activate(System.nanoTime());
       if (application != null) {
         application.becameActive(consumer, partition);
       }
@@ -78,8 +127,7 @@ final class FailoverRole {
 
     @Override
     public void becameInactive(Consumer<?> consumer, int partition) {
-      role.generation.incrementAndGet();
-      role.state = State.INACTIVE;
+      role.deactivate();
       if (application != null) {
         application.becameInactive(consumer, partition);
       }

@@ -53,7 +53,7 @@ public final class PartitionConsumer {
   private final ConnectionState connection = new ConnectionState();
   private final UnreadableEntries unreadable = new UnreadableEntries();
   private final CurrentBatches batches = new CurrentBatches();
-  private final FailoverRole role = new FailoverRole();
+  private final FailoverRole role = new FailoverRole(received::get);
   private final OrderWatch order;
 
   private volatile @Nullable Consumer<byte[]> consumer;
@@ -276,7 +276,7 @@ public final class PartitionConsumer {
 
   /** Returns whether another consumer may be handling the messages of the receive queue. */
   private boolean mayHaveBeenReplaced() {
-    return role.hasEnded(role.queueGeneration()) || orderedConnection() == NO_CONNECTION;
+    return role.isQueueOutdated() || orderedConnection() == NO_CONNECTION;
   }
 
   /**
@@ -304,12 +304,12 @@ public final class PartitionConsumer {
   }
 
   /**
-   * Drops the messages that the broker has given to another consumer. None may be received
-   * meanwhile.
+   * Drops the messages that the broker has given to another consumer, or has sent too early. None
+   * may be received meanwhile.
    */
   public void dropRevokedMessages() {
     Consumer<byte[]> c = consumer;
-    if (c != null && role.clearOutdatedQueue(c, received.get())) {
+    if (c != null && role.clearOutdatedQueue(c, System.nanoTime())) {
       batches.clear();
       synchronized (this) {
         connection.handleNewConsumer();
