@@ -13,6 +13,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarLimits;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
 import java.util.List;
@@ -44,11 +45,15 @@ final class ActiveConsumerTest {
   private final String topic = topic("active");
   private final String partition = topic + "-partition-0";
   private final Queue<Integer> started = new ConcurrentLinkedQueue<>();
+  private final CountDownLatch active = new CountDownLatch(1);
   private final CountDownLatch inactive = new CountDownLatch(1);
 
-  private record Events(CountDownLatch inactive) implements ConsumerEventListener {
+  private record Events(CountDownLatch active, CountDownLatch inactive)
+      implements ConsumerEventListener {
     @Override
-    public void becameActive(Consumer<?> consumer, int partition) {}
+    public void becameActive(Consumer<?> consumer, int partition) {
+      active.countDown();
+    }
 
     @Override
     public void becameInactive(Consumer<?> consumer, int partition) {
@@ -155,7 +160,7 @@ final class ActiveConsumerTest {
                 .listenerName(PulsarNode.PROXY_LISTENER)
                 .build();
         PulsarMessaging messaging = BrokerFixture.messaging(node)) {
-      Consumer<byte[]> predecessor = subscribeFirst(slowClient);
+      Consumer<byte[]> predecessor = subscribe(slowClient, partition, "a");
       assertThat(predecessor.receive(60, TimeUnit.SECONDS)).isNotNull();
       consumer(messaging).ordered().start(delivery -> started.add(numberOf(delivery)));
       assertThat(inactive.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
@@ -177,6 +182,40 @@ final class ActiveConsumerTest {
 
       awaitEmptyBacklog(node);
       assertThat(started).containsExactlyElementsOf(numbers(0, 21 + newer));
+    }
+  }
+
+  /** Under a quota, the broker reads on once a second, also during a takeover. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void consumerThatJoinsOrReconnects_takesOverInOrder_underAQuota(
+      boolean reconnects, PulsarNode node) throws Exception {
+    String busy = topic("busy");
+    node.rest().createPartitionedTopic(busy, 1);
+    node.rest().topicLimits(busy).setSubscriptionDispatchRate(PulsarLimits.Rate.ofMessages(20));
+    try (FaultProxy proxy = node.openProxy();
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      Runnable start =
+          () -> consumer(messaging, busy).ordered().start(each -> started.add(numberOf(each)));
+      if (reconnects) {
+        start.run();
+        assertThat(active.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        proxy.refuse();
+        proxy.cut(FaultProxy.Cut.RESET);
+      }
+      try (Consumer<byte[]> predecessor =
+          subscribe(BrokerFixture.pulsarClient(node), busy + "-partition-0", "c")) {
+        send(node, busy, 0, 140);
+        assertThat(predecessor.receive(60, TimeUnit.SECONDS)).isNotNull();
+        if (reconnects) {
+          proxy.accept();
+        } else {
+          start.run();
+        }
+
+        await().atMost(TIMEOUT).until(() -> started.size() >= 40);
+        assertThat(started.stream().limit(40)).containsExactlyElementsOf(numbers(0, 40));
+      }
     }
   }
 
@@ -207,24 +246,30 @@ final class ActiveConsumerTest {
   }
 
   private PulsarConsumerBuilder<byte[]> consumer(PulsarMessaging messaging) {
-    return BrokerFixture.from(messaging, topic)
-        .configureConsumer(c -> c.consumerName("b").consumerEventListener(new Events(inactive)));
+    return consumer(messaging, topic);
+  }
+
+  private PulsarConsumerBuilder<byte[]> consumer(PulsarMessaging messaging, String source) {
+    return BrokerFixture.from(messaging, source)
+        .configureConsumer(
+            c -> c.consumerName("b").consumerEventListener(new Events(active, inactive)));
   }
 
   /** The broker gives the first partition to the consumer with the first name. */
-  private Consumer<byte[]> subscribeFirst(PulsarClient client) throws Exception {
+  private static Consumer<byte[]> subscribe(PulsarClient client, String partition, String name)
+      throws Exception {
     return client
         .newConsumer()
         .topic(partition)
         .subscriptionName("s")
         .subscriptionType(SubscriptionType.Failover)
         .subscriptionInitialPosition(SubscriptionInitialPosition.Earliest)
-        .consumerName("a")
+        .consumerName(name)
         .subscribe();
   }
 
   private Consumer<byte[]> takeOver(PulsarNode node) throws Exception {
-    Consumer<byte[]> other = subscribeFirst(BrokerFixture.pulsarClient(node));
+    Consumer<byte[]> other = subscribe(BrokerFixture.pulsarClient(node), partition, "a");
     assertThat(inactive.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
     return other;
   }

@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar.internal.partition;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.ConsumerEventListener;
@@ -12,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A generation ends when the broker reports the consumer as inactive. Another consumer then
  * receives its unacknowledged messages, but Pulsar's client keeps them in the receive queue.
  *
- * <p>A generation also ends if messages arrive before the broker reports the consumer as active.
- * They can be newer than those that its predecessor has left.
+ * <p>A generation also ends if messages arrive before the broker reports the consumer as active on
+ * its current connection. They can be newer than those that its predecessor has left.
  */
 final class FailoverRole {
   enum State {
@@ -30,20 +31,28 @@ final class FailoverRole {
    */
   private static final long UNREPORTED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final LongSupplier arrivals;
+  private final IntSupplier queued;
+  private final LongSupplier taken;
 
   // Changed under the lock of this object.
   private volatile State state = State.UNKNOWN;
+  private volatile long activeConnection; // identified by the time when the previous one was lost
   private volatile int generation;
   private volatile int queueGeneration;
-  private long arrivalsAtClearing;
   private boolean takingOver;
   private long activatedNanos;
-  private long asReportedNanos = System.nanoTime(); // last check that did not contradict `state`
+  private long takenAtActivation;
+  private long asReportedNanos = System.nanoTime(); // last check that did not contradict the broker
 
-  /** Creates the role of a consumer. {@code arrivals} counts all messages that it has ever got. */
-  FailoverRole(LongSupplier arrivals) {
-    this.arrivals = arrivals;
+  /**
+   * Creates the role of a consumer.
+   *
+   * @param queued how many messages are in the receive queue
+   * @param taken how many messages were ever taken from it
+   */
+  FailoverRole(IntSupplier queued, LongSupplier taken) {
+    this.queued = queued;
+    this.taken = taken;
   }
 
   /** Returns the listener for the Pulsar consumer. It also calls that of the application. */
@@ -64,54 +73,63 @@ final class FailoverRole {
     return messageGeneration != generation;
   }
 
-  /** Returns whether the messages of the receive queue must not be handled. */
-  boolean isQueueOutdated() {
-    return state == State.INACTIVE || hasEnded(queueGeneration);
+  /** Returns whether the messages of the receive queue may be handled. */
+  boolean mayReceive(Consumer<?> consumer) {
+    return isActive(consumer) && !hasEnded(queueGeneration);
+  }
+
+  private boolean isActive(Consumer<?> consumer) {
+    return state == State.ACTIVE && activeConnection == consumer.getLastDisconnectedTimestamp();
   }
 
   /**
-   * Clears the receive queue if its generation has ended, or if a takeover has brought no message.
-   * The broker then starts again at the oldest unacknowledged message, unless the consumer is
-   * inactive. No message may be received meanwhile.
-   *
-   * @return whether messages had arrived, which can now arrive again
+   * Clears the receive queue if its generation has ended, or if a takeover has brought no message,
+   * and returns whether it did. The broker then starts again at the oldest unacknowledged message,
+   * unless the consumer is inactive. No message may be received meanwhile.
    */
   synchronized boolean clearOutdatedQueue(Consumer<?> consumer, long nowNanos) {
-    long total = arrivals.getAsLong();
-    boolean arrived = total != arrivalsAtClearing;
-    if (state != State.INACTIVE || !arrived || hasEnded(queueGeneration)) {
+    boolean connected = consumer.isConnected();
+    boolean empty = queued.getAsInt() == 0;
+    if (!connected || empty || isActive(consumer) || hasEnded(queueGeneration)) {
       asReportedNanos = nowNanos;
     } else if (nowNanos - asReportedNanos >= UNREPORTED_NANOS) {
-      activate(nowNanos);
+      activate(consumer, nowNanos);
     }
     // During a reconnect, the client would raise its epoch without notifying the broker, and then
     // drop all messages.
-    if (!consumer.isConnected() || (takingOver && nowNanos - activatedNanos < TAKEOVER_NANOS)) {
+    if (!connected || (takingOver && nowNanos - activatedNanos < TAKEOVER_NANOS)) {
       return false;
     }
-    boolean needed = arrived ? hasEnded(queueGeneration) : takingOver;
+    boolean needed =
+        hasEnded(queueGeneration)
+            || (takingOver && empty && taken.getAsLong() == takenAtActivation);
     if (needed) {
-      arrivalsAtClearing = total;
       consumer.redeliverUnacknowledgedMessages();
     }
     queueGeneration = generation;
     takingOver = false;
-    return needed && arrived;
+    return needed;
   }
 
-  private synchronized void activate(long nowNanos) {
-    if (state == State.INACTIVE) {
-      if (arrivals.getAsLong() != arrivalsAtClearing) {
-        generation = queueGeneration + 1;
-      }
-      takingOver = true;
-      activatedNanos = nowNanos;
+  private synchronized void activate(Consumer<?> consumer, long nowNanos) {
+    if (isActive(consumer)) {
+      return;
     }
+    if (queued.getAsInt() > 0) {
+      generation = queueGeneration + 1;
+    }
+    takingOver = true;
+    activatedNanos = nowNanos;
+    takenAtActivation = taken.getAsLong();
+    activeConnection = consumer.getLastDisconnectedTimestamp();
     state = State.ACTIVE;
   }
 
   private synchronized void deactivate() {
-    generation = queueGeneration + 1;
+    if (state == State.ACTIVE || queued.getAsInt() > 0) {
+      generation = queueGeneration + 1;
+    }
+    takingOver = false;
     state = State.INACTIVE;
   }
 
@@ -119,7 +137,7 @@ final class FailoverRole {
       implements ConsumerEventListener {
     @Override
     public void becameActive(Consumer<?> consumer, int partition) {
-      role.activate(System.nanoTime());
+      role.activate(consumer, System.nanoTime());
       if (application != null) {
         application.becameActive(consumer, partition);
       }

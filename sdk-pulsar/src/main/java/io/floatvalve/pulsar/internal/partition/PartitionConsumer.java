@@ -53,7 +53,7 @@ public final class PartitionConsumer {
   private final ConnectionState connection = new ConnectionState();
   private final UnreadableEntries unreadable = new UnreadableEntries();
   private final CurrentBatches batches = new CurrentBatches();
-  private final FailoverRole role = new FailoverRole(received::get);
+  private final FailoverRole role = new FailoverRole(this::queued, tracked::get);
   private final OrderWatch order;
 
   private volatile @Nullable Consumer<byte[]> consumer;
@@ -270,13 +270,19 @@ public final class PartitionConsumer {
 
   /** Returns how many messages of the receive queue may be received. */
   public int depth() {
+    return mayHaveBeenReplaced() ? 0 : queued();
+  }
+
+  private int queued() {
     ReceiveQueue q = queue;
-    return q == null || resubscribing || mayHaveBeenReplaced() ? 0 : q.depth();
+    return q == null || resubscribing ? 0 : q.depth();
   }
 
   /** Returns whether another consumer may be handling the messages of the receive queue. */
   private boolean mayHaveBeenReplaced() {
-    return role.isQueueOutdated() || orderedConnection() == NO_CONNECTION;
+    Consumer<byte[]> c = consumer;
+    return (c != null && subscription.isFailover() && !role.mayReceive(c))
+        || orderedConnection() == NO_CONNECTION;
   }
 
   /**
@@ -309,7 +315,7 @@ public final class PartitionConsumer {
    */
   public void dropRevokedMessages() {
     Consumer<byte[]> c = consumer;
-    if (c != null && role.clearOutdatedQueue(c, System.nanoTime())) {
+    if (c != null && role.clearOutdatedQueue(c, System.nanoTime()) && tracked.get() > 0) {
       batches.clear();
       synchronized (this) {
         connection.handleNewConsumer();

@@ -12,9 +12,11 @@ import org.junit.jupiter.api.Test;
 
 /** Orders of reports and messages that a test cannot demand from a broker. */
 final class FailoverRoleTest {
-  private final AtomicLong arrivals = new AtomicLong();
+  private final AtomicInteger queued = new AtomicInteger();
+  private final AtomicLong taken = new AtomicLong();
+  private final AtomicLong disconnected = new AtomicLong();
   private final AtomicInteger redeliveries = new AtomicInteger();
-  private final FailoverRole role = new FailoverRole(arrivals::get);
+  private final FailoverRole role = new FailoverRole(queued::get, taken::get);
   private final Consumer<?> consumer =
       (Consumer<?>)
           Proxy.newProxyInstance(
@@ -23,7 +25,11 @@ final class FailoverRoleTest {
               (proxy, method, arguments) ->
                   switch (method.getName()) {
                     case "isConnected" -> true;
-                    case "redeliverUnacknowledgedMessages" -> redeliveries.incrementAndGet();
+                    case "redeliverUnacknowledgedMessages" -> {
+                      redeliveries.incrementAndGet();
+                      yield queued.getAndSet(0);
+                    }
+                    case "getLastDisconnectedTimestamp" -> disconnected.get();
                     default -> throw new UnsupportedOperationException(method.getName());
                   });
 
@@ -36,9 +42,10 @@ final class FailoverRoleTest {
   @Test
   void ordinaryTakeover_handlesMessagesAtOnce_andRequestsNoRedelivery() {
     role.listener(null).becameActive(consumer, 0);
-    arrivals.addAndGet(5);
+    queued.set(5);
 
-    assertThat(role.isQueueOutdated()).isFalse();
+    assertThat(role.mayReceive(consumer)).isTrue();
+    taken.set(queued.getAndSet(0));
     checkAfter(60);
     assertThat(redeliveries).hasValue(0);
   }
@@ -64,7 +71,7 @@ final class FailoverRoleTest {
   @Test
   void messagesFromBeforeALongPause_areNoTakeover() {
     role.listener(null).becameActive(consumer, 0);
-    arrivals.addAndGet(5);
+    queued.set(5);
     checkAfter(3);
     role.listener(null).becameInactive(consumer, 0);
 
@@ -75,15 +82,15 @@ final class FailoverRoleTest {
   @Test
   void unreportedTakeover_startsAgainAtTheOldestMessage() {
     checkAfter(60);
-    arrivals.addAndGet(5);
+    queued.set(5);
     checkAfter(65);
     checkAfter(68);
-    assertThat(role.isQueueOutdated()).isTrue();
+    assertThat(role.mayReceive(consumer)).isFalse();
 
     checkAfter(71);
     checkAfter(74);
     assertThat(redeliveries).hasValue(1);
-    assertThat(role.isQueueOutdated()).isFalse();
+    assertThat(role.mayReceive(consumer)).isTrue();
   }
 
   private void checkAfter(int seconds) {
