@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 final class FailoverRoleTest {
   private final AtomicInteger queued = new AtomicInteger();
   private final AtomicLong taken = new AtomicLong();
-  private final AtomicLong disconnected = new AtomicLong();
   private final AtomicInteger redeliveries = new AtomicInteger();
   private final FailoverRole role = new FailoverRole(queued::get, taken::get);
   private final Consumer<?> consumer =
@@ -29,7 +28,7 @@ final class FailoverRoleTest {
                       redeliveries.incrementAndGet();
                       yield queued.getAndSet(0);
                     }
-                    case "getLastDisconnectedTimestamp" -> disconnected.get();
+                    case "getLastDisconnectedTimestamp" -> 0L;
                     default -> throw new UnsupportedOperationException(method.getName());
                   });
 
