@@ -23,6 +23,9 @@ final class FailoverRole {
     INACTIVE
   }
 
+  /** Reports and messages arrive on different threads, so a message can overtake a report. */
+  private static final long OVERTAKING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
   /** Lets the broker end its takeover, during which it ignores a request for redelivery. */
   private static final long TAKEOVER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -42,7 +45,8 @@ final class FailoverRole {
   private boolean takingOver;
   private long activatedNanos;
   private long takenAtActivation;
-  private long asReportedNanos = System.nanoTime(); // last check that did not contradict the broker
+  private boolean unreported; // whether the last check found messages, but no report
+  private long unreportedNanos; // since when
 
   /**
    * Creates the role of a consumer.
@@ -91,8 +95,11 @@ final class FailoverRole {
     boolean connected = consumer.isConnected();
     boolean empty = queued.getAsInt() == 0;
     if (!connected || empty || isActive(consumer) || hasEnded(queueGeneration)) {
-      asReportedNanos = nowNanos;
-    } else if (nowNanos - asReportedNanos >= UNREPORTED_NANOS) {
+      unreported = false;
+    } else if (!unreported) {
+      unreported = true;
+      unreportedNanos = nowNanos;
+    } else if (nowNanos - unreportedNanos >= UNREPORTED_NANOS) {
       activate(consumer, nowNanos);
     }
     // During a reconnect, the client would raise its epoch without notifying the broker, and then
@@ -115,7 +122,7 @@ final class FailoverRole {
     if (isActive(consumer)) {
       return;
     }
-    if (queued.getAsInt() > 0) {
+    if (unreported && nowNanos - unreportedNanos >= OVERTAKING_NANOS) {
       generation = queueGeneration + 1;
     }
     takingOver = true;

@@ -50,6 +50,16 @@ final class FailoverRoleTest {
   }
 
   @Test
+  void messagesThatJustOvertakeTheReport_areHandledAtOnce() {
+    queued.set(5);
+    role.listener(null).becameActive(consumer, 0);
+
+    assertThat(role.mayReceive(consumer)).isTrue();
+    checkAfter(60);
+    assertThat(redeliveries).hasValue(0);
+  }
+
+  @Test
   void takeoverWithoutMessages_requestsOneRedelivery() {
     role.listener(null).becameActive(consumer, 0);
 
@@ -75,6 +85,7 @@ final class FailoverRoleTest {
     role.listener(null).becameInactive(consumer, 0);
 
     checkAfter(60);
+    checkAfter(120);
     assertThat(role.state()).isEqualTo(FailoverRole.State.INACTIVE);
   }
 
@@ -86,8 +97,8 @@ final class FailoverRoleTest {
     checkAfter(68);
     assertThat(role.mayReceive(consumer)).isFalse();
 
-    checkAfter(71);
-    checkAfter(74);
+    checkAfter(76);
+    checkAfter(79);
     assertThat(redeliveries).hasValue(1);
     assertThat(role.mayReceive(consumer)).isTrue();
   }
