@@ -94,17 +94,12 @@
     <maven.javadoc.skip>${maven.deploy.skip}</maven.javadoc.skip>
     <cyclonedx.skip>false</cyclonedx.skip>
     <test.jvm.args/>
-    <!-- How many JVMs run the tests of a module at the same time. Modules whose tests mostly wait for
-         brokers use more. -->
-    <test.forks>1</test.forks>
-    <!-- Tests with the tag "slow" run only on the build server, those with "long" only by hand. -->
-    <test.excluded>slow,long</test.excluded>
+    <!-- Tests with the tag "long" run only by hand. -->
+    <test.excluded>long</test.excluded>
     <!-- The time after which a test without @Timeout fails. -->
     <test.timeout>5m</test.timeout>
     <!-- The test classes of a module that do not pass Error Prone, separated by "|". Add none. -->
     <test.unanalysed/>
-    <!-- With a fixed order, a slow test class never runs last by chance. -->
-    <test.order>alphabetical</test.order>
   </properties>
 
   <dependencyManagement>
@@ -315,8 +310,6 @@
           <configuration>
             <!-- Each test JVM runs only about a minute. So only the fast JIT compiler is used. -->
             <argLine>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${test.jvm.args}</argLine>
-            <forkCount>${test.forks}</forkCount>
-            <runOrder>${test.order}</runOrder>
             <excludedGroups>${test.excluded}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <!-- In its own thread, a test fails in time even if it ignores the interrupt. -->
@@ -435,6 +428,32 @@
       </plugin>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <!-- Copies the program with which testing/bin/run-tests runs the tests. -->
+        <artifactId>maven-dependency-plugin</artifactId>
+        <inherited>false</inherited>
+        <executions>
+          <execution>
+            <id>junit-launcher</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>org.junit.platform</groupId>
+                  <artifactId>junit-platform-console-standalone</artifactId>
+                  <version>${junit.version}</version>
+                </artifactItem>
+              </artifactItems>
+              <outputDirectory>${project.build.directory}/junit</outputDirectory>
+              <stripVersion>true</stripVersion>
+              <overWriteReleases>true</overWriteReleases>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -11,7 +11,6 @@
   <description>The command floatvalve: latency reports and dead letters.</description>
   <properties>
     <module.name>io.floatvalve.cli</module.name>
-    <test.forks>2</test.forks>
     <licenses.folder>${project.build.outputDirectory}/META-INF/licenses</licenses.folder>
   </properties>
   <dependencies>

@@ -10,7 +10,6 @@
   <name>Floatvalve examples</name>
   <description>Small applications to copy from.</description>
   <properties>
-    <test.forks>2</test.forks>
     <module.name>io.floatvalve.examples</module.name>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>

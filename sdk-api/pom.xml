@@ -11,8 +11,6 @@
   <description>The public API and the broker-neutral engine behind it.</description>
   <properties>
     <module.name>io.floatvalve</module.name>
-    <test.forks>4</test.forks>
-    <test.order>reversealphabetical</test.order> <!-- starts the slow tests of the publisher early -->
     <test.unanalysed>AdaptivePrefetchTest|AdaptiveWindowTest|ConsumerRobustnessTest|DefaultsPageTest|EventsTest|FindingsPageTest|PeakSecondTest|PublishLatencyTest|PublisherEngineTest</test.unanalysed>
   </properties>
   <dependencies>

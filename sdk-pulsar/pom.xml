@@ -11,9 +11,6 @@
   <description>Floatvalve over Apache Pulsar.</description>
   <properties>
     <module.name>io.floatvalve.pulsar</module.name>
-    <test.forks>3</test.forks>
-    <pulsar.oldest.version>4.0.11</pulsar.oldest.version>
-    <test.order>reversealphabetical</test.order> <!-- starts the slow contract tests early -->
     <test.unanalysed>BrokerFixture|MessageMapperTest|PrefetchIncidentsTest|PublisherIncidentsTest|PulsarMessagingTest|RedeliveryIncidentsTest</test.unanalysed>
   </properties>
   <dependencies>
@@ -101,53 +98,6 @@
           <scope>test</scope>
         </dependency>
       </dependencies>
-    </profile>
-    <!-- All tests run with the newest version of Pulsar's client. On the build server, the tests that
-         depend on the version also run with the oldest supported one. -->
-    <profile>
-      <id>oldest-client</id>
-      <activation>
-        <property>
-          <name>env.CI</name>
-          <value>true</value>
-        </property>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>oldest-client</id>
-                <phase>test</phase>
-                <goals>
-                  <goal>test</goal>
-                </goals>
-                <configuration>
-                  <test>ClientVersionTest,SubscriptionConsumerTest,ChunkedMessagesTest#requeued*</test>
-                  <reportNameSuffix>client-${pulsar.oldest.version}</reportNameSuffix>
-                  <classpathDependencyExcludes>
-                    <classpathDependencyExclude>org.apache.pulsar:pulsar-client</classpathDependencyExclude>
-                    <classpathDependencyExclude>org.apache.pulsar:pulsar-client-api</classpathDependencyExclude>
-                    <classpathDependencyExclude>org.apache.pulsar:pulsar-client-admin-api</classpathDependencyExclude>
-                    <classpathDependencyExclude>org.apache.pulsar:bouncy-castle-bc</classpathDependencyExclude>
-                  </classpathDependencyExcludes>
-                  <additionalClasspathDependencies>
-                    <additionalClasspathDependency>
-                      <groupId>org.apache.pulsar</groupId>
-                      <artifactId>pulsar-client</artifactId>
-                      <version>${pulsar.oldest.version}</version>
-                    </additionalClasspathDependency>
-                  </additionalClasspathDependencies>
-                  <systemPropertyVariables>
-                    <floatvalve.pulsar.client>${pulsar.oldest.version}</floatvalve.pulsar.client>
-                  </systemPropertyVariables>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 </project>

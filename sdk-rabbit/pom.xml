@@ -11,8 +11,6 @@
   <description>Floatvalve over RabbitMQ.</description>
   <properties>
     <module.name>io.floatvalve.rabbitmq</module.name>
-    <test.forks>3</test.forks>
-    <test.order>reversealphabetical</test.order> <!-- starts the slow contract tests early -->
     <test.unanalysed>BrokerLimitsTest|PublisherIncidentsTest|ThreadsTest</test.unanalysed>
   </properties>
   <dependencies>

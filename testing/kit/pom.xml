@@ -13,7 +13,6 @@
   <properties>
     <module.name>io.floatvalve.testkit</module.name>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <test.forks>2</test.forks>
   </properties>
   <dependencies>
     <dependency>

@@ -1,7 +1,7 @@
 package io.floatvalve.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.rabbitmq.RabbitMessaging;
@@ -49,9 +49,7 @@ final class DeadLettersCommandTest {
           .contains("Selected 1 ");
       assertThat(run("replay", node, dead, "--reason=order", "--limit=2").out())
           .contains("Replayed 2 ");
-      await()
-          .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
+      eventually().untilAsserted(
               () ->
                   assertThat(List.of(origin, dead))
                       .map(messaging::readyMessages)

@@ -3,7 +3,7 @@ package io.floatvalve.cli;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.FaultProxy;
@@ -64,11 +64,9 @@ final class LatencyCommandTest {
       CompletableFuture<Integer> code =
           CompletableFuture.supplyAsync(
               () -> Main.run(Map.of(), new PrintWriter(out), new PrintWriter(progress), args));
-      await().atMost(1, MINUTES).until(() -> progress.toString().contains("handled, p50"));
+      eventually().until(() -> progress.toString().contains("handled, p50"));
       proxy.stall();
-      await()
-          .atMost(1, MINUTES)
-          .until(() -> progress.toString().split("nothing handled", -1).length > 3);
+      eventually().until(() -> progress.toString().split("nothing handled", -1).length > 3);
       proxy.unstall();
 
       assertThat(code.get()).as(progress.toString()).isZero();

@@ -2,7 +2,7 @@ package io.floatvalve.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
@@ -43,7 +43,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Exports, repairs and deletes messages as the manual says, and counts with a plain client. */
 @Timeout(180)
 final class RepairTest {
-  private static final Duration LIMIT = Duration.ofMinutes(1);
 
   @TempDir Path folder;
   private final String origin = "orders-" + UUID.randomUUID();
@@ -160,7 +159,6 @@ final class RepairTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsPulsar
   void pulsar_repairedMessageKeepsItsSchemaAndKeys(PulsarNode node) throws Exception {
     target = List.of(node.serviceUrl(), dead, "--subscription=s");
@@ -182,7 +180,7 @@ final class RepairTest {
             .property("p", "v")
             .send();
       }
-      await().atMost(LIMIT).ignoreExceptions().until(() -> backlog(node, dead) == 3);
+      eventually().ignoreExceptions().until(() -> backlog(node, dead) == 3);
       consumer.close();
       String id = succeed("list", "--messages", "--payload=1").out().split("\t", -1)[2];
       Path saved = folder.resolve("saved.jsonl");
@@ -230,7 +228,7 @@ final class RepairTest {
                   throw new IllegalStateException("bad");
                 });
     messaging.publisher(origin, Codec.text()).open().publishAll(numbers(5));
-    await().atMost(LIMIT).until(() -> failed.size() == 5);
+    eventually().until(() -> failed.size() == 5);
     consumer.close();
   }
 
@@ -241,7 +239,7 @@ final class RepairTest {
         Connection connection = plain(node)) {
       failAndStop(messaging);
       Channel channel = connection.createChannel();
-      await().atMost(LIMIT).until(() -> channel.messageCount(origin + ".retry") == 5);
+      eventually().until(() -> channel.messageCount(origin + ".retry") == 5);
       target = List.of(node.uri(), origin + ".retry", "--default-origin=" + origin);
 
       succeed("delete", "--payload=3", "--yes", "--save=" + folder.resolve("saved"));
@@ -253,7 +251,6 @@ final class RepairTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsPulsar
   void pulsar_waitingRetriesAreDeleted(PulsarNode node) throws Exception {
     try (PulsarMessaging messaging = PulsarMessaging.create(node.serviceUrl())) {
@@ -287,9 +284,7 @@ final class RepairTest {
             .redirectOutput(output.toFile())
             .start();
     try {
-      await()
-          .atMost(LIMIT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () -> assertThat(output).content(UTF_8).containsPattern("s: read \\d+, \\w+ [1-9]"));
     } catch (RuntimeException e) {
       process.destroyForcibly();
@@ -319,7 +314,6 @@ final class RepairTest {
   }
 
   @ParameterizedTest
-  @Tag("slow")
   @NeedsRabbit
   @CsvSource({"delete,--yes,classic", "delete,--yes,quorum", "replay,--limit=9999,quorum"})
   void killedCommand_losesNothing(String action, String option, String type, RabbitNode node)
@@ -338,9 +332,7 @@ final class RepairTest {
         }
       }
       assertThat(found).isNotEmpty().hasSizeLessThan(2_000);
-      await()
-          .atMost(LIMIT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () -> {
                 found.addAll(drain(channel, dead));
                 assertThat(found).containsAll(numbers(2_000));
@@ -349,7 +341,6 @@ final class RepairTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsRabbit
   void replay_stopsAtTheLimitOfAPolicy() throws Exception {
     try (RabbitNode node = RabbitNode.startManaged();

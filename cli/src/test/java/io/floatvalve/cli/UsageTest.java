@@ -53,7 +53,6 @@ final class UsageTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsRabbit
   void privateAuthority_isTrustedOnRabbit(RabbitNode node) throws Exception {
     TestAuthority authority = TestAuthority.named("private");
@@ -77,7 +76,6 @@ final class UsageTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsPulsar
   void privateAuthority_isTrustedOnPulsar() throws Exception {
     TestAuthority authority = TestAuthority.named("private");

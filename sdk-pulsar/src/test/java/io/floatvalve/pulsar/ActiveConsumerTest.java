@@ -8,7 +8,7 @@ import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -61,9 +61,9 @@ final class ActiveConsumerTest {
       Consumer<byte[]> other = takeOver(node);
       send(node, topic + "-partition-1", 100, 103);
 
-      await().atMost(TIMEOUT).until(() -> started.contains(102));
+      eventually().until(() -> started.contains(102));
       assertThat(started).containsExactly(0, 100, 101, 102);
-      await().atMost(TIMEOUT).until(() -> findings(messaging).contains("order-not-kept"));
+      eventually().until(() -> findings(messaging).contains("order-not-kept"));
 
       started.clear();
       giveBack(node, other);
@@ -71,7 +71,7 @@ final class ActiveConsumerTest {
           .isSorted()
           .doesNotHaveDuplicates()
           .containsAll(numbers(1, 40));
-      await().atMost(TIMEOUT).until(() -> !findings(messaging).contains("order-not-kept"));
+      eventually().until(() -> !findings(messaging).contains("order-not-kept"));
     }
   }
 
@@ -89,7 +89,7 @@ final class ActiveConsumerTest {
                   delivery.retryAfter(Duration.ofMillis(10));
                 }
               });
-      await().atMost(TIMEOUT).until(() -> !started.isEmpty());
+      eventually().until(() -> !started.isEmpty());
       Consumer<byte[]> other = takeOver(node);
 
       assertOnlyTheFirstHasStarted();
@@ -108,11 +108,11 @@ final class ActiveConsumerTest {
               21,
               Duration.ofMinutes(1),
               batch -> batch.forEach(each -> started.add(numberOf(each))));
-      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.waiting") == 20);
+      eventually().until(() -> count(messaging, "consumer.waiting") == 20);
       Consumer<byte[]> other = takeOver(node);
       send(node, topic + "-partition-1", 100, 121);
 
-      await().atMost(TIMEOUT).until(() -> started.contains(100));
+      eventually().until(() -> started.contains(100));
       assertThat(started).doesNotContainAnyElementsOf(numbers(0, 20));
       other.close();
     }
@@ -125,7 +125,7 @@ final class ActiveConsumerTest {
       startWithBlockedHandler(messaging);
       proxy.refuse();
       proxy.cut(FaultProxy.Cut.RESET);
-      await().atMost(TIMEOUT).until(() -> findings(messaging).contains("not-connected"));
+      eventually().until(() -> findings(messaging).contains("not-connected"));
       inactive.countDown();
 
       assertOnlyTheFirstHasStarted();
@@ -133,10 +133,7 @@ final class ActiveConsumerTest {
   }
 
   private void assertOnlyTheFirstHasStarted() {
-    await()
-        .pollDelay(QUIET)
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(started).containsExactly(0));
+    eventually().pollDelay(QUIET).untilAsserted(() -> assertThat(started).containsExactly(0));
   }
 
   private void startWithBlockedHandler(PulsarMessaging messaging) {
@@ -147,7 +144,7 @@ final class ActiveConsumerTest {
               started.add(numberOf(delivery));
               inactive.await();
             });
-    await().atMost(TIMEOUT).until(() -> !started.isEmpty());
+    eventually().until(() -> !started.isEmpty());
   }
 
   private PulsarConsumerBuilder<byte[]> consumer(PulsarMessaging messaging) {
@@ -172,9 +169,7 @@ final class ActiveConsumerTest {
   private void giveBack(PulsarNode node, Consumer<byte[]> other) throws Exception {
     send(node, partition, 20, 40);
     other.close();
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(
+    eventually().untilAsserted(
             () -> assertThat(backlog(node, partition)).as("backlog after %s", started).isZero());
   }
 

@@ -1,7 +1,8 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Messaging;
 import io.floatvalve.testkit.AdminServer;
@@ -36,16 +37,14 @@ final class AdminAccessTest {
   }
 
   private static void assertExplains(PulsarMessaging.Builder builder, String... texts) {
-    try (PulsarMessaging messaging = builder.build()) {
+    try (PulsarMessaging messaging = watch(builder.build())) {
       BrokerFixture.from(messaging, BrokerFixture.topic("admin")).start(delivery -> {});
       awaitText(messaging, texts);
     }
   }
 
   private static void awaitText(Messaging messaging, String... texts) {
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .untilAsserted(
+    eventually().untilAsserted(
             () ->
                 assertThat(messaging.explain())
                     .contains(texts)
@@ -55,7 +54,7 @@ final class AdminAccessTest {
   @Test
   void refusedToken_isNamed_untilItIsAccepted(PulsarNode node) throws Exception {
     try (AdminServer admin = AdminServer.start();
-        PulsarMessaging messaging = builder(node, admin).build()) {
+        PulsarMessaging messaging = watch(builder(node, admin).build())) {
       admin.answer(401, "s3cret");
       BrokerFixture.from(messaging, BrokerFixture.topic("admin")).start(delivery -> {});
       awaitText(messaging, admin.url(), "status 401");

@@ -5,7 +5,7 @@ import static io.floatvalve.pulsar.BrokerFixture.backlog;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -36,7 +36,7 @@ final class BatchOrderTest {
       assertNotReported(messaging);
 
       publishAndAwait(node, BatcherBuilder.KEY_BASED);
-      await().atMost(TIMEOUT).until(() -> findings(messaging).contains(CODE));
+      eventually().until(() -> findings(messaging).contains(CODE));
     }
   }
 
@@ -50,7 +50,7 @@ final class BatchOrderTest {
       assertNotReported(messaging);
 
       publishAndAwait(node, BatcherBuilder.DEFAULT);
-      await().atMost(TIMEOUT).until(() -> findings(messaging).contains(CODE));
+      eventually().until(() -> findings(messaging).contains(CODE));
     }
   }
 
@@ -62,9 +62,7 @@ final class BatchOrderTest {
   }
 
   private static void assertNotReported(PulsarMessaging messaging) {
-    await()
-        .pollDelay(Duration.ofMillis(1500))
-        .untilAsserted(() -> assertThat(findings(messaging)).doesNotContain(CODE));
+    eventually().pollDelay(Duration.ofMillis(1500)).untilAsserted(() -> assertThat(findings(messaging)).doesNotContain(CODE));
   }
 
   /** Publishes groups of six messages, in which three keys take turns. */
@@ -84,6 +82,6 @@ final class BatchOrderTest {
       }
       producer.flush();
     }
-    await().atMost(TIMEOUT).until(() -> handled.get() >= expected && backlog(node, topic) == 0);
+    eventually().until(() -> handled.get() >= expected && backlog(node, topic) == 0);
   }
 }

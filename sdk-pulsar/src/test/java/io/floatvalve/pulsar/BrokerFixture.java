@@ -1,8 +1,10 @@
 package io.floatvalve.pulsar;
 
+import io.floatvalve.testkit.FailureReport;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.internal.spi.Address;
@@ -101,7 +103,7 @@ public final class BrokerFixture implements AutoCloseable {
     return new ClientSettings(
         "pulsar://" + proxy.host() + ":" + proxy.port(),
         null,
-        settings.andThen(client -> client.listenerName(PulsarNode.PROXY_LISTENER)));
+        settings.andThen(client -> client.listenerName(PulsarNode.listenerName(proxy.port()))));
   }
 
   /** Returns a builder whose {@code close()} does not wait for the threads of Pulsar's client. */
@@ -109,24 +111,25 @@ public final class BrokerFixture implements AutoCloseable {
     return new MessagingBuilder()
         .timeouts(Timeouts.DEFAULTS.withOpen(Duration.ofSeconds(30)))
         .serviceUrl(serviceUrl)
+        .onEvent(FailureReport.eventListener())
         .closeTimeout(CLOSE_TIMEOUT);
   }
 
   public static PulsarMessaging.Builder builder(FaultProxy proxy) {
     return builder("pulsar://" + proxy.host() + ":" + proxy.port())
-        .client(client -> client.listenerName(PulsarNode.PROXY_LISTENER));
+        .client(client -> client.listenerName(PulsarNode.listenerName(proxy.port())));
   }
 
   static PulsarMessaging messaging(PulsarNode node) {
-    return builder(node.serviceUrl()).build();
+    return watch(builder(node.serviceUrl()).build());
   }
 
   static PulsarMessaging messaging(FaultProxy proxy) {
-    return builder(proxy).build();
+    return watch(builder(proxy).build());
   }
 
   static PulsarMessaging messagingWithAdmin(PulsarNode node) {
-    return builder(node.serviceUrl()).adminUrl(node.adminUrl()).build();
+    return watch(builder(node.serviceUrl()).adminUrl(node.adminUrl()).build());
   }
 
   /** Returns a topic name that no other test uses. */
@@ -274,9 +277,7 @@ public final class BrokerFixture implements AutoCloseable {
 
   /** Waits for a finding that has this code and contains all these texts. */
   static void awaitFinding(PulsarMessaging messaging, String code, String... texts) {
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(
+    eventually().untilAsserted(
             () ->
                 assertThat(messaging.health().findings())
                     .anySatisfy(

@@ -2,7 +2,7 @@ package io.floatvalve.pulsar;
 
 import static io.floatvalve.testkit.Readings.metric;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
@@ -44,22 +44,21 @@ final class BrokerSideTest {
               .deadLetter(dead)
               .start(delivery -> delivery.deadLetter("bad"));
       publish(node, topic, 3);
-      await().atMost(TIMEOUT).until(() -> metric(messaging, "consumer.messages") == 3);
+      eventually().until(() -> metric(messaging, "consumer.messages") == 3);
       assertThat(consumer.pause(TIMEOUT)).isTrue();
       publish(node, topic, 40);
 
-      await().atMost(TIMEOUT).until(() -> metric(messaging, "consumer.backlog", topic) == 40);
-      await().atMost(TIMEOUT).until(() -> metric(messaging, "consumer.dead.letters", dead) == 3);
+      eventually().until(() -> metric(messaging, "consumer.backlog", topic) == 40);
+      eventually().until(() -> metric(messaging, "consumer.dead.letters", dead) == 3);
 
       messaging.deadLetters(dead).subscription("billing").replay();
-      await().atMost(TIMEOUT).until(() -> metric(messaging, "consumer.dead.letters") == 0);
+      eventually().until(() -> metric(messaging, "consumer.dead.letters") == 0);
       // They are in the retry topic now, which is no part of the backlog.
       assertThat(metric(messaging, "consumer.backlog")).isEqualTo(40);
     }
   }
 
   @Test
-  @Tag("slow")
   void probeEveryTwentySeconds_seesTheBrokersLimit(PulsarNode node) throws Exception {
     String topic = BrokerFixture.topic("probed");
     node.rest().createTopic(topic);
@@ -72,9 +71,8 @@ final class BrokerSideTest {
       assertThat(Readings.findings(messaging)).isEmpty();
       publish(node, topic, 100);
 
-      await()
-          .atMost(TIMEOUT)
-          .pollInterval(Duration.ofSeconds(20)) // longer than an answer of the broker is kept
+      Duration pause = Duration.ofSeconds(20); // longer than an answer of the broker is kept
+ eventually().pollDelay(pause).pollInterval(pause)
           .until(() -> Readings.findings(messaging).contains("unacknowledged-limit"));
     }
   }

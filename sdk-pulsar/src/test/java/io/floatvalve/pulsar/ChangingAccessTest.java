@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.awaitFinding;
 import static io.floatvalve.pulsar.BrokerFixture.send;
@@ -7,7 +8,7 @@ import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
@@ -31,7 +32,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Permissions and tokens that fail for a while. */
 @NeedsPulsar(ownProcess = true)
-@Tag("slow")
 @Timeout(180)
 final class ChangingAccessTest {
   private static final String TOKEN = PulsarTokens.issue("app", Duration.ofDays(1));
@@ -76,13 +76,11 @@ final class ChangingAccessTest {
   }
 
   private void awaitHandled(int count) {
-    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(handled).hasSize(count));
+    eventually().untilAsserted(() -> assertThat(handled).hasSize(count));
   }
 
   private static void awaitUp(PulsarMessaging messaging) {
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(messaging.health().findings()).isEmpty());
+    eventually().untilAsserted(() -> assertThat(messaging.health().findings()).isEmpty());
   }
 
   @ParameterizedTest
@@ -93,7 +91,7 @@ final class ChangingAccessTest {
     if (!atTheStart) {
       grant(guarded);
     }
-    try (var messaging = BrokerFixture.builder(node.serviceUrl()).token(this::token).build()) {
+    try (var messaging = watch(BrokerFixture.builder(node.serviceUrl()).token(this::token).build())) {
       messaging
           .consumer(List.of(refunds, orders), Codec.text())
           .subscription("s")
@@ -119,7 +117,7 @@ final class ChangingAccessTest {
   @Test
   void tokenSupplierThatFailsLater_isNamed() throws Exception {
     try (FaultProxy proxy = node.openProxy();
-        var messaging = BrokerFixture.builder(proxy).token(this::token).build()) {
+        var messaging = watch(BrokerFixture.builder(proxy).token(this::token).build())) {
       var publisher = messaging.publisher(orders, Codec.text()).open();
       messaging
           .consumer(orders, Codec.text())
@@ -131,9 +129,7 @@ final class ChangingAccessTest {
       supplierFails = true;
       proxy.cut(FaultProxy.Cut.RESET);
 
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () ->
                   assertThat(messaging.health().findings())
                       .map(Health.Finding::toString)
@@ -150,7 +146,7 @@ final class ChangingAccessTest {
   /** The connection for copies opens with the first failed message. */
   @Test
   void withoutAToken_retriesWaitInTheProcess() throws Exception {
-    try (var messaging = BrokerFixture.builder(node.serviceUrl()).token(this::token).build()) {
+    try (var messaging = watch(BrokerFixture.builder(node.serviceUrl()).token(this::token).build())) {
       var consumer = BrokerFixture.from(messaging, orders).pull();
       send(node, orders, 0, 1);
       var first = requireNonNull(consumer.poll(TIMEOUT));
@@ -165,13 +161,11 @@ final class ChangingAccessTest {
 
   @Test
   void refusalOverHttp_isNamed() {
-    try (var messaging = BrokerFixture.builder(node.adminUrl()).token(this::token).build()) {
+    try (var messaging = watch(BrokerFixture.builder(node.adminUrl()).token(this::token).build())) {
       messaging.publisher(orders, Codec.text()).open().publish("allowed");
 
       BrokerFixture.from(messaging, orders).pull();
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () ->
                   assertThatThrownBy(() -> BrokerFixture.from(messaging, refunds).pull())
                       .hasMessageContainingAll(refunds, "Unauthorized"));

@@ -1,8 +1,9 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.internal.spi.ReceiveLink;
@@ -90,7 +91,6 @@ final class ChunkedMessagesTest {
    * the message is lost.
    */
   @Test
-  @Tag("slow")
   void lateChunk_completesItsMessage(PulsarNode node) throws Exception {
     try (BrokerFixture fixture = new BrokerFixture(node)) {
       String topic = topic("minutes");
@@ -108,7 +108,6 @@ final class ChunkedMessagesTest {
 
   /** Some of these delays end between the moments at which the broker reads the chunks. */
   @Test
-  @Tag("slow")
   void largeRetries_arriveWhole_whateverTheirDelay(PulsarNode node) {
     String topic = topic("large-retries");
     byte[] payload = new byte[22 << 20];
@@ -119,7 +118,7 @@ final class ChunkedMessagesTest {
             .toArray(Duration[]::new);
     Set<Integer> wholeAttempts = ConcurrentHashMap.newKeySet();
     try (PulsarMessaging messaging =
-        PulsarMessaging.builder().serviceUrl(node.serviceUrl()).build()) {
+        watch(PulsarMessaging.builder().serviceUrl(node.serviceUrl()).build())) {
       messaging.declareSubscription(topic, "s");
       messaging
           .publisher(topic, Codec.bytes())
@@ -142,9 +141,7 @@ final class ChunkedMessagesTest {
                     }
                   });
 
-      await()
-          .atMost(Duration.ofMinutes(3))
-          .untilAsserted(() -> assertThat(wholeAttempts).hasSize(delays.length + 1));
+      eventually().atMost(Duration.ofMinutes(3)).untilAsserted(() -> assertThat(wholeAttempts).hasSize(delays.length + 1));
     }
   }
 }

@@ -1,9 +1,10 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.pulsar.internal.permits.ResizableReceiveQueue;
@@ -20,8 +21,7 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests features that depend on the version of Pulsar's client. The build server runs this class
- * with the newest and with the oldest supported version: see the profile {@code oldest-client} in
- * the POM.
+ * with the newest and with the oldest supported version: see {@code testing/bin/run-tests}.
  */
 @NeedsPulsar
 @Timeout(300)
@@ -29,7 +29,7 @@ final class ClientVersionTest {
   /** Detects that the build server tests the same version twice by mistake. */
   @Test
   void clientVersion_isTheExpectedOne() {
-    String expected = System.getProperty("floatvalve.pulsar.client", "");
+    String expected = System.getenv().getOrDefault("FLOATVALVE_PULSAR_CLIENT", "");
     for (Class<?> each : List.of(PulsarClient.class, clientClass())) {
       assertThat(each.getProtectionDomain().getCodeSource().getLocation().getPath())
           .contains(expected);
@@ -49,9 +49,9 @@ final class ClientVersionTest {
       ReceiveLink link = fixture.openWithoutRetries(topic);
       assertThat(link.traits().resizable()).isTrue();
       link.setPrefetch(4, 0);
-      await().atMost(TIMEOUT).until(() -> link.waiting() == 4);
+      eventually().until(() -> link.waiting() == 4);
       link.setPrefetch(100, 0);
-      await().atMost(TIMEOUT).until(() -> link.waiting() == 100);
+      eventually().until(() -> link.waiting() == 100);
       link.setPrefetch(10, 0);
       assertThat(link.observe().prefetch()).isEqualTo(10);
       fixture.receive(link, 300).forEach(link::ack);
@@ -67,10 +67,10 @@ final class ClientVersionTest {
     new Random(1).nextBytes(random);
     String text = new String(random, java.nio.charset.StandardCharsets.ISO_8859_1);
     try (PulsarMessaging messaging =
-        PulsarMessaging.builder()
+        watch(PulsarMessaging.builder()
             .serviceUrl(node.serviceUrl())
             .closeTimeout(Duration.ofSeconds(1))
-            .build()) {
+            .build())) {
       messaging.declareSubscription(topic, "s");
       messaging
           .publisher(topic, Schema.STRING)

@@ -1,11 +1,12 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
@@ -74,9 +75,7 @@ final class ConsumerFaultsTest {
       assertThat(copy(link, failed.get(0), true)).isEmpty();
 
       requestAdminApi(node, "DELETE", letters, deleted);
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(() -> assertThat(copy(link, failed.get(1), true)).isEmpty());
+      eventually().untilAsserted(() -> assertThat(copy(link, failed.get(1), true)).isEmpty());
 
       assertThat(node.rest().topicStats(letters).number("subscriptions", "s", "msgBacklog"))
           .isPositive();
@@ -132,7 +131,7 @@ final class ConsumerFaultsTest {
       fixture.openWithoutRetries(topic("other"));
 
       requestAdminApi(node, "POST", topic, "/subscription/s/resetcursor/0");
-      await().atMost(TIMEOUT).until(() -> fixture.listener.reconnected.get() > 0);
+      eventually().until(() -> fixture.listener.reconnected.get() > 0);
 
       List<Received> again = fixture.receive(link, 10);
       assertThat(again)
@@ -140,9 +139,7 @@ final class ConsumerFaultsTest {
           .containsExactlyInAnyOrder(0, 1, 2, 3, 4, 5, 6, 7, 8, 9);
       first.subList(5, 10).forEach(link::ack); // as if handlers had completed meanwhile
       again.forEach(link::ack);
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().until(
               () -> node.rest().topicStats(topic).number("subscriptions", "s", "msgBacklog") == 0);
     }
   }
@@ -226,15 +223,12 @@ final class ConsumerFaultsTest {
       if (Undecryptable.CAN_BE_RECOGNIZED) {
         assertThat(link.observe().broken()).isEqualTo(20);
       }
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().until(
               () -> node.rest().topicStats(topic).number("subscriptions", "s", "msgBacklog") == 10);
     }
   }
 
   @Test
-  @Tag("slow")
   void copyOfAnEncryptedMessage_isEncrypted(PulsarNode node) throws Exception {
     Keys keys = new Keys();
     try (BrokerFixture fixture = new BrokerFixture(node)) {
@@ -296,9 +290,7 @@ final class ConsumerFaultsTest {
 
       assertThat(copy(link, fixture.receive(link, 1).get(0), true)).isEmpty();
 
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(() -> assertThat(fixture.proxy.connections()).isEqualTo(3));
+      eventually().untilAsserted(() -> assertThat(fixture.proxy.connections()).isEqualTo(3));
     }
   }
 
@@ -311,21 +303,20 @@ final class ConsumerFaultsTest {
   }
 
   @Test
-  @Tag("slow")
   void frequentConnectionLoss_isReported(PulsarNode node) throws Exception {
     try (BrokerFixture fixture = new BrokerFixture(node)) {
       ReceiveLink link = fixture.openWithoutRetries(topic("flapping"));
       link.setPrefetch(4, 0);
       for (int i = 0; i < 5; i++) {
         int times = i;
-        await().atMost(TIMEOUT).until(() -> fixture.listener.reconnected.get() == times);
+        eventually().until(() -> fixture.listener.reconnected.get() == times);
         fixture.proxy.cut(FaultProxy.Cut.RESET);
-        await().atMost(TIMEOUT).until(() -> fixture.listener.disconnected.get() == times + 1);
+        eventually().until(() -> fixture.listener.disconnected.get() == times + 1);
       }
 
-      await().atMost(TIMEOUT).until(() -> fixture.proxy.connections() > 0);
+      eventually().until(() -> fixture.proxy.connections() > 0);
       assertThat(link.observe().connected()).isFalse();
-      await().atMost(TIMEOUT).until(() -> link.observe().connected());
+      eventually().until(() -> link.observe().connected());
     }
   }
 
@@ -341,11 +332,9 @@ final class ConsumerFaultsTest {
 
       assertThat(link.findings()).singleElement().asString().contains(topic + "-s-RETRY");
       assertThat(fixture.receive(link, 5)).hasSize(5);
-      try (PulsarMessaging messaging = PulsarMessaging.create(node.serviceUrl())) {
+      try (PulsarMessaging messaging = watch(PulsarMessaging.create(node.serviceUrl()))) {
         var unused = messaging.consumer(topic).subscription("s").start(delivery -> {});
-        await()
-            .atMost(TIMEOUT)
-            .untilAsserted(
+        eventually().untilAsserted(
                 () ->
                     assertThat(messaging.health().findings())
                         .anySatisfy(each -> assertThat(each.code()).isEqualTo("restricted")));
@@ -373,9 +362,7 @@ final class ConsumerFaultsTest {
 
     PulsarBroker broker = new PulsarBroker(BrokerFixture.at(node.serviceUrl()));
     try {
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () ->
                   assertThatThrownBy(
                           () ->

@@ -1,7 +1,7 @@
 package io.floatvalve.pulsar;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.RateLimit;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -41,7 +41,7 @@ final class ConsumerRateLimitTest {
           .rateLimit(RateLimit.messagesPerSecond(5).perPartition())
           .start(delivery -> each.incrementAndGet());
 
-      await().atMost(BrokerFixture.TIMEOUT).until(() -> each.get() == ALL || whole.get() > ALL / 2);
+      eventually().until(() -> each.get() == ALL || whole.get() > ALL / 2);
       assertThat(each).hasValue(ALL);
       assertThat(whole).hasValueGreaterThan(PER_PARTITION / 2);
     }

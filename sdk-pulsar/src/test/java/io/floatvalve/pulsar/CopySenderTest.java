@@ -1,9 +1,11 @@
 package io.floatvalve.pulsar;
 
+import io.floatvalve.testkit.DisruptsBroker;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
@@ -136,16 +138,16 @@ final class CopySenderTest {
 
   /** The broker is killed while failed messages are being copied to the dead-letter topic. */
   @Test
-  @Tag("slow")
-  void killedBroker_losesNoDeadLetter() throws Exception {
+  @DisruptsBroker
+  void killedBroker_losesNoDeadLetter(PulsarNode node) throws Exception {
     int all = 500;
     String topic = topic("dying");
-    try (PulsarNode node = PulsarNode.start();
+    try (
         PulsarMessaging messaging =
-            PulsarMessaging.builder()
+            watch(PulsarMessaging.builder()
                 .serviceUrl(node.serviceUrl())
                 .closeTimeout(Duration.ofSeconds(1))
-                .build()) {
+                .build())) {
       messaging.declareSubscription(topic, "s");
       BrokerFixture.send(node, topic, 0, all);
       AtomicInteger failed = new AtomicInteger();
@@ -159,7 +161,7 @@ final class CopySenderTest {
                 failed.incrementAndGet();
                 throw new IllegalStateException("handler failed");
               });
-      await().atMost(TIMEOUT).until(() -> failed.get() >= all / 4);
+      eventually().until(() -> failed.get() >= all / 4);
 
       node.kill();
       node.restart();
@@ -169,7 +171,7 @@ final class CopySenderTest {
           .consumer(topic + "-dead", Codec.text())
           .subscription("s")
           .start(delivery -> letters.add(delivery.value()));
-      await().atMost(TIMEOUT).until(letters::size, size -> size == all);
+      eventually().until(letters::size, size -> size == all);
     }
   }
 }

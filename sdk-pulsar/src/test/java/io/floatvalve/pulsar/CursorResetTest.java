@@ -3,7 +3,7 @@ package io.floatvalve.pulsar;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.PullConsumer;
@@ -52,11 +52,7 @@ final class CursorResetTest {
           .send("POST", "persistent/public/default/" + topic + "/subscription/s/resetcursor/0", "");
 
       Set<Integer> handled = new HashSet<>();
-      await()
-          .pollInSameThread()
-          .pollDelay(Duration.ZERO)
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().pollInSameThread().untilAsserted(
               () -> {
                 handleWaiting(consumer, handled);
                 assertThat(handled).hasSize(MESSAGES);

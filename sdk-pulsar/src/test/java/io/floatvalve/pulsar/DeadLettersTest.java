@@ -4,7 +4,7 @@ import static io.floatvalve.pulsar.internal.client.TopicNames.full;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.DeadLetters;
 import io.floatvalve.Delivery;
@@ -70,16 +70,13 @@ final class DeadLettersTest {
       next(theirs).ack();
       next(ours).ack();
       next(ours).deadLetter("ours");
-      await()
-          .atMost(BrokerFixture.TIMEOUT)
-          .ignoreExceptions()
-          .until(() -> BrokerFixture.backlog(node, dead) == 2);
+      eventually().ignoreExceptions().until(() -> BrokerFixture.backlog(node, dead) == 2);
 
       assertThat(messaging.deadLetters(dead).subscription("s").listener(notes).replay())
           .isEqualTo(1);
 
       assertThat(notes.lines).containsExactly("skipped other", "to " + full(topic) + "-s-RETRY");
-      await().atMost(BrokerFixture.TIMEOUT).until(() -> BrokerFixture.backlog(node, dead) == 0);
+      eventually().until(() -> BrokerFixture.backlog(node, dead) == 0);
       List<String> kept = new ArrayList<>();
       messaging.deadLetters(dead).subscription("other").forEach(each -> kept.add(each.reason()));
       assertThat(kept).containsExactly("theirs");
@@ -118,9 +115,7 @@ final class DeadLettersTest {
           .hasMessageContaining("the topic does not exist");
       assertThatThrownBy(messaging.deadLetters(dead).subscription("typo")::replay)
           .hasMessageContainingAll("does not exist", "initialSubscriptionName");
-      await()
-          .atMost(BrokerFixture.TIMEOUT)
-          .until(() -> node.rest().topicStats(dead).names("subscriptions").isEmpty());
+      eventually().until(() -> node.rest().topicStats(dead).names("subscriptions").isEmpty());
     }
   }
 
@@ -151,10 +146,7 @@ final class DeadLettersTest {
     for (int i = 0; i < 10; i++) {
       plain.negativeAcknowledge(plain.receive());
     }
-    await()
-        .atMost(BrokerFixture.TIMEOUT)
-        .ignoreExceptions()
-        .until(() -> backlog(node, dead, "audit") == 5 && backlog(node, topic, "s") == 0);
+    eventually().ignoreExceptions().until(() -> backlog(node, dead, "audit") == 5 && backlog(node, topic, "s") == 0);
     return plain;
   }
 
@@ -258,7 +250,7 @@ final class DeadLettersTest {
         for (int i = 0; i < 20; i++) {
           next(consumer).deadLetter("bad");
         }
-        await().atMost(BrokerFixture.TIMEOUT).until(() -> backlog(node, dead, "s") == 20);
+        eventually().until(() -> backlog(node, dead, "s") == 20);
       }
       node.rest().send("POST", "namespaces/" + namespace + "/maxProducersPerTopic", "1");
 
@@ -273,7 +265,7 @@ final class DeadLettersTest {
         var consumer = BrokerFixture.from(messaging, topic).deadLetter(dead).pull()) {
       BrokerFixture.send(node, topic, 0, 1);
       next(consumer).deadLetter("bad");
-      await().atMost(BrokerFixture.TIMEOUT).until(() -> backlog(node, dead, "archive") == 1);
+      eventually().until(() -> backlog(node, dead, "archive") == 1);
 
       assertThat(messaging.deadLetters(dead).subscription("archive").replay()).isZero();
     }
@@ -282,7 +274,6 @@ final class DeadLettersTest {
   }
 
   @ParameterizedTest
-  @Tag("slow")
   @CsvSource({"1,-1,45", "-1,60000,26"})
   void publishRateOfTheNamespace_slowsAReplayDown(
       int messages, long bytes, int count, PulsarNode node) throws Exception {

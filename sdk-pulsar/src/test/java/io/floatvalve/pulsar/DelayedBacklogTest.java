@@ -7,7 +7,7 @@ import static io.floatvalve.pulsar.BrokerFixture.pulsarClient;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 final class DelayedBacklogTest {
   @Test
-  @Tag("slow")
   void backlogThatIsNotDue_isNoFinding(PulsarNode node) throws Exception {
     String topic = topic("not-due");
     try (PulsarMessaging messaging = messagingWithAdmin(node);
@@ -31,12 +30,9 @@ final class DelayedBacklogTest {
         producer.newMessage().value(new byte[1]).deliverAfter(1, TimeUnit.HOURS).send();
       }
       var unused = BrokerFixture.from(messaging, topic).start(delivery -> {});
-      await().atMost(TIMEOUT).until(() -> messaging.explain().contains("messages, unacknowledged"));
+      eventually().until(() -> messaging.explain().contains("messages, unacknowledged"));
 
-      await()
-          .atMost(TIMEOUT)
-          .during(Duration.ofSeconds(7))
-          .untilAsserted(() -> assertThat(findings(messaging)).isEmpty());
+      eventually().during(Duration.ofSeconds(7)).untilAsserted(() -> assertThat(findings(messaging)).isEmpty());
       assertThat(BrokerFixture.backlog(node, topic)).isEqualTo(20);
     }
   }

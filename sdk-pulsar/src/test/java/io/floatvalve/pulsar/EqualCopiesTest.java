@@ -5,7 +5,7 @@ import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.PullConsumer;
@@ -90,7 +90,6 @@ public final class EqualCopiesTest {
 
   /** The lowest bits of the seed choose encryption, batches and a publisher with a schema. */
   @ParameterizedTest
-  @Tag("slow")
   @ValueSource(ints = {0, 3, 5, 6})
   void randomMessages_stayEqualOnEveryWay(int seed, PulsarNode node) throws Exception {
     boolean encrypted = (seed & 1) != 0;
@@ -282,9 +281,7 @@ public final class EqualCopiesTest {
               topic.replace(":/", "") + "-dead/schemaCompatibilityStrategy",
               "\"ALWAYS_COMPATIBLE\"");
       assertThat(next(letters).getValue().price).isEqualTo(100);
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> !Readings.findings(messaging).contains("dead-letters-refused"));
+      eventually().until(() -> !Readings.findings(messaging).contains("dead-letters-refused"));
     }
   }
 
@@ -341,10 +338,7 @@ public final class EqualCopiesTest {
     String topic = topic("beside");
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       var ours = messaging.consumer(topic, NEW).subscription("s").pull();
-      await()
-          .atMost(TIMEOUT)
-          .ignoreExceptions()
-          .until(() -> BrokerFixture.backlog(node, topic + "-s-RETRY") == 0);
+      eventually().ignoreExceptions().until(() -> BrokerFixture.backlog(node, topic + "-s-RETRY") == 0);
       try (var theirs =
           plain(node, NEW, topic)
               .subscriptionName("s")

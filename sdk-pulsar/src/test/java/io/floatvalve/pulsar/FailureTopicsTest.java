@@ -1,10 +1,11 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
@@ -34,7 +35,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Retries and dead letters under the policies and permissions that an operator has set. */
 @NeedsPulsar(ownProcess = true)
-@Tag("slow")
 @Timeout(180)
 final class FailureTopicsTest {
   private static final Duration DELAY = Duration.ofSeconds(2);
@@ -47,9 +47,9 @@ final class FailureTopicsTest {
   private final String retries = topic + "-s-RETRY";
   private final String dead = topic + "-dead";
   private final PulsarMessaging messaging =
-      BrokerFixture.builder(node.serviceUrl())
+      watch(BrokerFixture.builder(node.serviceUrl())
           .token(() -> PulsarTokens.issue("app", Duration.ofDays(1)))
-          .build();
+          .build());
 
   @BeforeAll
   static void startBroker() throws Exception {
@@ -111,10 +111,7 @@ final class FailureTopicsTest {
   }
 
   private static void awaitBacklog(String topic, long messages) {
-    await()
-        .atMost(TIMEOUT)
-        .ignoreExceptions()
-        .until(() -> BrokerFixture.backlog(node, topic) == messages);
+    eventually().ignoreExceptions().until(() -> BrokerFixture.backlog(node, topic) == messages);
   }
 
   @Test
@@ -244,15 +241,10 @@ final class FailureTopicsTest {
 
     sendAndReceive(consumer).ack();
     // The broker can refuse this during a renewal.
-    await()
-        .atMost(TIMEOUT)
-        .ignoreExceptions()
-        .untilAsserted(
+    eventually().ignoreExceptions().untilAsserted(
             () -> node.rest().send("DELETE", path(dead) + "/subscription/s?force=true", ""));
 
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> node.rest().send("GET", path(dead) + "/subscriptions", "").contains("\"s\""));
+    eventually().until(() -> node.rest().send("GET", path(dead) + "/subscriptions", "").contains("\"s\""));
   }
 
   /** The request runs the broker's check of the TTL, which is otherwise due every five minutes. */
@@ -266,10 +258,7 @@ final class FailureTopicsTest {
     var consumer = consumer().retryDelays(Duration.ofSeconds(50)).pull();
     sendAndReceive(consumer).retry();
     awaitBacklog(stored, 1);
-    await()
-        .during(Duration.ofSeconds(2))
-        .atMost(TIMEOUT)
-        .until(() -> !Readings.findings(messaging).contains("harmful-policy"));
+    eventually().during(Duration.ofSeconds(2)).until(() -> !Readings.findings(messaging).contains("harmful-policy"));
 
     node.rest().send("POST", path(stored) + "/subscription/s/expireMessages/1", "");
 
@@ -285,10 +274,10 @@ final class FailureTopicsTest {
     setPolicy("backlogQuota", "{\"limitSize\":100000,\"policy\":\"consumer_backlog_eviction\"}");
     setPolicy("subscriptionExpirationTime", "5");
     try (PulsarMessaging admin =
-        BrokerFixture.builder(node.serviceUrl())
+        watch(BrokerFixture.builder(node.serviceUrl())
             .adminUrl(node.adminUrl())
             .token(() -> ROOT_TOKEN)
-            .build()) {
+            .build())) {
       var consumer =
           admin
               .consumer(topic, Codec.text())

@@ -8,7 +8,7 @@ import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
 import static io.floatvalve.testkit.Readings.findings;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
@@ -71,9 +71,7 @@ final class FencingTest {
               assertThat(outcome.reason()).isEqualTo(Reason.CLOSED);
               assertThat(outcome.detail()).contains("fenced");
             });
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(messaging.health().status()).isEqualTo(Health.Status.DOWN));
+    eventually().untilAsserted(() -> assertThat(messaging.health().status()).isEqualTo(Health.Status.DOWN));
     assertThat(messaging.explain()).contains("fenced").doesNotContain("keeps trying");
   }
 
@@ -98,7 +96,6 @@ final class FencingTest {
   }
 
   @Test
-  @Tag("slow")
   void afterAnOutage_onlyTheReplacedLeaderIsFenced(PulsarNode node) throws Exception {
     String lost = topic("lost");
     String kept = topic("kept");
@@ -113,10 +110,7 @@ final class FencingTest {
       proxy.cut(FaultProxy.Cut.RESET);
       takeOverAndLeave(node, lost);
       // An idle producer with shared access is replaced after 5 seconds.
-      await()
-          .atMost(TIMEOUT)
-          .during(Duration.ofSeconds(6))
-          .until(() -> findings(messaging).contains("not-connected"));
+      eventually().during(Duration.ofSeconds(6)).until(() -> findings(messaging).contains("not-connected"));
 
       proxy.accept();
 

@@ -1,11 +1,12 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Readings.findings;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -23,7 +24,7 @@ final class HttpServiceUrlTest {
   void message_isPublishedRetriedAndDeadLettered(PulsarNode node) throws Exception {
     String topic = topic("http");
     node.rest().createPartitionedTopic(topic, 2);
-    try (PulsarMessaging messaging = BrokerFixture.builder(node.adminUrl()).build()) {
+    try (PulsarMessaging messaging = watch(BrokerFixture.builder(node.adminUrl()).build())) {
       var consumer =
           messaging
               .consumer(topic, Schema.STRING)
@@ -37,7 +38,7 @@ final class HttpServiceUrlTest {
 
       assertThat(second.value()).isEqualTo("order");
       second.deadLetter("bad");
-      await().atMost(TIMEOUT).until(() -> BrokerFixture.backlog(node, topic + "-dead") == 1);
+      eventually().until(() -> BrokerFixture.backlog(node, topic + "-dead") == 1);
       assertThat(findings(messaging))
           .doesNotContain("not-connected", "restricted", "retries-in-process");
     }

@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
@@ -7,7 +8,7 @@ import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -35,7 +36,7 @@ final class NativeSettingsTest {
     String topic = topic("batches");
     try (PulsarMessaging messaging = messaging(node)) {
       var publisher = messaging.publisher(topic, Codec.text()).configureProducer(settings).open();
-      await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.disconnected") == 0);
+      eventually().until(() -> count(messaging, "publisher.disconnected") == 0);
       for (String text : List.of("a1", "b1", "a2", "b2")) {
         var unused = publisher.publishAsync(text, message -> message.key(text.substring(0, 1)));
       }
@@ -78,9 +79,9 @@ final class NativeSettingsTest {
         Map.of(
             "consumerName", "clerk", "topicNames", List.of(topic + "-other"), "retryEnable", true);
     try (PulsarMessaging messaging =
-        BrokerFixture.builder(node.serviceUrl())
+        watch(BrokerFixture.builder(node.serviceUrl())
             .client(client -> client.loadConf(ofClient))
-            .build()) {
+            .build())) {
       var consumer =
           BrokerFixture.from(messaging, topic)
               .configureConsumer(each -> each.loadConf(ofConsumer))

@@ -9,7 +9,7 @@ import static io.floatvalve.testkit.Readings.findings;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
@@ -50,13 +50,11 @@ final class PartialFailureTest {
   }
 
   private void awaitHandled(int count) {
-    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(handled).hasSize(count));
+    eventually().untilAsserted(() -> assertThat(handled).hasSize(count));
   }
 
   private static void awaitEndOf(String code, PulsarMessaging messaging) {
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(findings(messaging)).doesNotContain(code));
+    eventually().untilAsserted(() -> assertThat(findings(messaging)).doesNotContain(code));
   }
 
   @ParameterizedTest
@@ -142,14 +140,13 @@ final class PartialFailureTest {
 
       awaitEndOf("restricted", messaging);
       second.retryAfter(Duration.ofHours(1));
-      await().atMost(TIMEOUT).until(() -> BrokerFixture.backlog(node, orders) == 0);
+      eventually().until(() -> BrokerFixture.backlog(node, orders) == 0);
       assertThat(BrokerFixture.backlog(node, retries)).isOne();
     }
   }
 
   /** The first call checks the settings. The second is for the client that declares and copies. */
   @Test
-  @Tag("slow")
   void brokenClientForCopies_stopsNoHealthyTopic() {
     AtomicInteger calls = new AtomicInteger();
     String healthy = topic("healthy");

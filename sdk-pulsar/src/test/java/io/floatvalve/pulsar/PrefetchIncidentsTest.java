@@ -10,7 +10,7 @@ import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.Health;
@@ -58,11 +58,11 @@ final class PrefetchIncidentsTest {
               .start(delivery -> handled.add(numberOf(delivery)));
       assertThat(consumer.pause(TIMEOUT)).isTrue();
       send(node, topic, 0, 500);
-      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.waiting") == 100);
+      eventually().until(() -> count(messaging, "consumer.waiting") == 100);
 
       assertThat(handled).isEmpty();
       consumer.resume();
-      await().atMost(TIMEOUT).until(() -> handled.size() >= 500);
+      eventually().until(() -> handled.size() >= 500);
       assertThat(handled)
           .containsExactlyInAnyOrderElementsOf(IntStream.range(0, 500).boxed().toList());
     }
@@ -82,28 +82,25 @@ final class PrefetchIncidentsTest {
               .prefetch(11)
               .start(delivery -> handled.add(numberOf(delivery)));
       send(node, topic, 0, 15);
-      await().atMost(TIMEOUT).until(() -> handled.size() == 15 && backlog(node, topic) == 0);
+      eventually().until(() -> handled.size() == 15 && backlog(node, topic) == 0);
       assertThat(consumer.pause(TIMEOUT)).isTrue();
       send(node, topic, 15, 105);
-      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.waiting") == 10);
+      eventually().until(() -> count(messaging, "consumer.waiting") == 10);
       tap.clear();
 
       proxy.cut(FaultProxy.Cut.RESET);
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> tap.permitsGranted() >= 10 && count(messaging, "consumer.waiting") == 10);
+      eventually().until(() -> tap.permitsGranted() >= 10 && count(messaging, "consumer.waiting") == 10);
 
       assertThat(handled).hasSize(15);
       assertThat(tap.permitsGranted()).isLessThanOrEqualTo(11); // 10, and one for the retry topic
       consumer.resume();
-      await().atMost(TIMEOUT).until(() -> handled.size() >= 105);
+      eventually().until(() -> handled.size() >= 105);
       assertThat(handled)
           .containsExactlyInAnyOrderElementsOf(IntStream.range(0, 105).boxed().toList());
     }
   }
 
   @Test
-  @Tag("slow")
   void corruptBatches_doNotStopTheConsumer() throws Exception {
     // Pulsar's client verifies checksums only if the broker does not add entry metadata to
     // messages.
@@ -121,21 +118,18 @@ final class PrefetchIncidentsTest {
 
         // Pulsar's client acknowledges batches that it cannot read. Their messages are lost, but
         // Floatvalve counts the batches.
-        await()
-            .atMost(TIMEOUT)
-            .untilAsserted(
+        eventually().untilAsserted(
                 () ->
                     assertThat(handled.size() + 100 * count(messaging, "consumer.unreadable"))
                         .as("%s; corrupted messages: %s", messaging.explain(), corrupter.corrupted)
                         .isGreaterThanOrEqualTo(3000));
         assertThat(count(messaging, "consumer.unreadable")).isGreaterThanOrEqualTo(9);
-        await().atMost(TIMEOUT).until(() -> backlog(node, topic) == 0);
+        eventually().until(() -> backlog(node, topic) == 0);
       }
     }
   }
 
   @Test
-  @Tag("slow")
   void batchLargerThanThePrefetch_doesNotBlockOtherMessages(PulsarNode node) throws Exception {
     String topic = topic("incident");
     Map<Integer, Integer> handled = new ConcurrentHashMap<>();
@@ -152,7 +146,7 @@ final class PrefetchIncidentsTest {
                 handled.merge(numberOf(delivery), 1, Integer::sum);
                 TimeUnit.MILLISECONDS.sleep(50);
               });
-      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.waiting") == 99);
+      eventually().until(() -> count(messaging, "consumer.waiting") == 99);
 
       assertThat(count(messaging, "consumer.handlers.busy")).isEqualTo(1);
 
@@ -168,9 +162,9 @@ final class PrefetchIncidentsTest {
           .contains("has received 100 of", "larger than its prefetch");
 
       send(node, topic, 100, 1100, 100);
-      await().atMost(TIMEOUT).until(() -> byOther.get() == 1000);
+      eventually().until(() -> byOther.get() == 1000);
       go.countDown();
-      await().atMost(TIMEOUT).until(() -> handled.size() == 1100);
+      eventually().until(() -> handled.size() == 1100);
       assertThat(handled).containsValue(1).doesNotContainValue(2);
     }
   }
@@ -183,12 +177,12 @@ final class PrefetchIncidentsTest {
     CountDownLatch stuck = new CountDownLatch(1);
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       from(messaging, topic).concurrency(1).name("busy").start(delivery -> stuck.await());
-      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.handlers.busy") == 1);
+      eventually().until(() -> count(messaging, "consumer.handlers.busy") == 1);
       from(messaging, topic).name("other").start(delivery -> byOther.incrementAndGet());
 
-      await().atMost(TIMEOUT).until(() -> byOther.get() >= 720);
+      eventually().until(() -> byOther.get() >= 720);
       stuck.countDown();
-      await().atMost(TIMEOUT).until(() -> backlog(node, topic) == 0);
+      eventually().until(() -> backlog(node, topic) == 0);
     }
   }
 
@@ -204,7 +198,7 @@ final class PrefetchIncidentsTest {
       send(node, topic, 0, 5);
       send(node, topic, 5, 10, 5);
 
-      await().atMost(TIMEOUT).until(() -> handled.get() == 10);
+      eventually().until(() -> handled.get() == 10);
     }
   }
 
@@ -229,10 +223,7 @@ final class PrefetchIncidentsTest {
                 }
               });
 
-      await()
-          .pollInterval(Duration.ofMillis(10))
-          .atMost(TIMEOUT)
-          .until(
+      eventually().pollInterval(Duration.ofMillis(10)).until(
               () -> {
                 var stats = node.rest().topicStats(topic);
                 if (stats.number("subscriptions", "s", "unackedMessages") >= 50) {
@@ -264,9 +255,7 @@ final class PrefetchIncidentsTest {
   /** Waits until the first finding of a consumer has this code. */
   private static Health.Finding awaitFinding(
       PulsarMessaging messaging, String consumer, String code) {
-    return await()
-        .atMost(TIMEOUT)
-        .until(
+    return eventually().until(
             () ->
                 messaging.health().findings().stream()
                     .filter(each -> each.source().contains(consumer))
@@ -297,7 +286,7 @@ final class PrefetchIncidentsTest {
                 addNumber(byKey, delivery);
                 total.incrementAndGet();
               });
-      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.handlers.busy") == 20);
+      eventually().until(() -> count(messaging, "consumer.handlers.busy") == 20);
       byKey(messaging, topic)
           .name("newConsumer")
           .start(
@@ -308,12 +297,12 @@ final class PrefetchIncidentsTest {
               });
       sendKeyed(node, topic, "k", 200, 400);
       sendKeyed(node, topic, "z", 0, 200);
-      await().atMost(TIMEOUT).until(() -> byNewConsumer.get() > 0);
+      eventually().until(() -> byNewConsumer.get() > 0);
       assertThat(awaitFinding(messaging, "newConsumer", "keys-draining").problem())
           .containsPattern("[1-9]\\d* key ranges .* until consumer .+ acknowledges [1-9]");
 
       go.countDown();
-      await().atMost(TIMEOUT).until(() -> total.get() >= 600);
+      eventually().until(() -> total.get() >= 600);
 
       assertThat(total).hasValue(600);
       assertThat(byKey.values()).allSatisfy(each -> assertThat(List.copyOf(each)).isSorted());
@@ -365,10 +354,7 @@ final class PrefetchIncidentsTest {
       long first = count(messaging, "consumer.prefetch");
       go.countDown();
 
-      await()
-          .pollInterval(Duration.ofMillis(20))
-          .atMost(TIMEOUT)
-          .until(
+      eventually().pollInterval(Duration.ofMillis(20)).until(
               () -> {
                 highest.accumulateAndGet(count(messaging, "consumer.prefetch"), Math::max);
                 return handled.get() >= 20_000;

@@ -1,11 +1,12 @@
 package io.floatvalve.pulsar;
 
+import io.floatvalve.testkit.DisruptsBroker;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
@@ -108,7 +109,7 @@ final class PublisherFaultsTest {
 
     void awaitMoreConfirmed(int count) {
       int before = confirmed.get();
-      await().atMost(TIMEOUT).until(() -> confirmed.get() >= before + count);
+      eventually().until(() -> confirmed.get() >= before + count);
     }
 
     int count(Kind kind) {
@@ -118,8 +119,8 @@ final class PublisherFaultsTest {
     @Override
     public void close() {
       stopped.set(true);
-      await().atMost(TIMEOUT).until(() -> !thread.isAlive());
-      await().atMost(TIMEOUT).until(() -> outcomes.size() == published.get());
+      eventually().until(() -> !thread.isAlive());
+      eventually().until(() -> outcomes.size() == published.get());
     }
 
     void assertOutcomesMatch(Collection<String> stored) {
@@ -149,7 +150,7 @@ final class PublisherFaultsTest {
 
   /** Waits until the publisher is connected. Returns the number of its producer. */
   private int firstGeneration(PulsarMessaging messaging) {
-    await().atMost(TIMEOUT).until(() -> isConnected(messaging));
+    eventually().until(() -> isConnected(messaging));
     return producers.get();
   }
 
@@ -162,9 +163,8 @@ final class PublisherFaultsTest {
   }
 
   @Test
-  @Tag("slow")
-  void killedBroker_losesNoConfirmedMessage() throws Exception {
-    PulsarNode node = PulsarNode.sharedProcess();
+  @DisruptsBroker
+  void killedBroker_losesNoConfirmedMessage(PulsarNode node) throws Exception {
     String topic = keptTopic(node, "killed");
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       Publisher<byte[]> publisher =
@@ -173,7 +173,7 @@ final class PublisherFaultsTest {
       try (load) {
         load.awaitMoreConfirmed(500);
         node.kill();
-        await().atMost(TIMEOUT).until(() -> !isConnected(messaging));
+        eventually().until(() -> !isConnected(messaging));
         node.restart();
         load.awaitMoreConfirmed(500);
       }
@@ -204,10 +204,10 @@ final class PublisherFaultsTest {
           // connection loss.
           proxy.stall(Direction.FROM_BROKER);
           int sent = load.published.get();
-          await().atMost(TIMEOUT).until(() -> load.published.get() > sent + 10);
+          eventually().until(() -> load.published.get() > sent + 10);
           proxy.cut(how);
           proxy.unstall();
-          await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.reconnects") >= times);
+          eventually().until(() -> count(messaging, "publisher.reconnects") >= times);
         }
         load.awaitMoreConfirmed(200);
       }
@@ -245,7 +245,6 @@ final class PublisherFaultsTest {
    * one is closed.
    */
   @Test
-  @Tag("slow")
   void producerWithoutAnswers_isReplaced_andPublishingContinues(PulsarNode node) throws Exception {
     String topic = topic("silent");
     try (FaultProxy proxy = node.openProxy();
@@ -258,19 +257,16 @@ final class PublisherFaultsTest {
       int generation = firstGeneration(messaging);
       proxy.stall(Direction.FROM_BROKER);
       assertThat(outcome(publisher.publishAsync(text("0"))).kind()).isEqualTo(Kind.UNKNOWN);
-      await().atMost(TIMEOUT).until(() -> !isConnected(messaging));
+      eventually().until(() -> !isConnected(messaging));
 
       proxy.unstall();
 
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> outcome(publisher.publishAsync(text("1"))).kind() == Kind.CONFIRMED);
+      eventually().until(() -> outcome(publisher.publishAsync(text("1"))).kind() == Kind.CONFIRMED);
       assertThat(producers.get()).isGreaterThan(generation);
     }
   }
 
   @Test
-  @Tag("slow")
   void unreachableBroker_leavesMessagesUnsent(PulsarNode node) throws Exception {
     String topic = topic("unreachable");
     try (FaultProxy proxy = node.openProxy();
@@ -281,8 +277,8 @@ final class PublisherFaultsTest {
         load.awaitMoreConfirmed(200);
         proxy.refuse();
         proxy.cut(Cut.RESET);
-        await().atMost(TIMEOUT).until(() -> !isConnected(messaging));
-        await().atMost(TIMEOUT).until(() -> load.count(Kind.NOT_SENT) > 0);
+        eventually().until(() -> !isConnected(messaging));
+        eventually().until(() -> load.count(Kind.NOT_SENT) > 0);
         NotSent unsent = (NotSent) outcome(publisher.publishAsync(text("-1")));
         assertThat(unsent.reason()).isEqualTo(Reason.NO_CONNECTION);
         assertThat(unsent.detail()).contains("no connection");
@@ -294,7 +290,6 @@ final class PublisherFaultsTest {
   }
 
   @Test
-  @Tag("slow")
   void terminatedTopic_isNamedAsTheReasonForUnsentMessages(PulsarNode node) throws Exception {
     String topic = topic("terminated");
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
@@ -307,7 +302,7 @@ final class PublisherFaultsTest {
       // The broker also closes the producer. This can happen before or while the message is sent.
       assertThat(refused.kind()).isIn(Kind.NACKED, Kind.NOT_SENT, Kind.UNKNOWN);
       assertThat(refused.detail()).contains("terminated");
-      await().atMost(TIMEOUT).until(() -> !isConnected(messaging));
+      eventually().until(() -> !isConnected(messaging));
       NotSent unsent = (NotSent) outcome(publisher.publishAsync(text("2")));
       assertThat(unsent.detail()).contains("erminated");
       assertThat(PublisherIncidentsTest.stored(node, topic)).containsExactly("0");
@@ -331,7 +326,7 @@ final class PublisherFaultsTest {
         other.send("other".getBytes(UTF_8));
       }
 
-      await().atMost(TIMEOUT).until(() -> isConnected(messaging));
+      eventually().until(() -> isConnected(messaging));
       assertThat(outcome(publisher.publishAsync(text("1"))).kind()).isEqualTo(Kind.CONFIRMED);
       // The client keeps reconnecting, so an empty message that timed out can still be stored.
       assertThat(PublisherIncidentsTest.stored(node, topic))
@@ -342,7 +337,6 @@ final class PublisherFaultsTest {
   }
 
   @Test
-  @Tag("slow")
   void exceededBacklogQuota_pausesPublishing(PulsarNode node) throws Exception {
     String topic = topic("quota");
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
@@ -370,10 +364,7 @@ final class PublisherFaultsTest {
 
   /** Publishes empty messages until one is refused with this text in its reason. */
   private static void awaitUnsent(Publisher<byte[]> publisher, String reason) {
-    await()
-        .atMost(TIMEOUT)
-        .pollInterval(Duration.ofMillis(200))
-        .untilAsserted(
+    eventually().pollInterval(Duration.ofMillis(200)).untilAsserted(
             () ->
                 assertThat(outcome(publisher.publishAsync(Message.of(new byte[0]))))
                     .isInstanceOfSatisfying(
@@ -388,9 +379,7 @@ final class PublisherFaultsTest {
       assertThat(outcome(publisher.publishAsync(text("0"))).kind()).isEqualTo(Kind.CONFIRMED);
 
       node.rest().deleteTopic(topic);
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> count(messaging, "publisher.reconnects") > 0 || !isConnected(messaging));
+      eventually().until(() -> count(messaging, "publisher.reconnects") > 0 || !isConnected(messaging));
 
       assertThat(outcome(publisher.publishAsync(text("1"))).kind()).isEqualTo(Kind.CONFIRMED);
       assertThat(PublisherIncidentsTest.stored(node, topic)).containsExactly("1");

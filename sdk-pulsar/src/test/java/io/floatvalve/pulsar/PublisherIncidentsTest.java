@@ -6,7 +6,7 @@ import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
@@ -131,7 +131,6 @@ final class PublisherIncidentsTest {
   }
 
   @Test
-  @Tag("slow")
   void manyThreads_loseNoMessage_withDeduplication(PulsarNode node) throws Exception {
     String topic = deduplicatingTopic(node, "many-threads");
     int threads = 32;
@@ -176,7 +175,7 @@ final class PublisherIncidentsTest {
       for (int i = 0; i < 5; i++) {
         accepted.add(publisher.publishAsync(Message.of(new byte[2_000])));
       }
-      await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.in.flight") == 5);
+      eventually().until(() -> count(messaging, "publisher.in.flight") == 5);
       for (int i = 0; i < 5; i++) {
         accepted.add(publisher.publishAsync(Message.of(new byte[2_000])));
       }
@@ -218,7 +217,6 @@ final class PublisherIncidentsTest {
   }
 
   @Test
-  @Tag("slow")
   void rateLimit_preventsThrottlingByTheBroker(PulsarNode node) throws Exception {
     String topic = topic("rate");
     node.rest().createTopic(topic);
@@ -233,9 +231,7 @@ final class PublisherIncidentsTest {
       Publisher<byte[]> unlimited = unbatched(messaging, topic).open();
       List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
 
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () -> {
                 if (count(messaging, "publisher.queued") < RATE) {
                   futures.addAll(publish(unlimited, "hasty" + futures.size(), RATE));
@@ -323,7 +319,7 @@ final class PublisherIncidentsTest {
               .thenApply(outcome -> publisher.publishAsync(text("second")).join().kind());
 
       assertThat(second.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Kind.CONFIRMED);
-      await().atMost(TIMEOUT).until(() -> handled.get() == 2);
+      eventually().until(() -> handled.get() == 2);
     }
   }
 
@@ -355,7 +351,7 @@ final class PublisherIncidentsTest {
       publisher.publish(text("connected"));
       proxy.stall();
       List<CompletableFuture<PublishOutcome>> futures = publish(publisher, "m", 100);
-      await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.in.flight") == 4);
+      eventually().until(() -> count(messaging, "publisher.in.flight") == 4);
 
       long start = System.nanoTime();
       boolean complete = messaging.close(Duration.ofSeconds(2));
@@ -434,7 +430,8 @@ final class PublisherIncidentsTest {
         waited = shorter(waited, Duration.ofNanos(System.nanoTime() - start));
         start = System.nanoTime();
         var future = publisher.publishAsync(Message.of(new byte[2_048]));
-        await() // not future.get(), which sends the batch immediately
+        // not future.get(), which sends the batch immediately
+        eventually()
             .atMost(TIMEOUT)
             .pollInterval(Duration.ofMillis(1))
             .until(future::isDone);

@@ -6,7 +6,7 @@ import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import org.junit.jupiter.api.Test;
 
-/** Proves which broker testing/contracts-on-pulsar-3 uses. Maven runs it only if it is named. */
+/** Proves that the tests on Pulsar 3.0 use that broker. It runs only if it is named. */
 @NeedsPulsar(ownProcess = true)
 final class Pulsar3Check {
   @Test

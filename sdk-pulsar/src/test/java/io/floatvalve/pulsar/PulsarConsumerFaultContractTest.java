@@ -7,10 +7,14 @@ import io.floatvalve.testkit.contract.ConsumerFaultContract;
 import org.junit.jupiter.api.Tag;
 
 @NeedsPulsar(ownProcess = true)
-@Tag("slow")
 class PulsarConsumerFaultContractTest extends ConsumerFaultContract {
   @Override
   protected BrokerUnderTest broker() {
     return PulsarUnderTest.forConsumers(PulsarNode.sharedProcess());
+  }
+
+  @Override
+  protected BrokerUnderTest disruptableBroker() {
+    return PulsarUnderTest.forConsumers(PulsarNode.disruptable());
   }
 }

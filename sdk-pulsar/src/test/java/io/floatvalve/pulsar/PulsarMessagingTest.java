@@ -1,10 +1,12 @@
 package io.floatvalve.pulsar;
 
+import io.floatvalve.testkit.CapturedLog;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.google.protobuf.StringValue;
 import io.floatvalve.Codec;
@@ -88,7 +90,6 @@ final class PulsarMessagingTest {
 
   @ParameterizedTest
   @CsvSource({"1, 1", "2, 1", "1, 3"})
-  @Tag("slow")
   void prefetch_limitsUnacknowledgedMessages(int prefetch, int partitions, PulsarNode node)
       throws Exception {
     String topic = topic("prefetch");
@@ -116,7 +117,7 @@ final class PulsarMessagingTest {
                     byBusy.add(delivery.value());
                     end.await();
                   });
-      await().atMost(TIMEOUT).until(() -> byBusy.size() == prefetch);
+      eventually().until(() -> byBusy.size() == prefetch);
 
       var other =
           messaging
@@ -124,12 +125,12 @@ final class PulsarMessagingTest {
               .subscription("s")
               .start(delivery -> byOther.add(delivery.value()));
 
-      await().atMost(TIMEOUT).until(() -> byOther.size() == 6 - prefetch);
+      eventually().until(() -> byOther.size() == 6 - prefetch);
       end.countDown();
       for (int i = 6; i < 100; i++) {
         publisher.publish("" + i);
       }
-      await().atMost(TIMEOUT).until(() -> byBusy.size() + byOther.size() == 100);
+      eventually().until(() -> byBusy.size() + byOther.size() == 100);
       assertThat(byBusy).hasSizeGreaterThan(prefetch);
       other.close();
       busy.close();
@@ -143,11 +144,11 @@ final class PulsarMessagingTest {
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging publishing = messaging(node);
         PulsarMessaging consuming =
-            PulsarMessaging.builder()
+            watch(PulsarMessaging.builder()
                 .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
-                .client(client -> client.listenerName(PulsarNode.PROXY_LISTENER))
+                .client(client -> client.listenerName(PulsarNode.listenerName(proxy.port())))
                 .closeTimeout(Duration.ofSeconds(1))
-                .build()) {
+                .build())) {
       publishing.declareSubscription(topic, "s");
       var publisher = publishing.publisher(topic, Codec.text()).open();
       var consumer =
@@ -167,7 +168,7 @@ final class PulsarMessagingTest {
         publisher.publish("" + i);
       }
 
-      await().atMost(TIMEOUT).until(() -> Set.copyOf(handled).size() == 20);
+      eventually().until(() -> Set.copyOf(handled).size() == 20);
       consumer.close();
     }
   }
@@ -283,15 +284,13 @@ final class PulsarMessagingTest {
               .consumer(topic, Codec.text())
               .subscription("s")
               .start(delivery -> handled.add(delivery.value()));
-      await().atMost(TIMEOUT).until(() -> handled.size() == 3);
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().until(() -> handled.size() == 3);
+      eventually().until(
               () -> node.rest().topicStats(topic).number("subscriptions", "s", "msgBacklog") == 0);
 
       messaging.seek(topic, "s", start);
 
-      await().atMost(TIMEOUT).until(() -> handled.size() == 6);
+      eventually().until(() -> handled.size() == 6);
       assertThat(handled).containsExactlyInAnyOrder("1", "2", "3", "1", "2", "3");
     }
   }
@@ -302,11 +301,11 @@ final class PulsarMessagingTest {
     try (FaultProxy proxy = node.openProxy()) {
       proxy.refuse();
       try (PulsarMessaging messaging =
-          PulsarMessaging.builder()
+          watch(PulsarMessaging.builder()
               .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
-              .client(client -> client.listenerName(PulsarNode.PROXY_LISTENER))
+              .client(client -> client.listenerName(PulsarNode.listenerName(proxy.port())))
               .closeTimeout(Duration.ofSeconds(1))
-              .build()) {
+              .build())) {
         messaging.declareSubscription(topic, "early");
         assertThat(messaging.health().status()).isEqualTo(Health.Status.DOWN);
         var publisher = messaging.publisher(topic, Codec.text()).open();
@@ -319,7 +318,7 @@ final class PulsarMessagingTest {
         try (var consumer = messaging.consumer(topic, Codec.text()).subscription("early").pull()) {
           assertThat(consumer.poll(TIMEOUT)).isNotNull();
         }
-        await().atMost(TIMEOUT).until(() -> messaging.health().status() != Health.Status.DOWN);
+        eventually().until(() -> messaging.health().status() != Health.Status.DOWN);
       }
     }
   }
@@ -349,7 +348,7 @@ final class PulsarMessagingTest {
   void declarationAfterClose_isRefused(boolean reachable) {
     String url = reachable ? PulsarNode.shared().serviceUrl() : "pulsar://127.0.0.1:1";
     PulsarMessaging messaging =
-        PulsarMessaging.builder().serviceUrl(url).closeTimeout(Duration.ofSeconds(1)).build();
+        watch(PulsarMessaging.builder().serviceUrl(url).closeTimeout(Duration.ofSeconds(1)).build());
     messaging.declare(topic("open"));
 
     messaging.close();
@@ -364,10 +363,8 @@ final class PulsarMessagingTest {
   void delayOnAnOrderedSubscription_isIgnoredAndLogged(PulsarNode node) throws Exception {
     String topic = topic("delayed");
     Queue<String> handled = new ConcurrentLinkedQueue<>();
-    ByteArrayOutputStream log = new ByteArrayOutputStream();
-    PrintStream systemErr = System.err; // the tests log to this stream
-    System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
-    try (PulsarMessaging messaging = messaging(node)) {
+    try (CapturedLog log = CapturedLog.ofAllThreads();
+ PulsarMessaging messaging = messaging(node)) {
       var unused =
           messaging
               .consumer(topic, Codec.text())
@@ -379,11 +376,9 @@ final class PulsarMessagingTest {
           .open()
           .publish("later", properties -> properties.deliverAfter(Duration.ofHours(1)));
 
-      await().atMost(TIMEOUT).until(() -> handled.size() == 1);
-    } finally {
-      System.setErr(systemErr);
+      eventually().until(() -> handled.size() == 1);
+      eventually().untilAsserted(() -> assertThat(log.text().lines()).anyMatch(line -> line.contains(topic) && line.contains("deliverAfter has no effect")));
     }
-    assertThat(log.toString(StandardCharsets.UTF_8)).contains(topic, "deliverAfter has no effect");
   }
 
   /**

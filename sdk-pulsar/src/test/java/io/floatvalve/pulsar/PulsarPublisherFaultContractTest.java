@@ -7,10 +7,14 @@ import io.floatvalve.testkit.contract.PublisherFaultContract;
 import org.junit.jupiter.api.Tag;
 
 @NeedsPulsar(ownProcess = true)
-@Tag("slow")
 class PulsarPublisherFaultContractTest extends PublisherFaultContract {
   @Override
   protected BrokerUnderTest broker() {
     return PulsarUnderTest.forPublishers(PulsarNode.sharedProcess());
+  }
+
+  @Override
+  protected BrokerUnderTest disruptableBroker() {
+    return PulsarUnderTest.forPublishers(PulsarNode.disruptable());
   }
 }

@@ -62,7 +62,7 @@ final class PulsarUnderTest implements BrokerUnderTest {
         new MessagingBuilder()
             .timeouts(timeouts)
             .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
-            .client(client -> client.listenerName(PulsarNode.PROXY_LISTENER))
+            .client(client -> client.listenerName(PulsarNode.listenerName(proxy.port())))
             .client(client -> client.keepAliveInterval(keepAliveSeconds, TimeUnit.SECONDS));
     listeners.forEach(builder::onEvent);
     return builder.build();

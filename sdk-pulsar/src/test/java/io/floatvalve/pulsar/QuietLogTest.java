@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What a healthy service logs, including the lines of Pulsar's client. */
 @NeedsPulsar
-@Tag("slow")
 final class QuietLogTest {
   /** Longer than the interval in which a consumer renews its topics. */
   private static final Duration IDLE = Duration.ofSeconds(28);

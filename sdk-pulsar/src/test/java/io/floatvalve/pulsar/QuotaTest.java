@@ -7,7 +7,7 @@ import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Health;
 import io.floatvalve.Messaging;
@@ -36,7 +36,6 @@ import org.junit.jupiter.api.Timeout;
 
 /** The broker has a quota, and the application does not know it. */
 @NeedsPulsar(ownProcess = true)
-@Tag("slow")
 @Timeout(240)
 final class QuotaTest {
   private final Set<Health.Finding> findings = ConcurrentHashMap.newKeySet();
@@ -69,7 +68,7 @@ final class QuotaTest {
             mostWaiting.accumulateAndGet((int) waiting, Math::max);
             return Set.copyOf(succeeded).size() == messages;
           });
-      await().atMost(TIMEOUT).until(() -> backlog(node, topic + "-s-RETRY") == 0);
+      eventually().until(() -> backlog(node, topic + "-s-RETRY") == 0);
     }
 
     assertThat(succeeded).hasSize(messages);
@@ -134,10 +133,7 @@ final class QuotaTest {
       Publisher<byte[]> publisher = messaging.publisher(topic).open();
       publisher.publishAll(Collections.nCopies(200_000, new byte[100]));
       node.rest().topicLimits(topic).setPublishRate(Rate.ofMessages(100));
-      await()
-          .during(Duration.ofSeconds(1))
-          .atMost(TIMEOUT)
-          .until(() -> count(messaging, "publisher.queued") == 0);
+      eventually().during(Duration.ofSeconds(1)).until(() -> count(messaging, "publisher.queued") == 0);
 
       assertThat(publish(publisher, 6_000, 100)).doesNotContain(Kind.UNKNOWN);
     }
@@ -161,7 +157,7 @@ final class QuotaTest {
         producer.send("order");
       }
 
-      await().atMost(TIMEOUT).until(() -> backlog(node, topic + "-dead") == 64);
+      eventually().until(() -> backlog(node, topic + "-dead") == 64);
 
       assertThat(node.rest().topicStats(topic + "-dead").size("publishers")).isOne();
     }
@@ -182,9 +178,7 @@ final class QuotaTest {
   }
 
   private void watchUntil(Messaging messaging, BooleanSupplier done) {
-    await()
-        .atMost(TIMEOUT.multipliedBy(2))
-        .until(
+    eventually().atMost(TIMEOUT.multipliedBy(2)).until(
             () -> {
               findings.addAll(messaging.health().findings());
               return done.getAsBoolean();

@@ -8,7 +8,7 @@ import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.internal.spi.Ordering;
@@ -33,7 +33,6 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 final class RedeliveryIncidentsTest {
   @Test
-  @Tag("slow")
   void slowHandler_isCalledOnce_despiteAnAckTimeout(PulsarNode node) throws Exception {
     for (Duration ackTimeout : List.of(Duration.ZERO, Duration.ofSeconds(1))) {
       String topic = topic("incident");
@@ -50,7 +49,7 @@ final class RedeliveryIncidentsTest {
                       TimeUnit.MILLISECONDS.sleep(1500);
                     });
 
-        await().atMost(TIMEOUT).until(() -> backlog(node, topic) == 0);
+        eventually().until(() -> backlog(node, topic) == 0);
         assertThat(consumer.pause(TIMEOUT)).isTrue();
         assertThat(count(messaging, "consumer.waiting")).isZero();
         assertThat(calls).as("with an ack timeout of %s", ackTimeout).hasValue(3);
@@ -72,20 +71,17 @@ final class RedeliveryIncidentsTest {
                 throw new IllegalStateException("handler failed");
               });
 
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> count(messaging, "consumer.messages", "dead_lettered") == 1);
+      eventually().until(() -> count(messaging, "consumer.messages", "dead_lettered") == 1);
       Queue<Integer> letters = new ConcurrentLinkedQueue<>();
       from(messaging, topic + "-dead")
           .subscription("team/a")
           .start(delivery -> letters.add(numberOf(delivery)));
-      await().atMost(TIMEOUT).until(() -> letters.size() == 1);
+      eventually().until(() -> letters.size() == 1);
       assertThat(letters).containsExactly(42);
     }
   }
 
   @Test
-  @Tag("slow")
   void close_sendsAllAcknowledgements(PulsarNode node) throws Exception {
     String topic = topic("incident");
     send(node, topic, 0, 50);
@@ -95,17 +91,16 @@ final class RedeliveryIncidentsTest {
           from(messaging, topic)
               .configureConsumer(c -> c.acknowledgmentGroupTime(1, TimeUnit.MINUTES))
               .start(delivery -> handled.incrementAndGet());
-      await().atMost(TIMEOUT).until(() -> handled.get() == 50);
+      eventually().until(() -> handled.get() == 50);
       assertThat(backlog(node, topic)).isEqualTo(50);
 
       consumer.close();
 
-      await().atMost(TIMEOUT).until(() -> backlog(node, topic) == 0);
+      eventually().until(() -> backlog(node, topic) == 0);
     }
   }
 
   @Test
-  @Tag("slow")
   void killedClient_causesRedeliveryOfUnacknowledgedMessages(PulsarNode node) throws Exception {
     String topic = topic("incident");
     send(node, topic, 0, 50);
@@ -135,7 +130,7 @@ final class RedeliveryIncidentsTest {
 
       try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
         from(messaging, topic).start(delivery -> again.add(numberOf(delivery)));
-        await().atMost(TIMEOUT).until(() -> backlog(node, topic) == 0);
+        eventually().until(() -> backlog(node, topic) == 0);
         assertThat(again)
             .containsExactlyInAnyOrderElementsOf(
                 received.subList(20, 50).stream().map(BrokerFixture::number).toList());
@@ -173,7 +168,7 @@ final class RedeliveryIncidentsTest {
                     }
                   });
 
-      await().atMost(TIMEOUT).until(() -> handled.size() >= 6 && backlog(node, topic) == 0);
+      eventually().until(() -> handled.size() >= 6 && backlog(node, topic) == 0);
       assertThat(consumer.pause(TIMEOUT)).isTrue();
       assertThat(count(messaging, "consumer.waiting")).isZero();
       assertThat(handled).containsExactlyInAnyOrder(0, 1, 2, 3, 4, 2);
@@ -181,7 +176,6 @@ final class RedeliveryIncidentsTest {
   }
 
   @Test
-  @Tag("slow")
   void onlyUnackedMessagesOfABatch_areHandledAgain() throws Exception {
     try (PulsarNode node =
         PulsarNode.start(List.of("acknowledgmentAtBatchIndexLevelEnabled=false"))) {
@@ -208,7 +202,7 @@ final class RedeliveryIncidentsTest {
 
         assertThat(BrokerFixture.number(again)).isEqualTo(2);
         link.ack(again);
-        await().atMost(TIMEOUT).until(() -> backlog(node, topic) == 0);
+        eventually().until(() -> backlog(node, topic) == 0);
         assertThat(link.poll()).isNull();
         assertThat(link.observe().partlyAcked()).isZero();
         link.close(TIMEOUT);
@@ -219,9 +213,7 @@ final class RedeliveryIncidentsTest {
 
   private static List<Received> receive(ReceiveLink link, int count) {
     List<Received> received = new ArrayList<>();
-    await()
-        .atMost(TIMEOUT)
-        .until(
+    eventually().until(
             () -> {
               for (Received next = link.poll(); next != null; next = link.poll()) {
                 received.add(next);

@@ -7,7 +7,7 @@ import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.testkit.FaultProxy;
@@ -34,7 +34,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A consumer whose handlers are busy returns waiting messages to the broker. */
 @NeedsPulsar(ownProcess = true)
 @Timeout(300)
-@Tag("slow")
 final class ReturnedMessagesTest {
   private static final int MESSAGES = 1_000;
 
@@ -76,11 +75,8 @@ final class ReturnedMessagesTest {
       startAndBlockLater(tested, deleting, free);
       startAndBlockLater(control, keeping, free);
 
-      await().atMost(TIMEOUT).until(() -> count(control, "consumer.messages", "requeued") > 0);
-      await()
-          .during(Duration.ofSeconds(2))
-          .atMost(TIMEOUT)
-          .untilAsserted(() -> assertThat(count(tested, "consumer.messages", "requeued")).isZero());
+      eventually().until(() -> count(control, "consumer.messages", "requeued") > 0);
+      eventually().during(Duration.ofSeconds(2)).untilAsserted(() -> assertThat(count(tested, "consumer.messages", "requeued")).isZero());
       assertThat(count(tested, "consumer.waiting")).isGreaterThan(2);
       free.countDown();
     }
@@ -101,11 +97,11 @@ final class ReturnedMessagesTest {
               delivery -> {
                 throw new ConnectException();
               });
-      await().atMost(TIMEOUT).until(() -> count(broken, "consumer.messages", "requeued") > 100);
+      eventually().until(() -> count(broken, "consumer.messages", "requeued") > 100);
 
       BrokerFixture.from(healthy, topic).start(delivery -> handled.add(numberOf(delivery)));
 
-      await().atMost(TIMEOUT).until(() -> Set.copyOf(handled).size() == MESSAGES);
+      eventually().until(() -> Set.copyOf(handled).size() == MESSAGES);
     }
     assertThat(handled).hasSize(MESSAGES);
     assertThat(backlog(node, topic) + backlog(node, topic + "-s-RETRY")).isZero();
@@ -150,15 +146,15 @@ final class ReturnedMessagesTest {
 
       consumer.resume();
 
-      await().atMost(TIMEOUT).until(() -> handled.size() == 10);
+      eventually().until(() -> handled.size() == 10);
       assertThat(count(messaging, "consumer.reconnects")).isZero();
     }
   }
 
   private static void pauseWithPermits(MessageConsumer consumer, PulsarTap tap) {
-    await().atMost(TIMEOUT).until(() -> tap.permitsGranted() > 0);
+    eventually().until(() -> tap.permitsGranted() > 0);
     assertThat(consumer.pause(TIMEOUT)).isTrue();
-    await().atMost(TIMEOUT).until(() -> !tap.frames(PulsarFrame.CloseConsumer.class).isEmpty());
+    eventually().until(() -> !tap.frames(PulsarFrame.CloseConsumer.class).isEmpty());
   }
 
   private static void startAndBlockLater(
@@ -187,15 +183,10 @@ final class ReturnedMessagesTest {
                 var message = delivery.unwrap(org.apache.pulsar.client.api.Message.class);
                 handled.put(numberOf(delivery), message.getRedeliveryCount());
               });
-      await("returned")
-          .atMost(TIMEOUT)
-          .until(() -> count(messaging, "consumer.messages", "requeued") > 0);
-      await()
-          .during(busy)
-          .atMost(TIMEOUT)
-          .until(() -> count(messaging, "consumer.waiting") < MESSAGES / 2);
+      eventually().alias("returned").until(() -> count(messaging, "consumer.messages", "requeued") > 0);
+      eventually().during(busy).until(() -> count(messaging, "consumer.waiting") < MESSAGES / 2);
       free.countDown();
-      await().atMost(TIMEOUT).untilAsserted(() -> assertThat(backlog(node, topic)).isZero());
+      eventually().untilAsserted(() -> assertThat(backlog(node, topic)).isZero());
     }
     return handled;
   }

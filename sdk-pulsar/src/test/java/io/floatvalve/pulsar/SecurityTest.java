@@ -1,12 +1,13 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
@@ -308,24 +309,21 @@ final class SecurityTest {
    * token.
    */
   @Test
-  @Tag("slow")
   void token_isReadAgainForEachConnection() throws Exception {
     Path file =
         Files.writeString(folder.resolve("token"), PulsarTokens.issue("root", ONE_DAY) + "\n");
     String topic = topic("rotated");
     try (FaultProxy proxy = node.openProxy();
-        PulsarMessaging messaging = BrokerFixture.builder(proxy).token(() -> read(file)).build()) {
+        PulsarMessaging messaging = watch(BrokerFixture.builder(proxy).token(() -> read(file)).build())) {
       Publisher<byte[]> publisher = messaging.publisher(topic).open();
       assertThat(confirmed(publisher)).isTrue();
 
       Files.writeString(file, PulsarTokens.issue("root", Duration.ofHours(-1)));
       proxy.cut(FaultProxy.Cut.RESET);
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> count(messaging, "publisher.reconnects") > 0 || !confirmed(publisher));
+      eventually().until(() -> count(messaging, "publisher.reconnects") > 0 || !confirmed(publisher));
       Files.writeString(file, PulsarTokens.issue("root", ONE_DAY));
 
-      await().atMost(TIMEOUT).until(() -> confirmed(publisher));
+      eventually().until(() -> confirmed(publisher));
     }
   }
 
@@ -338,7 +336,7 @@ final class SecurityTest {
               new ClientSettings(
                   "pulsar://" + proxy.host() + ":" + proxy.port(),
                   token::get,
-                  client -> client.listenerName(PulsarNode.PROXY_LISTENER)));
+                  client -> client.listenerName(PulsarNode.listenerName(proxy.port()))));
       BrokerFixture.RecordingListener listener = new BrokerFixture.RecordingListener();
       try {
         var unused =
@@ -371,7 +369,6 @@ final class SecurityTest {
   }
 
   @Test
-  @Tag("slow")
   void tokens_areNeverPrinted() throws Exception {
     String wrong = rootToken + "WRONG0signature";
 
@@ -404,7 +401,7 @@ final class SecurityTest {
               .token(() -> token)
               .onEvent(out::println);
       out.println(builder);
-      try (PulsarMessaging messaging = builder.build()) {
+      try (PulsarMessaging messaging = watch(builder.build())) {
         out.println(messaging);
         try {
           messaging.declareSubscription("secrets", "s");
@@ -443,7 +440,7 @@ final class SecurityTest {
 
       proxy.cut(FaultProxy.Cut.RESET);
 
-      await().atMost(TIMEOUT).until(() -> confirmed(publisher) && calls.get() > before);
+      eventually().until(() -> confirmed(publisher) && calls.get() > before);
     }
   }
 
@@ -476,7 +473,7 @@ final class SecurityTest {
       messaging.declare(topic);
       messaging.declare(topic);
 
-      await().atMost(TIMEOUT).until(() -> rest.topicStats(topic).names("subscriptions").isEmpty());
+      eventually().until(() -> rest.topicStats(topic).names("subscriptions").isEmpty());
       assertThat(
               catchThrowableOfType(
                       BrokerException.class, () -> messaging.declare(topic("forbidden")))

@@ -6,7 +6,7 @@ import static io.floatvalve.pulsar.BrokerFixture.messagingWithAdmin;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.MessagingException;
@@ -41,9 +41,7 @@ final class SeekTest {
           .hasMessageContainingAll("biling", "does not exist");
 
       String first = partitions > 0 ? topic + "-partition-0" : topic;
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () ->
                   assertThat(node.rest().topicStats(first).names("subscriptions"))
                       .containsExactly("billing"));
@@ -75,17 +73,13 @@ final class SeekTest {
               .subscriptionType(SubscriptionType.Exclusive)
               .start(delivery -> handled.add(delivery.value()));
       BrokerFixture.send(node, topic, 0, 2);
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> handled.size() == 2 && BrokerFixture.backlog(node, topic) == 0);
+      eventually().until(() -> handled.size() == 2 && BrokerFixture.backlog(node, topic) == 0);
       assertThatThrownBy(() -> withoutAdmin.seek(topic, "s", start))
           .hasMessageContaining("adminUrl");
 
       messaging.seek(topic, "s", start);
 
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(() -> assertThat(handled).containsExactlyInAnyOrder("0", "1", "0", "1"));
+      eventually().untilAsserted(() -> assertThat(handled).containsExactlyInAnyOrder("0", "1", "0", "1"));
     }
   }
 }

@@ -18,7 +18,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The time limit of a start applies to each answer of the broker, and not to their sum. */
 @NeedsPulsar(ownProcess = true)
-@Tag("slow")
 @Timeout(180)
 final class SlowBrokerTest {
   /** With the second pair, one subscription or one producer alone takes longer than the limit. */

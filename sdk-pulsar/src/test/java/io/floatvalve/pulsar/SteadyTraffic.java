@@ -3,7 +3,7 @@ package io.floatvalve.pulsar;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
@@ -79,9 +79,7 @@ final class SteadyTraffic implements AutoCloseable {
   }
 
   private void awaitHandled(int count) {
-    await()
-        .atMost(LIMIT)
-        .untilAsserted(
+    eventually().atMost(LIMIT).untilAsserted(
             () -> {
               assertThat(
                       outcomes.stream()

@@ -5,7 +5,7 @@ import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.toCollection;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
@@ -51,7 +51,7 @@ final class SubscriptionConsumerTest {
       assertThat(fixture.tap.frames(PulsarFrame.Flow.class)).isEmpty();
       assertThat(link.observe().waiting()).isZero();
       link.setPrefetch(4, 0);
-      await().atMost(TIMEOUT).until(() -> link.waiting() == 4);
+      eventually().until(() -> link.waiting() == 4);
       assertThat(fixture.tap.frames(PulsarFrame.Flow.class))
           .extracting(PulsarFrame.Flow::permits)
           .containsExactly(4);
@@ -67,14 +67,14 @@ final class SubscriptionConsumerTest {
       fixture.send(topic + "-partition-3", 0, 100);
       ReceiveLink link = fixture.openWithoutRetries(topic);
       link.setPrefetch(8, 0);
-      await().atMost(TIMEOUT).until(link::waiting, waiting -> waiting == 1);
+      eventually().until(link::waiting, waiting -> waiting == 1);
 
       link.setPrefetch(64, 0);
 
-      await().atMost(TIMEOUT).until(link::waiting, waiting -> waiting == 64 - 7);
+      eventually().until(link::waiting, waiting -> waiting == 64 - 7);
       assertThat(fixture.tap.permitsGranted()).isEqualTo(64);
       fixture.send(topic + "-partition-5", 100, 200);
-      await().atMost(TIMEOUT).until(link::waiting, waiting -> waiting == 64 - 7 + (64 - 6) / 2);
+      eventually().until(link::waiting, waiting -> waiting == 64 - 7 + (64 - 6) / 2);
     }
   }
 
@@ -88,7 +88,7 @@ final class SubscriptionConsumerTest {
 
       fixture.receive(link, 8).forEach(link::ack);
 
-      await().atMost(TIMEOUT).until(() -> fixture.tap.messagesSent() >= 22);
+      eventually().until(() -> fixture.tap.messagesSent() >= 22);
       assertThat(fixture.tap.frames(PulsarFrame.Flow.class))
           .extracting(PulsarFrame.Flow::permits)
           .containsExactly(15, 7);
@@ -102,10 +102,10 @@ final class SubscriptionConsumerTest {
       fixture.send(topic, 0, 500);
       ReceiveLink link = fixture.openWithoutRetries(topic);
       link.setPrefetch(4, 0);
-      await().atMost(TIMEOUT).until(() -> link.waiting() == 4);
+      eventually().until(() -> link.waiting() == 4);
 
       link.setPrefetch(200, 0);
-      await().atMost(TIMEOUT).until(() -> link.waiting() == 200);
+      eventually().until(() -> link.waiting() == 200);
       assertThat(fixture.tap.permitsGranted()).isEqualTo(200);
 
       link.setPrefetch(10, 0);
@@ -125,22 +125,21 @@ final class SubscriptionConsumerTest {
   }
 
   @Test
-  @Tag("slow")
   void lowerPrefetch_appliesWhenThePermitsAreUsedUp(PulsarNode node) throws Exception {
     try (BrokerFixture fixture = new BrokerFixture(node)) {
       String topic = topic("late");
       ReceiveLink link = fixture.openWithoutRetries(topic);
       link.setPrefetch(100, 0);
-      await().atMost(TIMEOUT).until(() -> fixture.tap.permitsGranted() == 100);
+      eventually().until(() -> fixture.tap.permitsGranted() == 100);
 
       link.setPrefetch(5, 0);
       assertThat(link.observe().prefetch()).isEqualTo(100);
       assertThat(link.observe().unusedPrefetch()).isEqualTo(100);
 
       fixture.send(topic, 0, 100);
-      await().atMost(TIMEOUT).until(() -> link.observe().prefetch() == 5);
+      eventually().until(() -> link.observe().prefetch() == 5);
       assertThat(fixture.receive(link, 100)).hasSize(100);
-      await().atMost(TIMEOUT).until(() -> link.observe().unsent() >= 0);
+      eventually().until(() -> link.observe().unsent() >= 0);
       assertThat(fixture.tap.permitsGranted()).isLessThanOrEqualTo(105);
     }
   }
@@ -152,10 +151,11 @@ final class SubscriptionConsumerTest {
       fixture.send(topic, 0, 100);
       ReceiveLink link = fixture.openWithoutRetries(topic);
       link.setPrefetch(50, 0);
-      await().atMost(TIMEOUT).until(() -> link.waiting() == 50);
+      eventually().until(() -> link.waiting() == 50);
       link.setPrefetch(10, 0);
       List<Received> received = fixture.receive(link, 45);
-      await() // until all messages that the broker may send have arrived
+      // until all messages that the broker may send have arrived
+      eventually()
           .atMost(TIMEOUT)
           .until(
               () ->
@@ -164,10 +164,10 @@ final class SubscriptionConsumerTest {
       fixture.tap.clear();
 
       fixture.proxy.cut(Cut.RESET);
-      await().atMost(TIMEOUT).until(() -> fixture.listener.reconnected.get() == 1);
+      eventually().until(() -> fixture.listener.reconnected.get() == 1);
 
       assertThat(fixture.listener.disconnected).hasValue(1);
-      await().atMost(TIMEOUT).until(() -> fixture.tap.permitsGranted() > 0);
+      eventually().until(() -> fixture.tap.permitsGranted() > 0);
       assertThat(fixture.tap.frames(PulsarFrame.Flow.class))
           .extracting(PulsarFrame.Flow::permits)
           .containsExactly(10);
@@ -195,7 +195,7 @@ final class SubscriptionConsumerTest {
       String topic = topic("wake");
       ReceiveLink link = fixture.openWithoutRetries(topic);
       link.setPrefetch(4, 0);
-      await().atMost(TIMEOUT).until(() -> fixture.tap.permitsGranted() == 4);
+      eventually().until(() -> fixture.tap.permitsGranted() == 4);
       fixture.broker.scheduler().execute(() -> BrokerFixture.block(end));
       for (int i = 0; i < 200; i++) {
         fixture.listener.available.drainPermits();
@@ -222,7 +222,7 @@ final class SubscriptionConsumerTest {
       node.rest().createPartitionedTopic(topic, 3);
       ReceiveLink link = fixture.openWithoutRetries(topic);
       link.setPrefetch(12, 0);
-      await().atMost(TIMEOUT).until(() -> fixture.tap.permitsGranted() == 12);
+      eventually().until(() -> fixture.tap.permitsGranted() == 12);
       fixture.broker.scheduler().execute(() -> BrokerFixture.block(end));
 
       fixture.send(topic, 0, 3_000);
@@ -241,7 +241,7 @@ final class SubscriptionConsumerTest {
       ReceiveLink link = fixture.openWithoutRetries(topic);
 
       link.setPrefetch(1, 0);
-      await().atMost(TIMEOUT).until(() -> link.waiting() == 100);
+      eventually().until(() -> link.waiting() == 100);
 
       assertThat(link.observe().prefetch()).isEqualTo(1);
       assertThat(link.observe().unusedPrefetch()).isEqualTo(-99);
@@ -261,7 +261,7 @@ final class SubscriptionConsumerTest {
       fixture.send(topic, 0, 100);
       ReceiveLink slow = fixture.open(topic);
       slow.setPrefetch(100, 0);
-      await().atMost(TIMEOUT).until(() -> slow.waiting() == 100);
+      eventually().until(() -> slow.waiting() == 100);
       Received first = fixture.receive(slow, 1).get(0);
       ReceiveLink other = fixture.open(topic);
       other.setPrefetch(200, 0);
@@ -271,7 +271,7 @@ final class SubscriptionConsumerTest {
 
       assertThat(requeued).isEqualTo(96);
       assertThat(slow.waiting()).isEqualTo(3);
-      await().atMost(TIMEOUT).until(() -> other.waiting() >= 95);
+      eventually().until(() -> other.waiting() >= 95);
       Set<Integer> received = new TreeSet<>();
       received.add(BrokerFixture.number(first));
       slow.ack(first);
@@ -294,7 +294,7 @@ final class SubscriptionConsumerTest {
       fixture.sendBatches(topic, 0, 30, 10);
       ReceiveLink link = fixture.open(topic);
       link.setPrefetch(30, 0);
-      await().atMost(TIMEOUT).until(() -> link.waiting() == 30);
+      eventually().until(() -> link.waiting() == 30);
       fixture.receive(link, 4);
 
       link.setPrefetch(1, 0);
@@ -329,7 +329,7 @@ final class SubscriptionConsumerTest {
                   Ordering.NONE,
                   BrokerFixture.subscription(c -> intercept(c, interceptor))));
       link.setPrefetch(30, 0);
-      await().atMost(TIMEOUT).until(() -> link.waiting() == 25);
+      eventually().until(() -> link.waiting() == 25);
 
       link.setPrefetch(1, 0);
       int count = link.requeueWaiting(0);
@@ -388,12 +388,10 @@ final class SubscriptionConsumerTest {
                       SubscriptionType.Key_Shared,
                       c -> c.autoUpdatePartitionsInterval(1, TimeUnit.SECONDS))));
       link.setPrefetch(40, 0);
-      await().atMost(TIMEOUT).until(() -> fixture.tap.permitsGranted() == 40);
+      eventually().until(() -> fixture.tap.permitsGranted() == 40);
 
       node.rest().updatePartitions(topic, 4);
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () ->
                   assertThat(
                           fixture.tap.frames(PulsarFrame.Subscribe.class).stream()
@@ -401,9 +399,7 @@ final class SubscriptionConsumerTest {
                               .distinct())
                       .hasSize(4));
       // The old partitions have granted 40 permits, and the new ones grant 20 to 24.
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(() -> assertThat(validPermits(fixture)).isBetween(60, 64));
+      eventually().untilAsserted(() -> assertThat(validPermits(fixture)).isBetween(60, 64));
 
       fixture.send(topic, 0, 400);
       Set<Integer> received = new TreeSet<>();
@@ -412,7 +408,7 @@ final class SubscriptionConsumerTest {
         link.ack(each);
       }
       assertThat(received).hasSize(400);
-      await().atMost(TIMEOUT).until(() -> link.observe().prefetch() == 40);
+      eventually().until(() -> link.observe().prefetch() == 40);
     }
   }
 
@@ -449,9 +445,7 @@ final class SubscriptionConsumerTest {
 
       assertThat(link.flush(TIMEOUT)).isZero();
 
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().until(
               () ->
                   fixture.tap.frames(PulsarFrame.Ack.class).stream()
                           .mapToInt(ack -> ack.entries().size())
@@ -537,7 +531,7 @@ final class SubscriptionConsumerTest {
       fixture.send(topic, 0, 100);
       ReceiveLink link = fixture.openWithoutRetries(topic);
       link.setPrefetch(10, 0);
-      await().atMost(TIMEOUT).until(() -> link.waiting() == 10);
+      eventually().until(() -> link.waiting() == 10);
 
       link.stop(Duration.ofSeconds(10));
       fixture.receive(link, 10).forEach(link::ack);
@@ -545,9 +539,7 @@ final class SubscriptionConsumerTest {
       assertThat(fixture.tap.permitsGranted()).isEqualTo(10);
       assertThat(link.flush(TIMEOUT)).isZero();
       link.close(TIMEOUT);
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().until(
               () -> node.rest().topicStats(topic).number("subscriptions", "s", "msgBacklog") == 90);
     }
   }
@@ -565,7 +557,7 @@ final class SubscriptionConsumerTest {
       fixture.send(topic, 1, 2);
       fixture.receive(link, 1).forEach(link::ack);
 
-      await().atMost(TIMEOUT).until(() -> fixture.listener.reconnected.get() > 0);
+      eventually().until(() -> fixture.listener.reconnected.get() > 0);
       assertThat(fixture.listener.lost).isNotDone();
     }
   }

@@ -7,7 +7,7 @@ import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -173,7 +173,7 @@ final class TakeoverTest {
   }
 
   private void awaitPermits() {
-    await().atMost(TIMEOUT).until(() -> tap.permitsGranted() > 0);
+    eventually().until(() -> tap.permitsGranted() > 0);
   }
 
   /** Blocks the write of message 1 to the predecessor, and publishes newer messages behind it. */
@@ -183,7 +183,7 @@ final class TakeoverTest {
         BrokerFixture.pulsarClient(node).newProducer().topic(partition).create()) {
       producer.send(("0".repeat(MORE_THAN_SOCKET_BUFFERS) + 1).getBytes(UTF_8));
     }
-    await().atMost(TIMEOUT).until(() -> !readPosition().equals(before));
+    eventually().until(() -> !readPosition().equals(before));
     send(node, partition, 2, 2 + newer);
   }
 
@@ -197,9 +197,7 @@ final class TakeoverTest {
   }
 
   private void awaitEmptyBacklog() {
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(
+    eventually().untilAsserted(
             () -> assertThat(backlog(node, partition)).as("backlog after %s", handled).isZero());
   }
 }

@@ -1,12 +1,13 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
@@ -55,7 +56,7 @@ final class TopicListTest {
           }
         };
     try (PulsarMessaging messaging =
-        BrokerFixture.builder(node.serviceUrl()).interceptor(recorder).build()) {
+        watch(BrokerFixture.builder(node.serviceUrl()).interceptor(recorder).build())) {
       var unused =
           from(messaging, orders, refunds)
               .retryDelays(Duration.ofMillis(100))
@@ -69,9 +70,7 @@ final class TopicListTest {
       BrokerFixture.send(node, orders, 0, 1);
       BrokerFixture.send(node, refunds, 1, 2);
 
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(() -> assertThat(stored(node, dead)).containsOnly("0", "1"));
+      eventually().untilAsserted(() -> assertThat(stored(node, dead)).containsOnly("0", "1"));
       assertThat(attempts)
           .containsOnly(orders + ":0:1", orders + ":0:2", refunds + ":1:1", refunds + ":1:2");
     }
@@ -85,7 +84,7 @@ final class TopicListTest {
             from(messaging, orders, refunds).retryDelays(Duration.ofMillis(500)).pull()) {
       BrokerFixture.send(node, refunds, 0, 1);
       assertThat(Objects.requireNonNull(consumer.poll(TIMEOUT)).retry()).isTrue();
-      await().atMost(TIMEOUT).until(() -> BrokerFixture.backlog(node, refunds) == 0);
+      eventually().until(() -> BrokerFixture.backlog(node, refunds) == 0);
     }
 
     Queue<String> handled = new ConcurrentLinkedQueue<>();
@@ -95,7 +94,7 @@ final class TopicListTest {
           (ordered ? next.ordered() : next)
               .start(delivery -> handled.add(delivery.value() + ":" + delivery.attempt()));
 
-      await().atMost(TIMEOUT).untilAsserted(() -> assertThat(handled).containsOnly("0:2"));
+      eventually().untilAsserted(() -> assertThat(handled).containsOnly("0:2"));
     }
   }
 
@@ -130,12 +129,12 @@ final class TopicListTest {
               .pull();
       texts.send("text");
       Objects.requireNonNull(consumer.poll(TIMEOUT)).deadLetter("bad");
-      await().atMost(TIMEOUT).until(() -> BrokerFixture.backlog(node, orders) == 0);
+      eventually().until(() -> BrokerFixture.backlog(node, orders) == 0);
       numbers.send(4711);
 
       Objects.requireNonNull(consumer.poll(TIMEOUT)).deadLetter("bad");
 
-      await().atMost(TIMEOUT).until(() -> BrokerFixture.backlog(node, refunds) == 0);
+      eventually().until(() -> BrokerFixture.backlog(node, refunds) == 0);
       try (var letters =
           plain.newReader().topic(dead).startMessageId(MessageId.earliest).create()) {
         assertThat(letters.readNext().getSchemaVersion()).isNotNull();

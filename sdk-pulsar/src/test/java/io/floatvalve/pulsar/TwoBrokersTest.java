@@ -1,9 +1,10 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -28,7 +29,6 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /** A cluster of two brokers. The tests that kill one of them run last. */
 @NeedsPulsar(ownProcess = true)
-@Tag("slow")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class TwoBrokersTest {
   private static final List<String> BUNDLES =
@@ -61,22 +61,20 @@ final class TwoBrokersTest {
     Topic topic = Topic.create("redirected", 0);
     topic.moveTo(cluster.second());
     Queue<String> handled = new ConcurrentLinkedQueue<>();
-    try (PulsarMessaging messaging = builder().token(() -> "any").build()) {
+    try (PulsarMessaging messaging = watch(builder().token(() -> "any").build())) {
       messaging.declareSubscription(topic.name(), "keeps-the-messages");
       messaging
           .consumer(topic.name(), Codec.text())
           .subscription("s")
           .subscriptionType(SubscriptionType.Exclusive)
           .start(delivery -> handled.add(delivery.value()));
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(() -> assertThat(messaging.explain()).contains("Pulsar admin at"));
+      eventually().untilAsserted(() -> assertThat(messaging.explain()).contains("Pulsar admin at"));
       messaging.publisher(topic.name(), Codec.text()).open().publish("a");
       topic.awaitAcknowledged("s");
 
       messaging.seek(topic.name(), "s", Instant.now().minusSeconds(3_600));
 
-      await().atMost(TIMEOUT).until(() -> handled.size() > 1);
+      eventually().until(() -> handled.size() > 1);
     }
   }
 
@@ -85,7 +83,7 @@ final class TwoBrokersTest {
   void nothingIsLost_whenATopicMoves() throws Exception {
     Topic topic = Topic.create("moved", 0);
     topic.moveTo(cluster.first());
-    try (PulsarMessaging messaging = builder().build();
+    try (PulsarMessaging messaging = watch(builder().build());
         SteadyTraffic traffic = new SteadyTraffic(messaging, topic.name())) {
       traffic.awaitProgress();
       for (PulsarNode owner : List.of(cluster.second(), cluster.first())) {
@@ -104,8 +102,8 @@ final class TwoBrokersTest {
     whole.moveTo(cluster.second());
     Topic spread = Topic.create("spread", 4);
     spread.moveTo(cluster.first(), cluster.second());
-    try (PulsarMessaging messaging = builder().build();
-        PulsarMessaging partly = builder().build();
+    try (PulsarMessaging messaging = watch(builder().build());
+        PulsarMessaging partly = watch(builder().build());
         SteadyTraffic ofWhole = new SteadyTraffic(messaging, whole.name());
         SteadyTraffic ofSpread = new SteadyTraffic(partly, spread.name())) {
       ofWhole.awaitProgress();
@@ -113,9 +111,7 @@ final class TwoBrokersTest {
 
       cluster.second().kill();
 
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () -> {
                 assertThat(findings(messaging)).contains("not-connected");
                 assertThat(findings(partly))
@@ -130,9 +126,7 @@ final class TwoBrokersTest {
       ofSpread.finish(plain);
       whole.awaitAcknowledged("retrying", "ordered");
       spread.awaitAcknowledged("retrying", "ordered");
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () ->
                   assertThat(findings(partly))
                       .doesNotContain("partition-unavailable", "not-connected"));
@@ -143,13 +137,11 @@ final class TwoBrokersTest {
   @Order(4)
   void application_starts_whileABrokerOfItsAddressIsDown() throws Exception {
     cluster.second().kill();
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> !rest.send("GET", "brokers", "").contains(idOf(cluster.second())));
+    eventually().until(() -> !rest.send("GET", "brokers", "").contains(idOf(cluster.second())));
     String topic = Topic.create("started", 0).name();
     // Each new client begins with a random broker of the address.
     for (int i = 0; i < 4; i++) {
-      try (PulsarMessaging messaging = builder().build()) {
+      try (PulsarMessaging messaging = watch(builder().build())) {
         messaging.declare(topic);
         messaging.publisher(topic, Codec.text()).open().publish("a");
         var consumer = messaging.consumer(topic).subscription("s" + i).pull();
@@ -187,10 +179,7 @@ final class TwoBrokersTest {
     /** Moves the bundles until exactly these brokers own the partitions. */
     void moveTo(PulsarNode... brokers) {
       List<String> ids = List.of(brokers).stream().map(TwoBrokersTest::idOf).toList();
-      await()
-          .atMost(TIMEOUT.multipliedBy(2))
-          .ignoreExceptions()
-          .untilAsserted(
+      eventually().atMost(TIMEOUT.multipliedBy(2)).ignoreExceptions().untilAsserted(
               () -> {
                 for (int i = 0; i < BUNDLES.size(); i++) {
                   rest.send(
@@ -207,9 +196,7 @@ final class TwoBrokersTest {
 
     void awaitAcknowledged(String... subscriptions) {
       for (String subscription : subscriptions) {
-        await()
-            .atMost(TIMEOUT)
-            .untilAsserted(
+        eventually().untilAsserted(
                 () ->
                     assertThat(partitions)
                         .extracting(

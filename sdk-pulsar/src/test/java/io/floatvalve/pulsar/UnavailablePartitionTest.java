@@ -7,7 +7,7 @@ import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
@@ -51,7 +51,7 @@ final class UnavailablePartitionTest {
       producer.send(new byte[200_000]);
     }
     node.rest().send("POST", quota, "{\"limitSize\":100000,\"policy\":\"" + policy + "\"}");
-    await().atMost(TIMEOUT).until(() -> node.rest().topicStats(full).size("publishers") == 0);
+    eventually().until(() -> node.rest().topicStats(full).size("publishers") == 0);
   }
 
   @ParameterizedTest
@@ -69,9 +69,7 @@ final class UnavailablePartitionTest {
       }
 
       assertThat(stored(node, topic + "-partition-1")).isEqualTo(texts);
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(() -> assertThat(findings(messaging)).contains("partition-unavailable"));
+      eventually().untilAsserted(() -> assertThat(findings(messaging)).contains("partition-unavailable"));
       assertThat(messaging.explain()).contains("orders-partition-0");
       assertThat(messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
       boolean held = policy.equals("producer_request_hold");
@@ -83,7 +81,7 @@ final class UnavailablePartitionTest {
 
       node.rest().send("DELETE", quota, "");
 
-      await().atMost(TIMEOUT).until(() -> !findings(messaging).contains("partition-unavailable"));
+      eventually().until(() -> !findings(messaging).contains("partition-unavailable"));
       assertThat(waiting).allMatch(each -> (each.join().kind() == Kind.CONFIRMED) == held);
       assertThat(stored(node, topic + "-partition-0").stream().skip(1).toList())
           .isEqualTo(held ? texts : List.of());
@@ -91,7 +89,6 @@ final class UnavailablePartitionTest {
   }
 
   @Test
-  @Tag("slow")
   void waitingMessages_leaveMemoryForTheOtherPartition(PulsarNode node) throws Exception {
     try (PulsarMessaging messaging = messaging(node)) {
       Publisher<String> publisher =

@@ -1,10 +1,11 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.next;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP;
 import io.floatvalve.Delivery;
@@ -82,9 +83,7 @@ class AcknowledgementTest {
   }
 
   private void awaitReady(String queue, long count) {
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(
+    eventually().untilAsserted(
             () ->
                 assertThat(ready(queue)).as("ready messages in queue %s", queue).isEqualTo(count));
   }
@@ -105,7 +104,7 @@ class AcknowledgementTest {
     Queue<Integer> started = new ConcurrentLinkedQueue<>();
     AtomicInteger done = new AtomicInteger();
     List<Integer> rest = new ArrayList<>();
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       MessageConsumer consumer =
           messaging
               .consumer(queue)
@@ -117,7 +116,7 @@ class AcknowledgementTest {
                     TimeUnit.MILLISECONDS.sleep(20);
                     done.incrementAndGet();
                   });
-      await().atMost(TIMEOUT).until(() -> done.get() >= 50);
+      eventually().until(() -> done.get() >= 50);
 
       consumer.close();
 
@@ -152,7 +151,7 @@ class AcknowledgementTest {
   void close_losesNoAcknowledgement(int published) throws Exception {
     String queue = queue("single-acks", "quorum");
     publishMessages(queue, published);
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri());
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()));
         PullConsumer<byte[]> consumer = messaging.consumer(queue).prefetch(200).pull()) {
       List<Delivery<byte[]>> deliveries = new ArrayList<>();
       while (deliveries.size() < 200) {
@@ -166,7 +165,6 @@ class AcknowledgementTest {
     awaitReady(queue, published - 100);
   }
 
-  @Tag("slow")
   @Test
   void consumer_waitsUntilItsExclusiveQueueIsReleased() throws Exception {
     List<String> queues =
@@ -174,14 +172,14 @@ class AcknowledgementTest {
             queue("locked", "classic"), queue("locked", "quorum"), exclusiveQueueName("locked"));
     Queue<Event> events = new ConcurrentLinkedQueue<>();
     Map<String, AtomicInteger> handled = new HashMap<>();
-    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+    try (FaultProxy proxy = node.openProxy();
         RabbitMessaging messaging = withHeartbeat(proxy, 10).onEvent(events::add).build()) {
       messaging.declare(RabbitQueue.exclusive(queues.get(2)));
       for (String queue : queues) {
         AtomicInteger count = handled.computeIfAbsent(queue, name -> new AtomicInteger());
         messaging.consumer(queue).name(queue).start(delivery -> count.incrementAndGet());
         publishMessages(queue, 1);
-        await().atMost(TIMEOUT).until(() -> count.get() == 1);
+        eventually().until(() -> count.get() == 1);
       }
 
       assertThat(proxy.cutClientsOnly())
@@ -190,15 +188,13 @@ class AcknowledgementTest {
 
       for (int i = 0; i < 2; i++) {
         String name = queues.get(i);
-        await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.reconnects", name) == 1);
+        eventually().until(() -> count(messaging, "consumer.reconnects", name) == 1);
         publishMessages(queues.get(i), 1);
         AtomicInteger count = Objects.requireNonNull(handled.get(queues.get(i)));
-        await().atMost(TIMEOUT).until(() -> count.get() == 2);
+        eventually().until(() -> count.get() == 2);
       }
 
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () ->
                   assertThat(events)
                       .as("events that report the locked queue")
@@ -206,20 +202,19 @@ class AcknowledgementTest {
                           event ->
                               event.type() == Event.Type.REFUSED_BY_BROKER
                                   && event.source().contains(queues.get(2))));
-      await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.disconnected") == 0);
+      eventually().until(() -> count(messaging, "consumer.disconnected") == 0);
       publishMessages(queues.get(2), 1);
       AtomicInteger count = Objects.requireNonNull(handled.get(queues.get(2)));
-      await().atMost(TIMEOUT).until(() -> count.get() == 2);
+      eventually().until(() -> count.get() == 2);
     }
   }
 
-  @Tag("slow")
   @Test
   void handlerSlowerThanTheHeartbeat_doesNotCauseAReconnect() throws Exception {
     String queue = queue("slow-handler", "classic");
     publishMessages(queue, 1);
     AtomicInteger deliveries = new AtomicInteger();
-    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+    try (FaultProxy proxy = node.openProxy();
         RabbitMessaging messaging = withHeartbeat(proxy, 2).build()) {
       AmqpTap tap = AmqpTap.on(proxy);
       MessageConsumer consumer =
@@ -234,9 +229,7 @@ class AcknowledgementTest {
                     TimeUnit.SECONDS.sleep(10);
                   });
 
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> count(messaging, "consumer.messages", "acknowledged") == 1);
+      eventually().until(() -> count(messaging, "consumer.messages", "acknowledged") == 1);
 
       assertThat(deliveries).hasValue(1);
       assertThat(count(messaging, "consumer.reconnects")).isZero();
@@ -254,7 +247,7 @@ class AcknowledgementTest {
   void retryOfOneMessage_doesNotRedeliverOthers(String type) throws Exception {
     String queue = queue("retry-one", type);
     publishMessages(queue, 2);
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri());
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()));
         PullConsumer<byte[]> consumer =
             messaging.consumer(queue).retryDelays(Duration.ZERO).pull()) {
       Delivery<byte[]> first = next(consumer);

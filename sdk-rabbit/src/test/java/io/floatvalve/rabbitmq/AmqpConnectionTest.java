@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.Channel;
 import io.floatvalve.internal.spi.BrokerException;
@@ -51,7 +51,8 @@ final class AmqpConnectionTest {
 
     connection.socket().abort();
 
-    await() // the planned errors reach the default handler of uncaught exceptions
+    // the planned errors reach the default handler of uncaught exceptions
+    eventually()
         .dontCatchUncaughtExceptions()
         .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(lost).containsExactlyInAnyOrder(1, 2, 3, 4));

@@ -4,7 +4,7 @@ import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.next;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -34,7 +34,7 @@ class BacklogTest {
     fixture.publish(queue, 0, 1_000);
     try (PullConsumer<byte[]> before = fixture.messaging.consumer(queue).prefetch(300).pull()) {
       next(before).ack();
-      await().atMost(TIMEOUT).until(() -> fixture.ready(queue) <= 700);
+      eventually().until(() -> fixture.ready(queue) <= 700);
     }
     List<Integer> sizes = new CopyOnWriteArrayList<>();
 
@@ -43,7 +43,7 @@ class BacklogTest {
         .consumer(queue)
         .startBatch(100, Duration.ofSeconds(5), batch -> sizes.add(batch.size()));
 
-    await().atMost(TIMEOUT).until(() -> sizes.size() >= 3);
+    eventually().until(() -> sizes.size() >= 3);
     assertThat(List.copyOf(sizes).subList(0, 3)).contains(100);
   }
 
@@ -75,7 +75,7 @@ class BacklogTest {
               Thread.sleep(400); // the work of a slow handler
             });
 
-    await().atMost(TIMEOUT).until(() -> retries.get() == 20 || attempts.size() > 150);
+    eventually().until(() -> retries.get() == 20 || attempts.size() > 150);
     assertThat(retries).hasValue(20);
     assertThat(requeuedRetries).hasValue(0);
     assertThat(attempts.lastIndexOf(2) - attempts.indexOf(2)).isBetween(25, 80);

@@ -1,7 +1,7 @@
 package io.floatvalve.rabbitmq;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Event;
@@ -49,12 +49,11 @@ class BrokerLimitsTest {
   }
 
   private void awaitEvent(RabbitMessaging messaging, String reason) {
-    await().atMost(TIMEOUT).until(() -> events.stream().anyMatch(e -> e.text().contains(reason)));
+    eventually().atMost(TIMEOUT).until(() -> events.stream().anyMatch(e -> e.text().contains(reason)));
     assertThat(messaging.health().status()).isNotEqualTo(Health.Status.UP);
   }
 
   @Test
-  @Tag("slow")
   void consumer_waitsUntilAChannelIsFree() {
     try (RabbitMessaging messaging = connect()) {
       List<MessageConsumer> consumers = new ArrayList<>();
@@ -68,12 +67,11 @@ class BrokerLimitsTest {
       consumers.subList(0, CHANNELS - 1).forEach(MessageConsumer::close);
       messaging.publisher("channels-" + (CHANNELS - 1), Codec.text()).open().publish("one");
 
-      await().atMost(TIMEOUT).until(() -> handled.contains("one"));
+      eventually().atMost(TIMEOUT).until(() -> handled.contains("one"));
     }
   }
 
   @Test
-  @Tag("slow")
   void publisher_waitsUntilAConnectionIsAllowed() {
     node.ctl("set_user_limits", "guest", "{\"max-connections\": 1}");
     try (RabbitMessaging messaging = connect()) {
@@ -83,9 +81,7 @@ class BrokerLimitsTest {
 
       node.ctl("clear_user_limits", "guest", "max-connections");
 
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> publisher.publishAsync("two").join().kind() == Kind.CONFIRMED);
+      eventually().atMost(TIMEOUT).until(() -> publisher.publishAsync("two").join().kind() == Kind.CONFIRMED);
     }
   }
 }

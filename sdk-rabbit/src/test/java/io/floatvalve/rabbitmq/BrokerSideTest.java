@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.testkit.Readings.metric;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.AdminServer;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -16,10 +16,8 @@ import org.junit.jupiter.api.Test;
 /** What the health and the metrics show of RabbitMQ's management API. */
 @NeedsRabbit(ownProcess = true)
 final class BrokerSideTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
-  @Tag("slow")
   void rareQuestion_seesTheBrokersSide(RabbitNode node) throws Exception {
     try (AdminServer admin = AdminServer.start();
         var fixture =
@@ -30,16 +28,15 @@ final class BrokerSideTest {
       assertThat(fixture.messaging.health().findings()).isEmpty();
 
       // Each turn has two requests: for the queue and for the alarms.
-      await().atMost(TIMEOUT).until(() -> admin.authorizations().size() >= 2);
+      eventually().until(() -> admin.authorizations().size() >= 2);
       admin.answer(200, "{\"messages\":4711,\"messages_unacknowledged\":0}");
-      await().atMost(TIMEOUT).until(() -> admin.authorizations().size() >= 6);
+      eventually().until(() -> admin.authorizations().size() >= 6);
 
       assertThat(fixture.messaging.explain()).contains("4711 messages");
     }
   }
 
   @Test
-  @Tag("slow")
   void backlogAndDeadLetters_areMetrics() throws Exception {
     try (RabbitNode node = RabbitNode.startManaged();
         var fixture =
@@ -62,14 +59,12 @@ final class BrokerSideTest {
                 return CompletableFuture.completedFuture(true);
               });
 
-      await().atMost(TIMEOUT).until(() -> metric(messaging, "consumer.backlog", queue) == 197);
-      await().atMost(TIMEOUT).until(() -> metric(messaging, "consumer.dead.letters", "dead") == 3);
+      eventually().until(() -> metric(messaging, "consumer.backlog", queue) == 197);
+      eventually().until(() -> metric(messaging, "consumer.dead.letters", "dead") == 3);
       assertThat(fixture.receiveAll("dead")).hasSize(3);
 
       repaired.complete(true);
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().until(
               () -> {
                 assertThat(Readings.findings(messaging)).doesNotContain("broker-not-delivering");
                 return metric(messaging, "consumer.backlog") == 0

@@ -1,10 +1,11 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Event;
@@ -29,7 +30,6 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /** Checks what happens if one node of a cluster stops, and the application uses another node. */
 @NeedsRabbit
-@Tag("slow")
 class ClusterTest {
   private static final int MESSAGES = 50;
 
@@ -52,7 +52,7 @@ class ClusterTest {
   void consumer_canStart_whileTheNodeOfItsQueueIsStopped() throws Exception {
     Set<String> handled = ConcurrentHashMap.newKeySet();
     try (ConsumerFixture fixture = new ConsumerFixture(stopped);
-        RabbitMessaging messaging = RabbitMessaging.create(used.uri())) {
+        RabbitMessaging messaging = watch(RabbitMessaging.create(used.uri()))) {
       String queue = fixture.queue("classic");
       fixture.publish(queue, 0, 1);
       stopped.stop();
@@ -62,7 +62,7 @@ class ClusterTest {
       } finally {
         stopped.restart();
       }
-      await().atMost(TIMEOUT).until(() -> handled.contains("0"));
+      eventually().until(() -> handled.contains("0"));
     }
   }
 
@@ -72,7 +72,7 @@ class ClusterTest {
     Map<String, Integer> retried = new ConcurrentHashMap<>();
     try (ConsumerFixture fixture = new ConsumerFixture(used);
         ConsumerFixture other = new ConsumerFixture(stopped);
-        RabbitMessaging messaging = RabbitMessaging.create(used.uri())) {
+        RabbitMessaging messaging = watch(RabbitMessaging.create(used.uri()))) {
       String queue = fixture.queue("classic");
       String retryQueue = queue + ".retry";
       other.declare(retryQueue, "classic", Map.of());
@@ -88,14 +88,12 @@ class ClusterTest {
                 }
                 retried.merge(d.value(), 1, Integer::sum);
               });
-      await().atMost(TIMEOUT).until(() -> failed.size() == MESSAGES);
+      eventually().until(() -> failed.size() == MESSAGES);
       // A copy that is not confirmed yet may be stored twice.
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> count(messaging, "consumer.messages", "retried") == MESSAGES);
+      eventually().until(() -> count(messaging, "consumer.messages", "retried") == MESSAGES);
       stopped.stop();
       stopped.restart();
-      await().atMost(TIMEOUT).until(() -> retried.size() == MESSAGES);
+      eventually().until(() -> retried.size() == MESSAGES);
       assertThat(messaging.close(TIMEOUT)).isTrue();
 
       assertThat(retried.values()).containsOnly(1);
@@ -129,7 +127,7 @@ class ClusterTest {
       final Set<String> handled = ConcurrentHashMap.newKeySet();
 
       Worker() throws Exception {
-        try (RabbitMessaging first = RabbitMessaging.create(stopped.uri())) {
+        try (RabbitMessaging first = watch(RabbitMessaging.create(stopped.uri()))) {
           first.consumer(queue).deadLetter(queue + ".dead").start(d -> {});
         }
       }
@@ -153,7 +151,7 @@ class ClusterTest {
 
       void assertHandlesAllGoodMessages() throws Exception {
         plain.publish(queue, -MESSAGES, MESSAGES);
-        await().atMost(SOON).untilAsserted(() -> assertThat(handled).hasSize(MESSAGES));
+        eventually().atMost(SOON).untilAsserted(() -> assertThat(handled).hasSize(MESSAGES));
         awaitFinding(service, "retries-not-read", queue + ".retry");
         awaitFinding(service, "dead-letters-refused", queue + ".dead");
         assertThat(service.messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
@@ -177,7 +175,7 @@ class ClusterTest {
       starting = new Worker();
       running = new Worker();
       running.start();
-      await().atMost(TIMEOUT).until(() -> plain.consumers(running.queue + ".retry") == 1);
+      eventually().until(() -> plain.consumers(running.queue + ".retry") == 1);
       subscriber = service(stopped.uri(), used.uri());
       subscriber.messaging.declareExchange(logs, "direct");
       subscriber.messaging.declare(temporary);
@@ -198,9 +196,7 @@ class ClusterTest {
     }
 
     private static Health.Finding awaitFinding(ConsumerFixture service, String code, String name) {
-      return await(code + " for " + name)
-          .atMost(SOON)
-          .until(
+      return eventually().alias(code + " for " + name).atMost(SOON).until(
               () ->
                   service.messaging.health().findings().stream()
                       .filter(f -> f.code().equals(code) && f.problem().contains("'" + name + "'"))
@@ -225,7 +221,7 @@ class ClusterTest {
         publisher.publish("message " + i);
       }
 
-      await().atMost(SOON).untilAsserted(() -> assertThat(handled).hasSize(MESSAGES));
+      eventually().atMost(SOON).untilAsserted(() -> assertThat(handled).hasSize(MESSAGES));
       awaitFinding(service, "queue-unavailable", lost);
       assertThat(service.messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
     }
@@ -255,9 +251,7 @@ class ClusterTest {
     }
 
     private void awaitBroadcast(String key) {
-      await()
-          .atMost(SOON)
-          .until(
+      eventually().atMost(SOON).until(
               () ->
                   plain.broker.withChannel(
                       c -> {
@@ -277,7 +271,7 @@ class ClusterTest {
       Health.Finding finding = awaitFinding(service, "not-connected", lost);
 
       assertThat(finding.advice()).contains("node").doesNotContain("network");
-      await().atMost(SOON).until(() -> closed.messaging.close(Duration.ofMinutes(1)));
+      eventually().atMost(SOON).until(() -> closed.messaging.close(Duration.ofMinutes(1)));
     }
 
     @Test
@@ -286,9 +280,7 @@ class ClusterTest {
       stopped.restart();
 
       for (ConsumerFixture each : services) {
-        await()
-            .atMost(TIMEOUT)
-            .untilAsserted(
+        eventually().untilAsserted(
                 () ->
                     assertThat(each.messaging.health().findings())
                         .extracting(Health.Finding::code)
@@ -298,9 +290,9 @@ class ClusterTest {
                             "dead-letters-refused",
                             "not-connected"));
       }
-      await().atMost(TIMEOUT).until(() -> fromLost.contains("0"));
+      eventually().until(() -> fromLost.contains("0"));
       for (Worker each : List.of(running, starting)) {
-        await().atMost(TIMEOUT).until(() -> plain.ready(each.queue + ".dead") >= MESSAGES);
+        eventually().until(() -> plain.ready(each.queue + ".dead") >= MESSAGES);
         assertThat(each.service.events)
             .extracting(Event::type)
             .doesNotContain(Event.Type.CONNECTION_LOST);

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.CapturedLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
@@ -127,15 +128,10 @@ class ConnectionFactoryTest {
   @MethodSource("ignoredSettings")
   void settingWithoutEffect_logsOneWarning(String name, Consumer<ConnectionFactory> setting)
       throws Exception {
-    PrintStream original = System.err;
-    ByteArrayOutputStream log = new ByteArrayOutputStream();
-    System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
-    try {
-      assertPublishes(node.uri(), setting);
-    } finally {
-      System.setErr(original);
-    }
-    assertThat(log.toString(StandardCharsets.UTF_8)).containsOnlyOnce("ignores " + name);
+    try (CapturedLog log = CapturedLog.ofThisThread()) {
+ assertPublishes(node.uri(), setting);
+ assertThat(log.text()).containsOnlyOnce("ignores " + name);
+}
   }
 
   @Test

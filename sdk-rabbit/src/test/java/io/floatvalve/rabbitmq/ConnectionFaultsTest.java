@@ -1,11 +1,12 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.impl.CredentialsProvider;
@@ -105,7 +106,7 @@ class ConnectionFaultsTest {
   @Test
   void expiringToken_isRenewedOnTheOpenConnection() throws Exception {
     AtomicInteger updates = new AtomicInteger();
-    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port())) {
+    try (FaultProxy proxy = node.openProxy()) {
       proxy.tap(
           (connection, direction, bytes) -> {
             if (direction == FaultProxy.Direction.TO_BROKER
@@ -138,13 +139,13 @@ class ConnectionFaultsTest {
             }
           };
       try (RabbitMessaging messaging =
-          RabbitMessaging.builder()
+          watch(RabbitMessaging.builder()
               .uri(node.uri().replace(":" + node.port(), ":" + proxy.port()))
               .connectionFactory(factory -> factory.setCredentialsProvider(provider))
-              .build()) {
+              .build())) {
         messaging.declare(ConsumerFixture.newName("token"));
 
-        await().atMost(TIMEOUT).until(() -> updates.get() >= 2);
+        eventually().until(() -> updates.get() >= 2);
         assertThat(refreshed.get()).isGreaterThanOrEqualTo(2);
         assertThat(proxy.accepted()).isEqualTo(1);
       }
@@ -154,9 +155,9 @@ class ConnectionFaultsTest {
   @Test
   void unreadableMessage_affectsNoOtherConsumer() throws Exception {
     try (ConsumerFixture fixture = new ConsumerFixture(node);
-        FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+        FaultProxy proxy = node.openProxy();
         RabbitMessaging messaging =
-            RabbitMessaging.create(node.uri().replace(":" + node.port(), ":" + proxy.port()))) {
+            watch(RabbitMessaging.create(node.uri().replace(":" + node.port(), ":" + proxy.port())))) {
       String poisoned = fixture.queue("classic");
       String healthy = fixture.queue("classic");
       AtomicInteger handled = new AtomicInteger();
@@ -178,15 +179,16 @@ class ConnectionFaultsTest {
       fixture.publish(poisoned, new BasicProperties.Builder().headers(nested).build(), new byte[1]);
 
       // After three losses of the shared connection, each consumer has its own connection.
-      await().atMost(TIMEOUT).until(() -> proxy.accepted() > 7);
+      eventually().until(() -> proxy.accepted() > 7);
       Publisher<String> publisher = messaging.publisher(healthy, Codec.text()).open();
       int before = handled.get();
       for (int i = 0; i < 100; i++) {
         publisher.publish("m");
       }
-      await().atMost(TIMEOUT).until(() -> handled.get() >= before + 100);
+      eventually().until(() -> handled.get() >= before + 100);
       assertThat(redelivered).hasValue(0);
-      await() // after repeated losses, health() reports a consumer for 5 more seconds
+      // after repeated losses, health() reports a consumer for 5 more seconds
+      eventually()
           .atMost(TIMEOUT)
           .untilAsserted(
               () ->

@@ -5,7 +5,7 @@ import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Event;
 import io.floatvalve.MessageConsumer;
@@ -40,7 +40,7 @@ class ConsumeFaultsTest {
 
   @BeforeEach
   void connectThroughProxy() throws Exception {
-    proxy = FaultProxy.to(node.host(), node.port());
+    proxy = node.openProxy();
     fixture =
         new ConsumerFixture(
             node,
@@ -75,11 +75,11 @@ class ConsumeFaultsTest {
                 })) {
       for (int i = 1; i <= 4; i++) {
         int threshold = i * messages / 6;
-        await().atMost(TIMEOUT).until(() -> handled.get() > threshold);
+        eventually().until(() -> handled.get() > threshold);
         proxy.cut(i % 2 == 0 ? FaultProxy.Cut.RESET : FaultProxy.Cut.END);
       }
-      await().atMost(TIMEOUT).until(() -> times.size() == messages);
-      await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 0 && unacknowledged() == 0);
+      eventually().until(() -> times.size() == messages);
+      eventually().until(() -> fixture.ready(queue) == 0 && unacknowledged() == 0);
 
       assertThat(count(fixture.messaging, "consumer.reconnects")).isBetween(1L, 4L);
       assertThat(fixture.messaging.close(TIMEOUT)).isTrue();
@@ -109,7 +109,7 @@ class ConsumeFaultsTest {
     fixture.publish(queue, 0, 100);
 
     for (int crash = 0; crash < 6 && fixture.ready(dead) == 0; crash++) {
-      try (FaultProxy process = FaultProxy.to(node.host(), node.port());
+      try (FaultProxy process = node.openProxy();
           ConsumerFixture crashing =
               new ConsumerFixture(
                   node,
@@ -133,7 +133,7 @@ class ConsumeFaultsTest {
         process.refuse();
         process.cut(FaultProxy.Cut.RESET);
       }
-      await().atMost(TIMEOUT).until(() -> fixture.consumers(queue) == 0);
+      eventually().until(() -> fixture.consumers(queue) == 0);
     }
 
     assertThat(fixture.receiveAll(dead))
@@ -164,20 +164,18 @@ class ConsumeFaultsTest {
                 delivery -> {
                   seen.add(number(delivery));
                 })) {
-      await().atMost(TIMEOUT).until(() -> seen.size() == 10);
+      eventually().until(() -> seen.size() == 10);
       fixture.delete(queue);
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () ->
                   assertThat(fixture.reported(Event.Type.CONNECTION_LOST, reason))
                       .as(() -> fixture.events + "\n" + fixture.messaging.explain())
                       .isTrue());
-      await().atMost(TIMEOUT).until(() -> fixture.reported(Event.Type.REFUSED_BY_BROKER, "404"));
+      eventually().until(() -> fixture.reported(Event.Type.REFUSED_BY_BROKER, "404"));
       fixture.declare(queue, type, Map.of());
       fixture.publish(queue, 10, 20);
 
-      await().atMost(TIMEOUT).until(() -> seen.size() == 20);
+      eventually().until(() -> seen.size() == 20);
     }
   }
 
@@ -198,7 +196,7 @@ class ConsumeFaultsTest {
                     firstConsumerMayEnd.await(60, TimeUnit.SECONDS);
                     delivery.retry();
                   })) {
-        await().atMost(TIMEOUT).until(() -> other.consumers(queue) > 0);
+        eventually().until(() -> other.consumers(queue) > 0);
         fixture
             .messaging
             .consumer(queue)
@@ -207,16 +205,16 @@ class ConsumeFaultsTest {
                 delivery -> {
                   seen.add(number(delivery));
                 });
-        await().atMost(TIMEOUT).until(() -> fixture.reported(Event.Type.CONNECTION_LOST, "403"));
+        eventually().until(() -> fixture.reported(Event.Type.CONNECTION_LOST, "403"));
         long start = System.nanoTime();
-        await().atMost(TIMEOUT).until(() -> connectionLosses() >= 5);
+        eventually().until(() -> connectionLosses() >= 5);
         // The second attempt follows immediately, the next ones after 100, 200 and 400 ms.
         assertThat(Duration.ofNanos(System.nanoTime() - start))
             .isGreaterThan(Duration.ofMillis(300));
         firstConsumerMayEnd.countDown();
       }
 
-      await().atMost(TIMEOUT).until(() -> seen.size() == 10);
+      eventually().until(() -> seen.size() == 10);
       assertThat(fixture.ready(queue)).isZero();
     }
   }

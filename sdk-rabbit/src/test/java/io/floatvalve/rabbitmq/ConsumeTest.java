@@ -7,7 +7,7 @@ import static io.floatvalve.rabbitmq.ConsumerFixture.through;
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.AMQP.BasicProperties;
@@ -71,14 +71,12 @@ class ConsumeTest {
                 delivery -> {
                   seen.merge(number(delivery), 1, Integer::sum);
                 })) {
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 3_000);
+      eventually().until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 3_000);
       assertThat(fixture.messaging.close(TIMEOUT)).isTrue();
     }
 
     assertThat(seen).hasSize(3_000).containsValue(1).doesNotContainValue(2);
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 0);
+    eventually().until(() -> fixture.ready(queue) == 0);
   }
 
   @ParameterizedTest
@@ -101,9 +99,7 @@ class ConsumeTest {
                     delivery.retry();
                   }
                 })) {
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 10);
+      eventually().until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 10);
     }
 
     assertThat(seen).containsEntry(3, 3).containsEntry(4, 1);
@@ -128,16 +124,12 @@ class ConsumeTest {
                     delivery.deadLetter("even");
                   }
                 })) {
-      await().atMost(TIMEOUT).until(() -> fixture.ready(dead) == 5);
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 5);
+      eventually().until(() -> fixture.ready(dead) == 5);
+      eventually().until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 5);
     }
 
     assertThat(fixture.ready(queue)).isZero();
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(
+    eventually().untilAsserted(
             () ->
                 assertThat(fixture.events)
                     .filteredOn(event -> event.type() == Event.Type.DEAD_LETTERED)
@@ -171,10 +163,8 @@ class ConsumeTest {
                   attempts.add(delivery.attempt());
                   throw new IllegalStateException("handler failed");
                 })) {
-      await().atMost(TIMEOUT).until(() -> fixture.ready(dead) == 1);
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> count(fixture.messaging, "consumer.messages", "dead_lettered") == 1);
+      eventually().until(() -> fixture.ready(dead) == 1);
+      eventually().until(() -> count(fixture.messaging, "consumer.messages", "dead_lettered") == 1);
       assertThat(count(fixture.messaging, "consumer.messages", "retried")).isEqualTo(2);
       assertThat(findings(fixture.messaging)).doesNotContain("failed-messages-stuck");
     }
@@ -215,9 +205,7 @@ class ConsumeTest {
                     delivery.retry();
                   }
                 })) {
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 5);
+      eventually().until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 5);
     }
 
     assertThat(seen).containsExactly("0/1", "1/1", "1/2", "1/3", "2/1", "3/1", "4/1");
@@ -231,7 +219,7 @@ class ConsumeTest {
     String queue = ConsumerFixture.newName("stream");
     fixture.declare(queue, "stream", Map.of());
     fixture.publish(queue, 0, 200);
-    try (FaultProxy proxy = FaultProxy.to(fixture.node.host(), fixture.node.port());
+    try (FaultProxy proxy = fixture.node.openProxy();
         ConsumerFixture cut = new ConsumerFixture(fixture.node, through(fixture.node, proxy))) {
       List<Integer> seen = new CopyOnWriteArrayList<>();
       try (MessageConsumer consumer =
@@ -246,10 +234,10 @@ class ConsumeTest {
                       delivery.retryAfter(Duration.ofMillis(1));
                     }
                   })) {
-        await().atMost(TIMEOUT).until(() -> seen.contains(199));
+        eventually().until(() -> seen.contains(199));
         proxy.cut(FaultProxy.Cut.RESET);
         fixture.publish(queue, 200, 300);
-        await().atMost(TIMEOUT).until(() -> seen.contains(299));
+        eventually().until(() -> seen.contains(299));
       }
 
       assertThat(seen).startsWith(50, 51).doesNotContain(49);
@@ -265,15 +253,13 @@ class ConsumeTest {
   void acks_areCombined_andEachMessageIsAckedOnce() throws Exception {
     String queue = fixture.queue("classic");
     fixture.publish(queue, 0, 2_000);
-    try (FaultProxy proxy = FaultProxy.to(fixture.node.host(), fixture.node.port())) {
+    try (FaultProxy proxy = fixture.node.openProxy()) {
       AmqpTap tap = AmqpTap.on(proxy);
       try (ConsumerFixture tapped =
               new ConsumerFixture(fixture.node, through(fixture.node, proxy));
           MessageConsumer consumer =
               tapped.messaging.consumer(queue).concurrency(4).prefetch(200).start(delivery -> {})) {
-        await()
-            .atMost(TIMEOUT)
-            .until(() -> count(tapped.messaging, "consumer.messages", "acknowledged") == 2_000);
+        eventually().until(() -> count(tapped.messaging, "consumer.messages", "acknowledged") == 2_000);
         assertThat(tapped.messaging.close(TIMEOUT)).isTrue();
       }
       List<AmqpTap.Event> acks = tap.methods("basic.ack");
@@ -346,17 +332,16 @@ class ConsumeTest {
       for (int i = 0; i < 10; i++) {
         next(consumer).ack();
       }
-      await().atMost(TIMEOUT).until(() -> count(fixture.messaging, "consumer.waiting") > 20);
+      eventually().until(() -> count(fixture.messaging, "consumer.waiting") > 20);
     }
 
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 190);
+    eventually().until(() -> fixture.ready(queue) == 190);
     assertThat(fixture.broker.stored(queue))
         .isEqualTo(IntStream.range(10, 200).mapToObj(Integer::toString).toList());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "quorum"})
-  @Tag("slow")
   void waitingMessages_areRequeuedOnlyOnce_ifHandlersAreBlocked(String type) throws Exception {
     String queue = fixture.queue(type, Map.of());
     fixture.addBusyConsumer(queue);
@@ -377,9 +362,7 @@ class ConsumeTest {
                   }
                 })) {
       // Waiting messages: 12 of the new consumer, and up to 10 of the old one.
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () -> {
                 assertThat(started).as(fixture.messaging::explain).hasValue(2_008);
                 assertThat(count(fixture.messaging, "consumer.messages", "requeued"))
@@ -391,18 +374,13 @@ class ConsumeTest {
               });
       // The prefetch may still be changing, but then the requeuing must end.
       AtomicLong before = new AtomicLong(-1);
-      await()
-          .atMost(Duration.ofSeconds(20))
-          .during(Duration.ofSeconds(3))
-          .until(
+      eventually().atMost(Duration.ofSeconds(20)).during(Duration.ofSeconds(3)).until(
               () -> count(fixture.messaging, "consumer.messages", "requeued"),
               requeued -> before.getAndSet(requeued) == requeued);
 
       assertThat(count(fixture.messaging, "consumer.waiting")).isLessThanOrEqualTo(22);
       handlersMayContinue.countDown();
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 5_000);
+      eventually().until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 5_000);
     }
   }
 

@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.FailureReport;
+import static io.floatvalve.testkit.FailureReport.watch;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -45,7 +47,8 @@ final class ConsumerFixture implements AutoCloseable {
   ConsumerFixture(RabbitNode node, RabbitMessaging.Builder builder) {
     this.node = node;
     this.broker = new PlainClient(node);
-    this.messaging = builder.onEvent(events::add).build();
+    this.messaging = watch(builder.onEvent(events::add).build());
+    FailureReport.add("events", () -> List.copyOf(events));
   }
 
   static String newName(String what) {

@@ -1,12 +1,14 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.DisruptsBroker;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.next;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -51,7 +53,7 @@ class ConsumerIncidentsTest {
 
   @BeforeEach
   void connectThroughProxy() throws Exception {
-    proxy = FaultProxy.to(node.host(), node.port());
+    proxy = node.openProxy();
     tap = AmqpTap.on(proxy);
     fixture = new ConsumerFixture(node, through(node, proxy));
   }
@@ -81,17 +83,13 @@ class ConsumerIncidentsTest {
             .declareRetryQueues(false)
             .start(delivery -> {})) {
       // Publishes until the prefetch has changed.
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().until(
               () -> {
                 int from = published.getAndAdd(1_000);
                 fixture.publish(queue, from, from + 1_000);
                 return tap.methods("basic.consume").size() > 1;
               });
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().until(
               () ->
                   count(fixture.messaging, "consumer.messages", "acknowledged") == published.get());
     }
@@ -116,9 +114,7 @@ class ConsumerIncidentsTest {
       }
       assertThat(consumer.poll(Duration.ofMillis(200))).isNull();
 
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () -> {
                 assertThat(consumer.poll(Duration.ofMillis(10))).isNull();
                 assertThat(fixture.messaging.health().findings())
@@ -137,7 +133,6 @@ class ConsumerIncidentsTest {
   }
 
   @Test
-  @Tag("slow")
   void slowConsumer_neitherBlocksPublishersNorLosesMessages() throws Exception {
     String queue = fixture.queue("classic");
     String other = fixture.queue("classic");
@@ -153,7 +148,7 @@ class ConsumerIncidentsTest {
               handled.add(number(delivery));
               new CountDownLatch(1).await(50, TimeUnit.MILLISECONDS);
             });
-    await().atMost(TIMEOUT).until(() -> count(fixture.messaging, "consumer.waiting") > 1_500);
+    eventually().until(() -> count(fixture.messaging, "consumer.waiting") > 1_500);
 
     try (Publisher<byte[]> publisher = fixture.messaging.publisher(other).timeout(TIMEOUT).open()) {
       for (int i = 0; i < 5; i++) {
@@ -163,7 +158,7 @@ class ConsumerIncidentsTest {
     }
     proxy.refuse();
     proxy.cut(FaultProxy.Cut.RESET);
-    await().atMost(TIMEOUT).until(() -> fixture.consumers(queue) == 0);
+    eventually().until(() -> fixture.consumers(queue) == 0);
 
     Set<Integer> remaining = ConcurrentHashMap.newKeySet();
     fixture.broker.stored(queue).forEach(each -> remaining.add(Integer.valueOf(each)));
@@ -201,11 +196,9 @@ class ConsumerIncidentsTest {
   }
 
   @Test
-  @Tag("slow")
-  void consumerTimeout_isReported_andTheConsumerReconnects() throws Exception {
-    node.ctl(
-        "eval",
-        "application:set_env(rabbit, consumer_timeout, 3000),"
+  @DisruptsBroker
+  void consumerTimeout_isReported_andTheConsumerReconnects(RabbitNode node) throws Exception {
+    node.eval("application:set_env(rabbit, consumer_timeout, 3000),"
             + " application:set_env(rabbit, channel_tick_interval, 1000).");
     try (ConsumerFixture slow = new ConsumerFixture(node)) {
       String queue = slow.queue(node.timesOutInQueues() ? "quorum" : "classic");
@@ -224,24 +217,20 @@ class ConsumerIncidentsTest {
                 }
                 done.add(number(delivery));
               })) {
-        await()
-            .atMost(TIMEOUT)
-            .until(
+        eventually().until(
                 () ->
                     slow.reported(Event.Type.CONNECTION_LOST, "timed out")
                         && slow.reported(
                             Event.Type.CONNECTION_LOST, "oldest unacknowledged message"));
         first.countDown();
 
-        await().atMost(TIMEOUT).until(() -> done.containsAll(numbers(0, 3)));
-        await().atMost(TIMEOUT).until(() -> slow.consumers(queue) == 1);
+        eventually().until(() -> done.containsAll(numbers(0, 3)));
+        eventually().until(() -> slow.consumers(queue) == 1);
         assertThat(count(slow.messaging, "consumer.messages", "connection_lost")).isPositive();
       }
       assertThat(slow.ready(queue)).isZero();
     } finally {
-      node.ctl(
-          "eval",
-          "application:set_env(rabbit, consumer_timeout, 1800000),"
+      node.eval("application:set_env(rabbit, consumer_timeout, 1800000),"
               + " application:set_env(rabbit, channel_tick_interval, 60000).");
     }
   }
@@ -251,15 +240,14 @@ class ConsumerIncidentsTest {
    * see <a href="https://github.com/rabbitmq/rabbitmq-server/issues/12206">issue 12206</a>.
    */
   @Test
-  @Tag("slow")
   void publisherAndDeadLetters_continue_afterAQuorumQueueWasFull() throws Exception {
     String queue = fixture.queue("classic");
     String full = fixture.queue("quorum", Map.of("x-overflow", "reject-publish"));
     fixture.publish(queue, 0, 1);
     node.ctl("set_policy", "full", "^" + full + "$", "{\"max-length\":0}");
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       Publisher<byte[]> publisher = messaging.publisher(full).open();
-      await().atMost(TIMEOUT).until(() -> publish(publisher) == Kind.NACKED);
+      eventually().until(() -> publish(publisher) == Kind.NACKED);
       long before = fixture.ready(full);
       messaging
           .consumer(queue)
@@ -269,17 +257,15 @@ class ConsumerIncidentsTest {
               delivery -> {
                 throw new IllegalStateException("always fails");
               });
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().until(
               () ->
                   messaging.health().findings().stream()
                       .anyMatch(finding -> finding.code().equals("failed-messages-stuck")));
 
       node.ctl("clear_policy", "full");
 
-      await().atMost(TIMEOUT).until(() -> publish(publisher) == Kind.CONFIRMED);
-      await().atMost(TIMEOUT).until(() -> fixture.ready(full) == before + 2);
+      eventually().until(() -> publish(publisher) == Kind.CONFIRMED);
+      eventually().until(() -> fixture.ready(full) == before + 2);
     }
     assertThat(fixture.broker.stored(full)).contains("0");
   }
@@ -311,10 +297,8 @@ class ConsumerIncidentsTest {
                       delivery.retry();
                     }
                   })) {
-        await().atMost(TIMEOUT).until(() -> fixture.ready(dead) == 1);
-        await()
-            .atMost(TIMEOUT)
-            .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 20);
+        eventually().until(() -> fixture.ready(dead) == 1);
+        eventually().until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 20);
       }
       assertThat(times).containsEntry(0, 3).hasSize(21);
       assertThat(fixture.ready(queue)).isZero();
@@ -337,7 +321,7 @@ class ConsumerIncidentsTest {
                   started.merge(number(delivery), 1, Integer::sum);
                   new CountDownLatch(1).await(20, TimeUnit.MILLISECONDS);
                 })) {
-      await().atMost(TIMEOUT).until(() -> started.size() > 40);
+      eventually().until(() -> started.size() > 40);
       assertThat(fixture.messaging.close(TIMEOUT)).isTrue();
     }
 
@@ -367,10 +351,7 @@ class ConsumerIncidentsTest {
 
     // This connection locks the queue, like a lost connection that the broker still considers open.
     try (Connection lockingConnection = factory.newConnection()) {
-      await()
-          .atMost(TIMEOUT)
-          .ignoreExceptions()
-          .until(
+      eventually().ignoreExceptions().until(
               () -> {
                 Channel channel = lockingConnection.createChannel();
                 return channel.queueDeclare(exclusiveQueue, false, true, true, null) != null;
@@ -378,23 +359,20 @@ class ConsumerIncidentsTest {
       proxy.accept();
       fixture.publish(shared.get(0), 0, 1);
       fixture.publish(shared.get(1), 1, 2);
-      await().atMost(TIMEOUT).until(() -> seen.containsAll(numbers(0, 2)));
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> fixture.reported(Event.Type.REFUSED_BY_BROKER, "405 RESOURCE_LOCKED"));
+      eventually().until(() -> seen.containsAll(numbers(0, 2)));
+      eventually().until(() -> fixture.reported(Event.Type.REFUSED_BY_BROKER, "405 RESOURCE_LOCKED"));
     }
 
-    await().atMost(TIMEOUT).until(() -> count(fixture.messaging, "consumer.disconnected") == 0);
+    eventually().until(() -> count(fixture.messaging, "consumer.disconnected") == 0);
     fixture
         .messaging
         .publisher(exclusiveQueue)
         .open()
         .publish(Message.of("2".getBytes(StandardCharsets.UTF_8)));
-    await().atMost(TIMEOUT).until(() -> seen.contains(2));
+    eventually().until(() -> seen.contains(2));
   }
 
   @Test
-  @Tag("slow")
   void slowHandler_doesNotCauseMissedHeartbeats() throws Exception {
     fixture.close();
     fixture =
@@ -416,9 +394,7 @@ class ConsumerIncidentsTest {
                   // The handler takes longer than three heartbeat intervals of 2 s.
                   new CountDownLatch(1).await(7, TimeUnit.SECONDS);
                 })) {
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 1);
+      eventually().until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 1);
       assertThat(count(fixture.messaging, "consumer.reconnects")).isZero();
     }
 
@@ -433,7 +409,7 @@ class ConsumerIncidentsTest {
     AtomicInteger failed = new AtomicInteger();
 
     try (RabbitMessaging messaging =
-        RabbitMessaging.create(node.uri().replace(":" + node.port(), ":" + proxy.port()))) {
+        watch(RabbitMessaging.create(node.uri().replace(":" + node.port(), ":" + proxy.port())))) {
       messaging
           .consumer(queue)
           .concurrency(3)
@@ -445,7 +421,7 @@ class ConsumerIncidentsTest {
                 failed.incrementAndGet();
                 throw new IllegalStateException("always fails");
               });
-      await().atMost(TIMEOUT).until(() -> failed.get() == 300);
+      eventually().until(() -> failed.get() == 300);
     }
 
     assertThat(tap.methods("basic.consume"))

@@ -5,7 +5,7 @@ import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.rabbitmq.client.DefaultConsumer;
@@ -36,7 +36,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consumers that make no progress for longer than the broker's consumer timeout. */
 @NeedsRabbit(ownProcess = true)
-@Tag("slow")
 class ConsumerTimeoutTest {
   private static final List<Integer> ALL = IntStream.range(0, 50).boxed().toList();
   private static final Duration LONG = Duration.ofMinutes(10);
@@ -49,9 +48,7 @@ class ConsumerTimeoutTest {
   @BeforeAll
   static void startBroker() {
     node = RabbitNode.startManaged();
-    node.ctl(
-        "eval",
-        """
+    node.eval("""
         application:set_env(rabbit, consumer_timeout, 1500),
         application:set_env(rabbit, channel_tick_interval, 100),
         B = fun erlang:list_to_binary/1,
@@ -85,7 +82,7 @@ class ConsumerTimeoutTest {
   }
 
   private List<Integer> awaitAllHandled() {
-    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(handled).containsAll(ALL));
+    eventually().untilAsserted(() -> assertThat(handled).containsAll(ALL));
     return handled.stream().distinct().toList();
   }
 
@@ -95,9 +92,9 @@ class ConsumerTimeoutTest {
       fixture.broker.withChannel(
           channel -> {
             channel.basicConsume(queue, false, new DefaultConsumer(channel));
-            return await().atMost(TIMEOUT).until(() -> channel.messageCount(queue), n -> n == 0);
+            return eventually().until(() -> channel.messageCount(queue), n -> n == 0);
           });
-      await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 50);
+      eventually().until(() -> fixture.ready(queue) == 50);
     }
   }
 
@@ -106,15 +103,12 @@ class ConsumerTimeoutTest {
     String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 3));
     MessageConsumer consumer =
         fixture.messaging.consumer(queue).prefetch(50).start(d -> handled.add(number(d)));
-    await().atMost(TIMEOUT).until(() -> fixture.consumers(queue) == 1);
+    eventually().until(() -> fixture.consumers(queue) == 1);
     consumer.pause(TIMEOUT);
     fixture.publish(queue, 0, 50);
 
-    await().atMost(TIMEOUT).until(() -> reconnects() > 0);
-    await()
-        .during(Duration.ofSeconds(2))
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(fixture.ready(queue)).isEqualTo(50));
+    eventually().until(() -> reconnects() > 0);
+    eventually().during(Duration.ofSeconds(2)).untilAsserted(() -> assertThat(fixture.ready(queue)).isEqualTo(50));
     assertThat(reconnects()).isOne();
     assertThat(fixture.messaging.health().status()).isNotEqualTo(Health.Status.DOWN);
     consumer.resume();
@@ -140,11 +134,9 @@ class ConsumerTimeoutTest {
         };
     MessageConsumer consumer = configured.start(this::handleUnlessBroken);
 
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> reconnects() > 2 || fixture.reported(Event.Type.STALLED, "delivery limit"));
+    eventually().until(() -> reconnects() > 2 || fixture.reported(Event.Type.STALLED, "delivery limit"));
     assertThat(findings(fixture.messaging)).contains("delivery-limit-near");
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 50);
+    eventually().until(() -> fixture.ready(queue) == 50);
     broken = false;
     consumer.resume();
 
@@ -172,7 +164,7 @@ class ConsumerTimeoutTest {
               release.await();
             });
 
-    await().atMost(TIMEOUT).until(() -> reconnects() >= 3);
+    eventually().until(() -> reconnects() >= 3);
 
     int started = calls.get();
     release.countDown();
@@ -197,7 +189,7 @@ class ConsumerTimeoutTest {
               handled.add(delivery.attempt());
             });
 
-    await().atMost(TIMEOUT).until(() -> !handled.isEmpty());
+    eventually().until(() -> !handled.isEmpty());
     assertThat(handled).containsOnly(1);
     assertThat(reconnects()).isZero();
   }
@@ -220,8 +212,8 @@ class ConsumerTimeoutTest {
               throw new IllegalStateException("down");
             });
 
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) + tried.size() < 90);
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) + tried.size() >= 97);
+    eventually().until(() -> fixture.ready(queue) + tried.size() < 90);
+    eventually().until(() -> fixture.ready(queue) + tried.size() >= 97);
     assertThat(fixture.reported(Event.Type.CONNECTION_LOST, "timed out")).isFalse();
   }
 
@@ -235,8 +227,8 @@ class ConsumerTimeoutTest {
       countDeliveriesIfTimeoutsDoNot(queue, 8);
       managed.messaging.consumer(queue).ordered().retryDelays(LONG).start(Delivery::retry);
 
-      await().atMost(TIMEOUT).until(() -> managed.reported(Event.Type.STALLED, "a limit of 9"));
-      await().atMost(TIMEOUT).until(() -> managed.ready(queue) == 50);
+      eventually().until(() -> managed.reported(Event.Type.STALLED, "a limit of 9"));
+      eventually().until(() -> managed.ready(queue) == 50);
     }
   }
 
@@ -251,8 +243,8 @@ class ConsumerTimeoutTest {
 
       managed.publish(queue, 0, 50);
 
-      await().atMost(TIMEOUT).until(() -> managed.reported(Event.Type.STALLED, "a limit of 1"));
-      await().atMost(TIMEOUT).until(() -> managed.ready(queue) == 50);
+      eventually().until(() -> managed.reported(Event.Type.STALLED, "a limit of 1"));
+      eventually().until(() -> managed.ready(queue) == 50);
     }
   }
 
@@ -262,9 +254,9 @@ class ConsumerTimeoutTest {
     fixture.publish(queue, 0, 50);
     try (PullConsumer<byte[]> consumer = fixture.messaging.consumer(queue).pull()) {
       ConsumerFixture.next(consumer).ack();
-      await().atMost(TIMEOUT).until(() -> reconnects() >= 3);
+      eventually().until(() -> reconnects() >= 3);
     }
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) >= 49);
+    eventually().until(() -> fixture.ready(queue) >= 49);
 
     // Each later channel has received one message for the next poll.
     assertThat(fixture.receiveAll(queue))
@@ -298,7 +290,7 @@ class ConsumerTimeoutTest {
               }
             });
 
-    await().atMost(TIMEOUT).until(() -> attempts.size() >= 3);
+    eventually().until(() -> attempts.size() >= 3);
 
     assertThat(attempts).startsWith(1, 2, 3);
     assertThat(awaitAllHandled()).isEqualTo(ALL);
@@ -317,19 +309,14 @@ class ConsumerTimeoutTest {
     }
     fixture.publish(queue, 0, 1);
     for (int i = 0; i < 19; i++) {
-      await()
-          .pollDelay(Duration.ZERO)
-          .atMost(TIMEOUT)
-          .until(() -> fixture.broker.withChannel(c -> c.basicGet(queue, false) != null));
+      eventually().until(() -> fixture.broker.withChannel(c -> c.basicGet(queue, false) != null));
     }
 
     fixture.messaging.consumer(queue).ordered().retryDelays(LONG).start(this::handleUnlessBroken);
 
     // On 4.3, the timeout of a queue without traffic sometimes does not come. So traffic follows.
     long quietUntil = System.nanoTime() + Duration.ofSeconds(10).toNanos();
-    await()
-        .atMost(TIMEOUT)
-        .until(
+    eventually().until(
             () -> {
               if (System.nanoTime() - quietUntil > 0) {
                 fixture.publish(queue, 1, 2);
@@ -356,12 +343,10 @@ class ConsumerTimeoutTest {
                 handled.add(number(d));
               }
             });
-    await().atMost(TIMEOUT).until(() -> fixture.consumers(queue + ".retry") == 1);
+    eventually().until(() -> fixture.consumers(queue + ".retry") == 1);
     fixture.publish(queue, 0, 20);
 
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(handled).containsAll(ALL.subList(0, 20)));
+    eventually().untilAsserted(() -> assertThat(handled).containsAll(ALL.subList(0, 20)));
   }
 
   /** A queue that has a consumer does not expire. */
@@ -371,20 +356,17 @@ class ConsumerTimeoutTest {
       throws Exception {
     String queue = fixture.queue(type);
     MessageConsumer consumer = fixture.messaging.consumer(queue).start(d -> handled.add(number(d)));
-    await().atMost(TIMEOUT).until(() -> fixture.consumers(queue) == 1);
+    eventually().until(() -> fixture.consumers(queue) == 1);
     consumer.pause(TIMEOUT);
     fixture.publish(queue, 0, 50);
 
     if (type.equals("classic") && node.timesOutInQueues()) {
-      await().during(Duration.ofSeconds(3)).atMost(TIMEOUT).until(() -> reconnects() == 0);
+      eventually().during(Duration.ofSeconds(3)).until(() -> reconnects() == 0);
     } else {
-      await().atMost(TIMEOUT).until(() -> reconnects() > 0);
+      eventually().until(() -> reconnects() > 0);
     }
 
-    await()
-        .pollDelay(Duration.ofMillis(500))
-        .atMost(TIMEOUT)
-        .until(() -> fixture.consumers(queue + suffix) > 0);
+    eventually().pollDelay(Duration.ofMillis(500)).until(() -> fixture.consumers(queue + suffix) > 0);
 
     consumer.resume();
     assertThat(awaitAllHandled()).hasSize(50);

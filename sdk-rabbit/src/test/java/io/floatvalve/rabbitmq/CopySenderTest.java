@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.answersWithin;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
@@ -66,14 +66,15 @@ class CopySenderTest {
   @Test
   void channel_isReplaced_ifTheBrokerDoesNotEnableConfirms() {
     server.answerConfirmSelects(false);
-    await() // The first attempts can fail before the channel is opened.
+    // The first attempts can fail before the channel is opened.
+    eventually()
         .atMost(TIMEOUT)
         .until(
             () -> {
               assertThat(send()).failsWithin(TIMEOUT);
               return server.confirmSelects() > 0;
             });
-    await().atMost(TIMEOUT).until(() -> server.channels() == 0);
+    eventually().atMost(TIMEOUT).until(() -> server.channels() == 0);
 
     server.answerConfirmSelects(true);
     assertThat(send()).succeedsWithin(TIMEOUT);

@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
@@ -42,9 +42,7 @@ class CredentialsTest {
    */
   @Test
   void changedPassword_isUsedByTheNextConnection(RabbitNode node) throws Exception {
-    node.ctl(
-        "eval",
-        "rabbit_auth_backend_internal:add_user(<<\"rotated\">>, <<\"first\">>, <<\"t\">>),"
+    node.eval("rabbit_auth_backend_internal:add_user(<<\"rotated\">>, <<\"first\">>, <<\"t\">>),"
             + " rabbit_auth_backend_internal:set_permissions(<<\"rotated\">>, <<\"/\">>,"
             + " <<\".*\">>, <<\".*\">>, <<\".*\">>, <<\"t\">>).");
     AtomicReference<String> password = new AtomicReference<>("first");
@@ -53,7 +51,7 @@ class CredentialsTest {
     AtomicInteger handled = new AtomicInteger();
     new PlainClient(node)
         .withChannel(channel -> channel.queueDeclare("rotated", true, false, false, null));
-    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+    try (FaultProxy proxy = node.openProxy();
         RabbitMessaging messaging =
             RabbitMessaging.builder()
                 .uri("amqp://127.0.0.1:" + proxy.port())
@@ -75,16 +73,16 @@ class CredentialsTest {
                     })) {
       Publisher<byte[]> publisher = messaging.publisher("rotated").open();
       assertThat(confirmed(publisher)).isTrue();
-      await().atMost(TIMEOUT).until(() -> handled.get() >= 1);
+      eventually().until(() -> handled.get() >= 1);
 
       node.ctl("change_password", USER, "second");
       proxy.cut(FaultProxy.Cut.RESET);
-      await().atMost(TIMEOUT).until(() -> refused.get() >= 1);
+      eventually().until(() -> refused.get() >= 1);
       password.set("second");
 
-      await().atMost(TIMEOUT).until(() -> confirmed(publisher));
+      eventually().until(() -> confirmed(publisher));
       int before = handled.get();
-      await().atMost(TIMEOUT).until(() -> confirmed(publisher) && handled.get() > before);
+      eventually().until(() -> confirmed(publisher) && handled.get() > before);
       assertThat(events).noneMatch(event -> event.contains("first") || event.contains("second"));
     }
   }

@@ -1,9 +1,11 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.DisruptsBroker;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Envelope;
@@ -46,9 +48,7 @@ final class DeadLettersTest {
   }
 
   private void awaitReady(String queue, long count) {
-    await()
-        .atMost(ConsumerFixture.TIMEOUT)
-        .untilAsserted(() -> assertThat(f.ready(queue)).isEqualTo(count));
+    eventually().untilAsserted(() -> assertThat(f.ready(queue)).isEqualTo(count));
   }
 
   @Test
@@ -269,7 +269,7 @@ final class DeadLettersTest {
     List<String> received = new ArrayList<>();
 
     try (var consumer = f.messaging.consumer(origin).ordered().prefetch(1).pull()) {
-      await().atMost(ConsumerFixture.TIMEOUT).until(() -> f.consumers(origin) > 0);
+      eventually().until(() -> f.consumers(origin) > 0);
       var replay =
           CompletableFuture.supplyAsync(
               f.messaging.deadLetters(dead).defaultOrigin(origin)::replay);
@@ -439,7 +439,7 @@ final class DeadLettersTest {
           }
         };
 
-    try (RabbitMessaging other = RabbitMessaging.create(f.node.uri())) {
+    try (RabbitMessaging other = watch(RabbitMessaging.create(f.node.uri()))) {
       assertThat(other.deadLetters(dead).listener(listener).forEach(each -> {})).isEqualTo(10);
       assertThat(warnings).isEmpty();
       awaitReady(dead, 10);
@@ -455,7 +455,6 @@ final class DeadLettersTest {
   }
 
   @Test
-  @Tag("slow")
   void confirmsThatTakeLongerThanTheTimeout_areNoFailure() throws Exception {
     String origin = f.queue("classic");
     String dead = f.queue("classic");
@@ -463,8 +462,8 @@ final class DeadLettersTest {
       f.publish(dead, null, new byte[100_000]);
     }
 
-    try (FaultProxy proxy = FaultProxy.to(f.node.host(), f.node.port());
-        RabbitMessaging slow = ConsumerFixture.through(f.node, proxy).build()) {
+    try (FaultProxy proxy = f.node.openProxy();
+        RabbitMessaging slow = watch(ConsumerFixture.through(f.node, proxy).build())) {
       proxy.rate(FaultProxy.Direction.TO_BROKER, 55_000);
       assertThat(slow.deadLetters(dead).defaultOrigin(origin).replay()).isEqualTo(20);
     }
@@ -474,7 +473,7 @@ final class DeadLettersTest {
   }
 
   @Test
-  @Tag("slow")
+  @DisruptsBroker
   void brokerThatSendsNoConfirm_endsTheReplay() throws Exception {
     String origin = f.queue("classic");
     String dead = f.queue("classic");

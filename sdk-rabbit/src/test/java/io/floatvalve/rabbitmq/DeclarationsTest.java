@@ -1,9 +1,11 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.RabbitNode;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
@@ -17,6 +19,11 @@ import org.junit.jupiter.api.Test;
 /** Declarations on a broker that others use too. */
 @NeedsRabbit(ownProcess = true)
 class DeclarationsTest extends TopologyFixture {
+
+  DeclarationsTest(RabbitNode node) {
+    super(node);
+  }
+
   @Test
   void emptyBroker_getsQueuesExchangesAndBindingsAgain() throws Exception {
     messaging.declareExchange(exchange, "direct");
@@ -44,11 +51,11 @@ class DeclarationsTest extends TopologyFixture {
     List<String> handled = consume(queue);
 
     duringOutage(c -> c.exchangeDelete(exchange));
-    await().atMost(TIMEOUT).until(() -> refusals().toString().contains(exchange));
+    eventually().until(() -> refusals().toString().contains(exchange));
     broker.withChannel(c -> c.exchangeDeclare(exchange, "direct"));
 
     awaitRouted("new", handled);
-    await().atMost(TIMEOUT).until(() -> refusals().isEmpty());
+    eventually().until(() -> refusals().isEmpty());
   }
 
   private List<Health.Finding> refusals() {
@@ -111,13 +118,11 @@ class DeclarationsTest extends TopologyFixture {
 
   @Test
   void missingPermission_namesTheResourceAndTheRemedy() {
-    node.ctl(
-        "eval",
-        "rabbit_auth_backend_internal:add_user(<<\"declarer\">>, <<\"declarer\">>, <<\"t\">>),"
+    node.eval("rabbit_auth_backend_internal:add_user(<<\"declarer\">>, <<\"declarer\">>, <<\"t\">>),"
             + " rabbit_auth_backend_internal:set_permissions(<<\"declarer\">>, <<\"/\">>,"
             + " <<\"queue\">>, <<\"queue\">>, <<\"queue\">>, <<\"t\">>).");
     try (var declarer =
-        RabbitMessaging.builder().uri(node.uri()).credentials("declarer", "declarer").build()) {
+        watch(RabbitMessaging.builder().uri(node.uri()).credentials("declarer", "declarer").build())) {
       assertThatThrownBy(() -> declarer.declareExchange(exchange, "topic"))
           .hasMessageContainingAll(exchange, "declarer", "configure to declare");
       assertThatThrownBy(() -> declarer.declare(RabbitQueue.classic(queue).bind("amq.topic", "a")))

@@ -1,9 +1,10 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
@@ -27,7 +28,6 @@ import org.junit.jupiter.api.Test;
 
 /** The broker checks OAuth 2 tokens, and the first token of each test expires. */
 @NeedsRabbit(ownProcess = true)
-@Tag("slow")
 class ExpiredTokenTest {
   private static final byte[] KEY = "a key that only this test knows.".getBytes(UTF_8);
   private static RabbitNode node;
@@ -43,9 +43,7 @@ class ExpiredTokenTest {
   @BeforeAll
   static void startBroker() {
     node = RabbitNode.start();
-    node.ctl(
-        "eval",
-        """
+    node.eval("""
         {ok, File} = application:get_env(rabbit, enabled_plugins_file),
         ok = file:write_file(File, "[rabbitmq_auth_backend_oauth2]."),
         {ok, _, _} = rabbit_plugins:ensure(File),
@@ -97,13 +95,11 @@ class ExpiredTokenTest {
   }
 
   private void awaitExpiry() {
-    await().atMost(TIMEOUT).until(() -> Instant.now().isAfter(expiry.plusSeconds(1)));
+    eventually().until(() -> Instant.now().isAfter(expiry.plusSeconds(1)));
   }
 
   private static void awaitConfirm(Publisher<String> publisher) {
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> publisher.publishAsync("m").get().kind() == Kind.CONFIRMED);
+    eventually().atMost(Duration.ofSeconds(30)).until(() -> publisher.publishAsync("m").get().kind() == Kind.CONFIRMED);
   }
 
   @Test
@@ -117,17 +113,17 @@ class ExpiredTokenTest {
     messaging.consumer(queue, Codec.text()).start(each -> handled.add(each.value()));
     awaitConfirm(first);
 
-    await().atMost(TIMEOUT).until(() -> !handled.isEmpty());
+    eventually().until(() -> !handled.isEmpty());
   }
 
   /** Floatvalve does not read such a token, so only the broker's refusal shows its end. */
   @Test
   void tokenOfTheConnectionFactory_isReplacedAfterARefusal() throws Exception {
     try (RabbitMessaging other =
-        RabbitMessaging.builder()
+        watch(RabbitMessaging.builder()
             .uri(node.uri())
             .connectionFactory(factory -> factory.setPassword(token))
-            .build()) {
+            .build())) {
       Publisher<String> publisher = other.publisher(fixture.queue("classic"), Codec.text()).open();
       renewToken();
       awaitExpiry();
@@ -144,15 +140,13 @@ class ExpiredTokenTest {
 
     var unused = publisher.publishAsync("m");
 
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .untilAsserted(
+    eventually().atMost(Duration.ofSeconds(30)).untilAsserted(
             () ->
                 assertThat(messaging.health().findings().toString())
                     .contains("not-connected", "user 'shop'", "token expired")
                     .doesNotContain("network", token));
     renewToken();
     awaitConfirm(publisher);
-    await().atMost(TIMEOUT).until(() -> messaging.health().status() != Health.Status.DOWN);
+    eventually().until(() -> messaging.health().status() != Health.Status.DOWN);
   }
 }

@@ -5,7 +5,7 @@ import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
@@ -74,12 +74,9 @@ class ForeignQueueTest {
   }
 
   @Test
-  @Tag("slow")
   void blockedKey_doesNotStopTheOthers_ifTheUserMayOnlyRead() throws Exception {
     RabbitNode node = RabbitNode.sharedProcess();
-    node.ctl(
-        "eval",
-        "rabbit_auth_backend_internal:add_user(<<\"reader\">>, <<\"reader\">>, <<\"t\">>),"
+    node.eval("rabbit_auth_backend_internal:add_user(<<\"reader\">>, <<\"reader\">>, <<\"t\">>),"
             + " rabbit_auth_backend_internal:set_permissions(<<\"reader\">>, <<\"/\">>,"
             + " <<\"^$\">>, <<\"^$\">>, <<\".*\">>, <<\"t\">>).");
     String uri = "amqp://reader:reader@" + node.host() + ":" + node.port();
@@ -118,9 +115,7 @@ class ForeignQueueTest {
               }
             });
     // A stream delivers only what is published after the consumer has subscribed.
-    await()
-        .atMost(TIMEOUT)
-        .until(
+    eventually().until(
             () -> {
               on.publish(queue, -1, 0);
               return started.get() > 0;
@@ -128,10 +123,8 @@ class ForeignQueueTest {
 
     on.publish(queue, 0, 800);
 
-    await(queue)
-        .atMost(Duration.ofSeconds(30))
-        .untilAsserted(() -> assertThat(others.getCount()).isZero());
-    await().atMost(TIMEOUT).until(() -> blocked.size() >= 400);
+    eventually().alias(queue).atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(others.getCount()).isZero());
+    eventually().until(() -> blocked.size() >= 400);
     assertThat(blocked).isEqualTo(IntStream.range(0, 400).boxed().toList());
     assertThat(redelivered).hasValue(0);
   }
@@ -146,7 +139,7 @@ class ForeignQueueTest {
     }
     CountDownLatch running = new CountDownLatch(8);
     CountDownLatch later = new CountDownLatch(1);
-    try (FaultProxy proxy = FaultProxy.to(fixture.node.host(), fixture.node.port());
+    try (FaultProxy proxy = fixture.node.openProxy();
         ConsumerFixture cut = new ConsumerFixture(fixture.node, through(fixture.node, proxy))) {
       cut.messaging
           .consumer(queue)

@@ -1,7 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
@@ -19,7 +20,7 @@ final class HealthTest {
   @NeedsRabbit
   void returnedMessagesAndBusyHandlers_areReported(RabbitNode node) throws Exception {
     CountDownLatch end = new CountDownLatch(1);
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       messaging.declare("orders");
       var orders = messaging.publisher("orders", Codec.text()).open();
       var nowhere = messaging.publisher("nowhere", Codec.text()).open();
@@ -29,8 +30,8 @@ final class HealthTest {
       PublishOutcome outcome = nowhere.publishAsync("b").join();
 
       assertThat(outcome.kind()).isEqualTo(PublishOutcome.Kind.RETURNED);
-      await().until(() -> value(messaging.metrics(), "floatvalve.consumer.handlers.busy") == 1);
-      await().until(() -> messaging.health().status() == Health.Status.DEGRADED);
+      eventually().until(() -> value(messaging.metrics(), "floatvalve.consumer.handlers.busy") == 1);
+      eventually().until(() -> messaging.health().status() == Health.Status.DEGRADED);
       assertThat(messaging.health().findings())
           .extracting(Health.Finding::code)
           .containsExactly("messages-not-confirmed");

@@ -6,7 +6,7 @@ import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import io.floatvalve.Event;
@@ -73,7 +73,7 @@ class HostileServerTest {
 
   /** Waits until publishing works again on a new connection. */
   private void awaitRecovery(RabbitMessaging messaging, Publisher<byte[]> publisher) {
-    await().atMost(TIMEOUT).until(() -> publish(publisher) == PublishOutcome.Kind.CONFIRMED);
+    eventually().atMost(TIMEOUT).until(() -> publish(publisher) == PublishOutcome.Kind.CONFIRMED);
     assertThat(count(messaging, "publisher.reconnects")).isPositive();
   }
 
@@ -98,9 +98,7 @@ class HostileServerTest {
 
       channel.sendBytes(frame(1, 1, announcedSize, new byte[100]));
 
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> !channel.isOpen() || count(messaging, "publisher.reconnects") > 0);
+      eventually().atMost(TIMEOUT).until(() -> !channel.isOpen() || count(messaging, "publisher.reconnects") > 0);
       awaitRecovery(messaging, publisher);
     }
   }
@@ -198,9 +196,7 @@ class HostileServerTest {
         // Expected: RabbitMQ's client has closed the connection.
       }
 
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().atMost(TIMEOUT).until(
               () -> events.stream().anyMatch(e -> e.toString().contains("more than the prefetch")));
       assertThat(count(messaging, "consumer.waiting")).isLessThan(many / 10);
     }
@@ -229,7 +225,7 @@ class HostileServerTest {
   void serverVersion_isShortened_andControlCharactersAreRemoved() throws Exception {
     server.version("3\u001b[2J\n" + "9".repeat(5_000));
     try (RabbitMessaging messaging = messaging()) {
-      await().atMost(TIMEOUT).until(() -> !events.isEmpty());
+      eventually().atMost(TIMEOUT).until(() -> !events.isEmpty());
 
       assertThat(events.get(0).text())
           .contains("999")

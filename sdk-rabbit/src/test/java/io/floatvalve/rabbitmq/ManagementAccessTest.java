@@ -1,7 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Messaging;
@@ -28,7 +29,7 @@ final class ManagementAccessTest {
 
   private static void assertExplains(RabbitMessaging.Builder builder, String text) {
     String queue = "managed-" + UUID.randomUUID();
-    try (Messaging messaging = builder.build()) {
+    try (Messaging messaging = watch(builder.build())) {
       messaging.declare(queue);
       messaging.consumer(queue).start(delivery -> {});
       awaitText(messaging, text);
@@ -36,9 +37,7 @@ final class ManagementAccessTest {
   }
 
   private static void awaitText(Messaging messaging, String text) {
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .untilAsserted(
+    eventually().untilAsserted(
             () ->
                 assertThat(messaging.explain()).contains(text).doesNotContain("set managementUri"));
   }
@@ -46,7 +45,7 @@ final class ManagementAccessTest {
   @Test
   void refusedPassword_isNamed_alsoForAnExchange(RabbitNode node) throws Exception {
     try (AdminServer admin = AdminServer.start();
-        RabbitMessaging messaging = builder(node, admin).build()) {
+        RabbitMessaging messaging = watch(builder(node, admin).build())) {
       admin.answer(401, "{}");
       assertExplains(builder(node, admin), "status 401");
 

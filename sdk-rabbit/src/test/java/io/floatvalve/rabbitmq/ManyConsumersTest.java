@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
@@ -17,7 +17,7 @@ class ManyConsumersTest {
   private static final int CONSUMERS = 20;
 
   private final RabbitNode node = RabbitNode.shared();
-  private final FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+  private final FaultProxy proxy = node.openProxy();
   private final AmqpTap tap = AmqpTap.on(proxy);
   private final ConsumerFixture fixture =
       new ConsumerFixture(node, ConsumerFixture.through(node, proxy));
@@ -36,7 +36,7 @@ class ManyConsumersTest {
     for (int i = 1; i <= CONSUMERS; i++) {
       fixture.messaging.consumer(fixture.queue("classic")).start(delivery -> {});
       int subscriptions = 2 * i;
-      await().atMost(TIMEOUT).until(() -> tap.methods("basic.consume-ok").size() >= subscriptions);
+      eventually().until(() -> tap.methods("basic.consume-ok").size() >= subscriptions);
     }
 
     assertThat(tap.methods("channel.open")).hasSizeBetween(2 * CONSUMERS, 3 * CONSUMERS + 5);

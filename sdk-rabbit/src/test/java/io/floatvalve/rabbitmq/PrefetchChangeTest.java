@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
@@ -53,7 +53,6 @@ class PrefetchChangeTest {
 
   @ParameterizedTest
   @MethodSource("queues")
-  @Tag("slow")
   void prefetchChanges_neitherRedeliverNorReorderMessages(
       String type, RabbitConsumerSettings settings) throws Exception {
     int messages = 20_000;
@@ -109,34 +108,33 @@ class PrefetchChangeTest {
     ReceiveLink link = subscriptions.open(queue, 1);
 
     link.setPrefetch(8, 0);
-    await().atMost(TIMEOUT).until(() -> link.waiting() == 10);
+    eventually().until(() -> link.waiting() == 10);
     link.setPrefetch(40, 0);
 
     // The old consumer keeps its 10 messages. The new one receives 49: 40 that wait, 1 for the
     // handler, and 8 for unsent acknowledgements.
-    await().atMost(TIMEOUT).until(() -> link.waiting() == 59);
+    eventually().until(() -> link.waiting() == 59);
     // A quorum queue lists a cancelled consumer until its messages are acknowledged.
     if (type.equals("classic")) {
-      await().atMost(TIMEOUT).until(() -> fixture.consumers(queue) == 1);
+      eventually().until(() -> fixture.consumers(queue) == 1);
     }
     assertThat(link.observe().unusedPrefetch()).isZero();
     assertThat(link.observe().prefetch()).isEqualTo(59 - 1 - 8);
     assertThat(fixture.ready(queue)).isEqualTo(300 - 59);
     link.close(TIMEOUT);
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 300);
+    eventually().until(() -> fixture.ready(queue) == 300);
   }
 
   @Test
-  @Tag("slow")
   void prefetch_isLoweredOnlyAfterMessagesAreAcknowledged() throws Exception {
     String queue = fixture.queue("classic");
     fixture.publish(queue, 0, 500);
     ReceiveLink link = subscriptions.open(queue, 1);
     link.setPrefetch(100, 0);
-    await().atMost(TIMEOUT).until(() -> link.waiting() > 100);
+    eventually().until(() -> link.waiting() > 100);
     link.setPrefetch(50, 0);
     int delivered = 101 + 20 + 51 + 10;
-    await().atMost(TIMEOUT).until(() -> link.waiting() == delivered);
+    eventually().until(() -> link.waiting() == delivered);
 
     link.setPrefetch(10, 0);
 
@@ -146,9 +144,7 @@ class PrefetchChangeTest {
       assertThat(ConsumerFixture.text(received.message().payload())).isEqualTo("" + i);
       link.ack(received);
     }
-    await()
-        .atMost(TIMEOUT)
-        .until(
+    eventually().until(
             () -> {
               Received received = link.poll();
               if (received != null) {
@@ -171,15 +167,13 @@ class PrefetchChangeTest {
     fixture.publish(queue, 0, 49);
     ReceiveLink link = unordered(queue);
     link.setPrefetch(40, 0);
-    await().atMost(TIMEOUT).until(() -> link.waiting() == 49); // the queue is empty
+    eventually().until(() -> link.waiting() == 49); // the queue is empty
     AtomicInteger requeued = new AtomicInteger(link.requeueWaiting(0));
     assertThat(requeued).hasValue(0);
 
     link.setPrefetch(2, 0);
 
-    await()
-        .atMost(TIMEOUT)
-        .until(
+    eventually().until(
             () -> {
               requeued.addAndGet(link.requeueWaiting(0));
               // At most 12 messages remain: 4 of the new consumer, and 8 of the old one.
@@ -203,15 +197,15 @@ class PrefetchChangeTest {
     fixture.publish(queue, 0, 49);
     ReceiveLink first = unordered(queue);
     first.setPrefetch(40, 0);
-    await().atMost(TIMEOUT).until(() -> first.waiting() == 49);
+    eventually().until(() -> first.waiting() == 49);
     first.close(TIMEOUT); // requeues all messages, which the queue counts as failed deliveries
     ReceiveLink link = unordered(queue);
     link.setPrefetch(40, 0);
-    await().atMost(TIMEOUT).until(() -> link.waiting() == 49);
+    eventually().until(() -> link.waiting() == 49);
     fixture.publish(queue, 49, 100);
 
     link.setPrefetch(2, 0);
-    await().atMost(TIMEOUT).until(() -> link.waiting() == 53);
+    eventually().until(() -> link.waiting() == 53);
 
     assertRequeuesNothing(link);
     assertThat(link.waiting()).isEqualTo(53);
@@ -229,10 +223,10 @@ class PrefetchChangeTest {
     fixture.publish(queue, 0, 100);
     ReceiveLink link = unordered(queue);
     link.setPrefetch(40, 0);
-    await().atMost(TIMEOUT).until(() -> link.waiting() == 49);
+    eventually().until(() -> link.waiting() == 49);
 
     link.setPrefetch(2, 0);
-    await().atMost(TIMEOUT).until(() -> link.waiting() == 53);
+    eventually().until(() -> link.waiting() == 53);
 
     assertRequeuesNothing(link);
     link.close(TIMEOUT);
@@ -271,22 +265,17 @@ class PrefetchChangeTest {
             .limit(consumers)
             .toList();
     links.forEach(link -> link.setPrefetch(8, 0));
-    await().atMost(TIMEOUT).until(() -> links.stream().anyMatch(link -> link.waiting() > 64));
+    eventually().until(() -> links.stream().anyMatch(link -> link.waiting() > 64));
     AtomicInteger expected = new AtomicInteger();
 
     links.forEach(link -> link.setPrefetch(200, 0));
 
-    await()
-        .atMost(TIMEOUT)
-        .pollInterval(Duration.ofMillis(2))
-        .until(
+    eventually().pollInterval(Duration.ofMillis(2)).until(
             () -> {
               links.forEach(link -> handleNext(link, expected));
               return links.stream().anyMatch(link -> link.waiting() > 200);
             });
-    await()
-        .atMost(TIMEOUT)
-        .until(
+    eventually().until(
             () -> {
               for (int i = 0; i < 500; i++) {
                 links.forEach(link -> handleNext(link, expected));
@@ -338,7 +327,6 @@ class PrefetchChangeTest {
   }
 
   @Test
-  @Tag("slow")
   void prefetchChange_usesAtMostTwiceTheMemoryLimit() throws Exception {
     String queue = fixture.queue("classic");
     byte[] body = new byte[600 << 10];
@@ -348,11 +336,8 @@ class PrefetchChangeTest {
     ReceiveLink link = subscriptions.open(queue, 16, 32L << 20, RabbitConsumerSettings.defaults());
     link.setPrefetch(1_000, 0);
 
-    await().atMost(TIMEOUT).until(() -> link.waiting() >= 30);
-    await()
-        .during(Duration.ofSeconds(2))
-        .atMost(TIMEOUT)
-        .until(() -> link.waiting() <= (64 << 20) / body.length);
+    eventually().until(() -> link.waiting() >= 30);
+    eventually().during(Duration.ofSeconds(2)).until(() -> link.waiting() <= (64 << 20) / body.length);
     link.close(TIMEOUT);
     fixture.delete(queue);
   }
@@ -364,14 +349,14 @@ class PrefetchChangeTest {
     ReceiveLink link = subscriptions.open(queue, 4);
     link.limitUnacknowledged(1);
     link.setPrefetch(50, 0);
-    await().atMost(TIMEOUT).until(() -> link.waiting() == 1);
-    await().during(Duration.ofMillis(500)).atMost(TIMEOUT).until(() -> link.waiting() == 1);
+    eventually().until(() -> link.waiting() == 1);
+    eventually().during(Duration.ofMillis(500)).until(() -> link.waiting() == 1);
 
     link.limitUnacknowledged(Integer.MAX_VALUE);
     boolean acked = link.ack(java.util.Objects.requireNonNull(link.poll()));
 
     assertThat(acked).isTrue();
-    await().atMost(TIMEOUT).until(() -> link.waiting() > 40);
+    eventually().until(() -> link.waiting() > 40);
     link.close(TIMEOUT);
     fixture.delete(queue);
   }
@@ -381,7 +366,7 @@ class PrefetchChangeTest {
     String queue = fixture.queue("classic");
     fixture.publish(queue, 0, 3);
     RabbitNode node = RabbitNode.shared();
-    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+    try (FaultProxy proxy = node.openProxy();
         SubscriptionFixture cut =
             new SubscriptionFixture(
                 RabbitNode.of("amqp://guest:guest@" + proxy.host() + ":" + proxy.port()))) {
@@ -392,13 +377,13 @@ class PrefetchChangeTest {
               1L << 30,
               new RabbitConsumerSettings(null, 0, false, null, Duration.ofMinutes(1), true, null));
       link.setPrefetch(100, 0);
-      await().atMost(TIMEOUT).until(() -> link.waiting() == 3);
+      eventually().until(() -> link.waiting() == 3);
       for (int i = 0; i < 3; i++) {
         link.ack(Objects.requireNonNull(link.poll()));
       }
 
       proxy.cut(FaultProxy.Cut.RESET);
-      await().atMost(TIMEOUT).until(() -> !cut.events.isEmpty());
+      eventually().until(() -> !cut.events.isEmpty());
 
       assertThat(link.flush(TIMEOUT)).isEqualTo(3);
     }
@@ -414,8 +399,8 @@ class PrefetchChangeTest {
 
     link.setPrefetch(8, 0); // without the memory limit, the prefetch would be 86
 
-    await().atMost(TIMEOUT).until(() -> link.waiting() == 8);
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 12);
+    eventually().until(() -> link.waiting() == 8);
+    eventually().until(() -> fixture.ready(queue) == 12);
     link.close(TIMEOUT);
   }
 
@@ -428,7 +413,7 @@ class PrefetchChangeTest {
     for (int i = 0; i < 4; i++) {
       fixture.publish(queue, null, new byte[100]);
     }
-    await().atMost(TIMEOUT).until(() -> link.observe().prefetch() >= 8 && link.waiting() == 4);
+    eventually().until(() -> link.observe().prefetch() >= 8 && link.waiting() == 4);
     for (int i = 0; i < 60; i++) {
       fixture.publish(queue, null, new byte[100_000]);
     }
@@ -436,10 +421,7 @@ class PrefetchChangeTest {
     // The memory limit allows 10 messages, including 4 in handlers and 1 whose acknowledgement is
     // not sent yet.
     int[] handled = {0};
-    await()
-        .atMost(TIMEOUT)
-        .pollInterval(Duration.ofMillis(5))
-        .until(
+    eventually().pollInterval(Duration.ofMillis(5)).until(
             () -> {
               Received received = link.poll();
               if (received != null) {

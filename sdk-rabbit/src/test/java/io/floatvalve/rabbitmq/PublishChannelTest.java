@@ -4,7 +4,7 @@ import static io.floatvalve.rabbitmq.Brokers.broker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -81,7 +81,7 @@ class PublishChannelTest {
   }
 
   private GetResponse receiveOne() throws Exception {
-    await().atMost(TIMEOUT).until(() -> admin.messageCount(queue) > 0);
+    eventually().atMost(TIMEOUT).until(() -> admin.messageCount(queue) > 0);
     return admin.basicGet(queue, true);
   }
 
@@ -96,9 +96,9 @@ class PublishChannelTest {
     }
     channel.flush();
 
-    await().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 1_000);
+    eventually().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 1_000);
     assertThat(recorded.events).allMatch(event -> event.startsWith("confirmed "));
-    await().atMost(TIMEOUT).until(() -> admin.messageCount(queue) == 1_000);
+    eventually().atMost(TIMEOUT).until(() -> admin.messageCount(queue) == 1_000);
   }
 
   @Test
@@ -116,7 +116,7 @@ class PublishChannelTest {
     }
     channel.flush();
 
-    await().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 200);
+    eventually().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 200);
     assertThat(recorded.events).filteredOn(e -> e.startsWith("returned")).isEqualTo(expected);
   }
 
@@ -127,7 +127,7 @@ class PublishChannelTest {
     channel.send(1, text("x"));
     channel.flush();
 
-    await().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 1);
+    eventually().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 1);
     assertThat(recorded.events)
         .containsExactly("returned 1 312 NO_ROUTE '' 'floatvalve-nowhere'", "confirmed 1");
   }
@@ -141,7 +141,7 @@ class PublishChannelTest {
     channel.send(2, message.toBuilder().routingKey("floatvalve-nowhere").build());
     channel.flush();
 
-    await().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 2);
+    eventually().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 2);
     assertThat(recorded.events).noneMatch(event -> event.startsWith("returned"));
     assertThat(receiveOne().getProps().getHeaders()).isNull();
   }
@@ -215,7 +215,7 @@ class PublishChannelTest {
     channel.send(1, Message.of(new byte[3_000_001]));
     channel.flush();
 
-    await().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 1);
+    eventually().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 1);
     assertThat(receiveOne().getBody()).hasSize(3_000_001);
   }
 
@@ -235,7 +235,7 @@ class PublishChannelTest {
     channel.send(1, text("x").toBuilder().header("h", new byte[120_000]).build());
     channel.flush();
 
-    await().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 1);
+    eventually().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 1);
   }
 
   @Test
@@ -252,7 +252,7 @@ class PublishChannelTest {
 
     otherChannel.send(1, text("x"));
     otherChannel.flush();
-    await().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 1);
+    eventually().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 1);
   }
 
   @Test
@@ -275,14 +275,14 @@ class PublishChannelTest {
     channel.send(1, text("x"));
     channel.flush();
 
-    await().atMost(TIMEOUT).until(() -> recorded.has("lost"));
+    eventually().atMost(TIMEOUT).until(() -> recorded.has("lost"));
     assertThat(recorded.events)
         .containsExactly(
             "lost channel 404 NOT_FOUND - no exchange '" + exchange + "' in vhost '/'");
     assertThatThrownBy(() -> channel.send(2, text("x"))).isInstanceOf(Exception.class);
     otherChannel.send(1, text("x"));
     otherChannel.flush();
-    await().atMost(TIMEOUT).until(() -> other.confirmedUpTo() == 1);
+    eventually().atMost(TIMEOUT).until(() -> other.confirmedUpTo() == 1);
     channel.abort();
   }
 
@@ -291,7 +291,7 @@ class PublishChannelTest {
     PublishLink channel = open(Address.queue(queue));
     channel.send(1, text("x"));
     channel.flush();
-    await().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 1);
+    eventually().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 1);
 
     channel.close(TIMEOUT);
 
@@ -300,7 +300,7 @@ class PublishChannelTest {
     PublishLink second = open(Address.queue(queue), null, next);
     second.send(1, text("y"));
     second.flush();
-    await().atMost(TIMEOUT).until(() -> next.confirmedUpTo() == 1);
+    eventually().atMost(TIMEOUT).until(() -> next.confirmedUpTo() == 1);
     second.abort();
     second.abort();
   }
@@ -312,7 +312,7 @@ class PublishChannelTest {
     broker.close(TIMEOUT);
     broker.close(TIMEOUT);
 
-    await().atMost(TIMEOUT).until(() -> recorded.has("lost"));
+    eventually().atMost(TIMEOUT).until(() -> recorded.has("lost"));
     assertThat(recorded.events).containsExactly("lost connection closed by this application");
     assertThatThrownBy(() -> open(Address.queue(queue)))
         .isInstanceOfSatisfying(

@@ -1,11 +1,13 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.DisruptsBroker;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
 import static io.floatvalve.testkit.Readings.metric;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.BuiltinExchangeType;
@@ -52,11 +54,15 @@ import org.junit.jupiter.api.Timeout;
 @NeedsRabbit
 @Timeout(120)
 class PublisherIncidentsTest {
-  private final RabbitNode node = RabbitNode.shared();
+  private final RabbitNode node;
   private final List<Event> events = new CopyOnWriteArrayList<>();
   private final List<AutoCloseable> open = new ArrayList<>();
   private Connection connection;
   private Channel admin;
+
+  PublisherIncidentsTest(RabbitNode node) {
+    this.node = node;
+  }
 
   @BeforeEach
   void connectToBroker() throws Exception {
@@ -80,13 +86,13 @@ class PublisherIncidentsTest {
   }
 
   private RabbitMessaging messaging(String uri) {
-    RabbitMessaging messaging = RabbitMessaging.builder().uri(uri).onEvent(events::add).build();
+    RabbitMessaging messaging = watch(RabbitMessaging.builder().uri(uri).onEvent(events::add).build());
     open.add(0, messaging);
     return messaging;
   }
 
   private FaultProxy proxy() throws IOException {
-    FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+    FaultProxy proxy = node.openProxy();
     open.add(proxy);
     return proxy;
   }
@@ -148,7 +154,6 @@ class PublisherIncidentsTest {
   }
 
   @Test
-  @Tag("slow")
   void publisherSharedByThreads_confirmsEachMessage() throws Exception {
     queue("many-threads");
     RabbitMessaging messaging = messaging();
@@ -178,7 +183,7 @@ class PublisherIncidentsTest {
     }
 
     assertThat(publisher.flush(Duration.ofSeconds(60))).isTrue();
-    await().atMost(TIMEOUT).until(() -> confirmed.get() + others.get() == 40_000);
+    eventually().until(() -> confirmed.get() + others.get() == 40_000);
     assertThat(others).hasValue(0);
     assertThat(depth("many-threads")).isEqualTo(40_000);
   }
@@ -195,13 +200,13 @@ class PublisherIncidentsTest {
     for (int i = 1; i <= 5; i++) {
       oldMessages.add(publisher.publishAsync(text("old" + i)));
     }
-    await().atMost(TIMEOUT).until(() -> depth("reconnect") == 6);
+    eventually().until(() -> depth("reconnect") == 6);
 
     proxy.cut(Cut.RESET);
     proxy.unstall();
     // The test waits for the new channel. Otherwise, the next messages could be written to the lost
     // connection.
-    await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.reconnects") == 1);
+    eventually().until(() -> count(messaging, "publisher.reconnects") == 1);
     List<CompletableFuture<PublishOutcome>> newMessages = new ArrayList<>();
     for (int i = 1; i <= 3; i++) {
       newMessages.add(publisher.publishAsync(text("new" + i)));
@@ -219,7 +224,6 @@ class PublisherIncidentsTest {
   }
 
   @Test
-  @Tag("slow")
   void flush_returns_whileOtherThreadsPublish() throws Exception {
     queue("busy");
     RabbitMessaging messaging = messaging();
@@ -278,7 +282,6 @@ class PublisherIncidentsTest {
   }
 
   @Test
-  @Tag("slow")
   void publishing_continuesWhenItsDeletedExchangeIsCreatedAgain() throws Exception {
     queue("deleted-exchange");
     admin.exchangeDeclare("deleted-exchange-x", "fanout");
@@ -297,7 +300,7 @@ class PublisherIncidentsTest {
       }
       futures.add(publisher.publishAsync(text("m" + i)));
     }
-    await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.messages", "unknown") > 0);
+    eventually().until(() -> count(messaging, "publisher.messages", "unknown") > 0);
     admin.exchangeDeclare("deleted-exchange-x", "fanout");
     admin.queueBind("deleted-exchange", "deleted-exchange-x", "");
     List<PublishOutcome> outcomes = new ArrayList<>();
@@ -337,7 +340,7 @@ class PublisherIncidentsTest {
     admin.queueBind("fanout-full", "fanout", "");
     admin.queueBind("fanout-ok", "fanout", "");
     admin.basicPublish("", "fanout-full", new AMQP.BasicProperties(), new byte[1]);
-    await().atMost(TIMEOUT).until(() -> depth("fanout-full") == 1);
+    eventually().until(() -> depth("fanout-full") == 1);
 
     RabbitMessaging messaging = messaging();
     Publisher<byte[]> publisher =
@@ -380,6 +383,7 @@ class PublisherIncidentsTest {
 
   @Test
   @NeedsRabbit(ownProcess = true)
+  @DisruptsBroker
   void memoryAlarm_doesNotBlockANonBlockingPublisher() throws Exception {
     queue("alarm");
     RabbitMessaging messaging = messaging();
@@ -398,7 +402,8 @@ class PublisherIncidentsTest {
     node.setMemoryAlarm(true);
     CompletableFuture<PublishOutcome> waiting;
     try {
-      await() // the alarm is raised with a delay, and the broker reports it only after a publish
+      // the alarm is raised with a delay, and the broker reports it only after a publish
+      eventually()
           .atMost(30, TimeUnit.SECONDS)
           .until(
               () -> {
@@ -423,9 +428,7 @@ class PublisherIncidentsTest {
           .anyMatch(
               each ->
                   each.code().equals("connection-blocked") && each.problem().contains("memory"));
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().until(
               () ->
                   events.stream()
                       .anyMatch(
@@ -440,10 +443,7 @@ class PublisherIncidentsTest {
     } finally {
       node.setMemoryAlarm(false);
     }
-    await()
-        .atMost(30, TimeUnit.SECONDS)
-        .pollInterval(Duration.ofMillis(5))
-        .until(() -> count(messaging, "publisher.blocked") == 0);
+    eventually().atMost(30, TimeUnit.SECONDS).pollInterval(Duration.ofMillis(5)).until(() -> count(messaging, "publisher.blocked") == 0);
     assertThat(outcome(waiting).kind()).isEqualTo(Kind.CONFIRMED);
     for (var future : futures) {
       assertThat(outcome(future).kind()).isIn(Kind.CONFIRMED, Kind.UNKNOWN, Kind.NOT_SENT);
@@ -493,11 +493,9 @@ class PublisherIncidentsTest {
         .as("messages in flight")
         .isEqualTo(messages);
     assertThat(metric(messaging, "publisher.oldest.unconfirmed.seconds")).isGreaterThan(2.9);
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(findings(messaging)).startsWith("broker-silent"));
+    eventually().untilAsserted(() -> assertThat(findings(messaging)).startsWith("broker-silent"));
     proxy.unstall();
-    await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.in.flight") == 0);
+    eventually().until(() -> count(messaging, "publisher.in.flight") == 0);
 
     assertThat(latencies).hasSize(messages).allMatch(end -> end.toMillis() > 2_900);
     assertThat(count(messaging, "publisher.reconnects"))
@@ -508,7 +506,6 @@ class PublisherIncidentsTest {
   }
 
   @Test
-  @Tag("slow")
   void silentBroker_makesThePublisherReplaceTheChannel() throws Exception {
     queue("no-confirm-retired");
     FaultProxy proxy = proxy();
@@ -517,25 +514,22 @@ class PublisherIncidentsTest {
         messaging.publisher("no-confirm-retired").timeout(Duration.ofMillis(500)).open();
     outcome(publisher.publishAsync(text("first")));
     proxy.stall(Direction.FROM_BROKER);
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> outcome(publisher.publishAsync(text("lost"))).kind() == Kind.UNKNOWN);
+    eventually().until(() -> outcome(publisher.publishAsync(text("lost"))).kind() == Kind.UNKNOWN);
 
-    await()
-        .atMost(30, TimeUnit.SECONDS)
-        .until(
+    eventually().atMost(30, TimeUnit.SECONDS).until(
             () -> events.stream().anyMatch(e -> e.text().contains("the broker does not answer")));
 
     proxy.unstall();
-    await().atMost(30, TimeUnit.SECONDS).until(() -> count(messaging, "publisher.reconnects") > 0);
-    await() // on a busy machine, a confirm can take longer than the timeout of half a second
+    eventually().atMost(30, TimeUnit.SECONDS).until(() -> count(messaging, "publisher.reconnects") > 0);
+    // on a busy machine, a confirm can take longer than the timeout of half a second
+    eventually()
         .atMost(30, TimeUnit.SECONDS)
         .until(() -> outcome(publisher.publishAsync(text("later"))).kind() == Kind.CONFIRMED);
   }
 
   @Test
   @NeedsRabbit(ownProcess = true)
-  @Tag("slow")
+  @DisruptsBroker
   void memoryAlarm_isReportedAfterAPublish() throws Exception {
     queue("blocked-notice");
     RabbitMessaging messaging = messaging();
@@ -556,18 +550,14 @@ class PublisherIncidentsTest {
                 assertThat(u.detail()).contains("blocks the connection");
               });
       assertThat(count(messaging, "publisher.blocked")).isOne();
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_BLOCKED));
+      eventually().until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_BLOCKED));
     } finally {
       node.setMemoryAlarm(false);
     }
-    await().atMost(30, TimeUnit.SECONDS).until(() -> count(messaging, "publisher.in.flight") == 0);
+    eventually().atMost(30, TimeUnit.SECONDS).until(() -> count(messaging, "publisher.in.flight") == 0);
     assertThat(outcome(publisher.publishAsync(text("after"))).kind()).isEqualTo(Kind.CONFIRMED);
     assertThat(count(messaging, "publisher.blocked")).isZero();
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_UNBLOCKED));
+    eventually().until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_UNBLOCKED));
     assertThat(depth("blocked-notice")).isEqualTo(2);
   }
 
@@ -609,7 +599,6 @@ class PublisherIncidentsTest {
   }
 
   @Test
-  @Tag("slow")
   void largeMessages_stayWithinTheMemoryLimit() throws Exception {
     queue("large-messages");
     FaultProxy proxy = proxy();

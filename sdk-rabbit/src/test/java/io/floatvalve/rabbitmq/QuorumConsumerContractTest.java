@@ -6,7 +6,6 @@ import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.ConsumerContract;
 import org.junit.jupiter.api.Tag;
 
-@Tag("slow")
 @NeedsRabbit
 class QuorumConsumerContractTest extends ConsumerContract {
   @Override

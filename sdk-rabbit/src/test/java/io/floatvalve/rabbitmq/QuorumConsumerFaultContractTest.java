@@ -6,11 +6,15 @@ import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.ConsumerFaultContract;
 import org.junit.jupiter.api.Tag;
 
-@Tag("slow")
 @NeedsRabbit(ownProcess = true)
 class QuorumConsumerFaultContractTest extends ConsumerFaultContract {
   @Override
   protected BrokerUnderTest broker() {
     return new RabbitUnderTest(RabbitNode.sharedProcess(), "quorum");
+  }
+
+  @Override
+  protected BrokerUnderTest disruptableBroker() {
+    return new RabbitUnderTest(RabbitNode.disruptable(), "quorum");
   }
 }

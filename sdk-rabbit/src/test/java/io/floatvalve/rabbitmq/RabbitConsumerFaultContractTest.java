@@ -11,4 +11,9 @@ class RabbitConsumerFaultContractTest extends ConsumerFaultContract {
   protected BrokerUnderTest broker() {
     return new RabbitUnderTest(RabbitNode.sharedProcess(), "classic");
   }
+
+  @Override
+  protected BrokerUnderTest disruptableBroker() {
+    return new RabbitUnderTest(RabbitNode.disruptable(), "classic");
+  }
 }

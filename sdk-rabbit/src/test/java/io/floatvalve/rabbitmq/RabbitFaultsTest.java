@@ -1,8 +1,10 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.DisruptsBroker;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Event;
 import io.floatvalve.Message;
@@ -45,14 +47,19 @@ import org.junit.jupiter.api.Timeout;
 class RabbitFaultsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private final RabbitNode node = RabbitNode.shared();
-  private final PlainClient broker = new PlainClient(node);
+  private final RabbitNode node;
+  private final PlainClient broker;
   private final List<Event> events = new CopyOnWriteArrayList<>();
-  private final RabbitMessaging messaging =
-      RabbitMessaging.builder().uri(node.uri()).onEvent(events::add).build();
+  private final RabbitMessaging messaging;
   private long seenBlocked;
   private String queue;
   private final List<Load> loads = new ArrayList<>();
+
+  RabbitFaultsTest(RabbitNode node) {
+    this.node = node;
+    broker = new PlainClient(node);
+    messaging = watch(RabbitMessaging.builder().uri(node.uri()).onEvent(events::add).build());
+  }
 
   @BeforeEach
   void createQueue() throws Exception {
@@ -103,7 +110,7 @@ class RabbitFaultsTest {
 
     void awaitMoreOutcomes(Kind kind, int count) {
       long before = count(kind);
-      await().atMost(TIMEOUT).until(() -> count(kind) >= before + count);
+      eventually().until(() -> count(kind) >= before + count);
     }
 
     void stop() throws InterruptedException {
@@ -149,8 +156,8 @@ class RabbitFaultsTest {
     assertThat(stored).contains("m-" + last); // earlier messages were deleted with the queue
   }
 
-  @Tag("slow")
   @Test
+  @DisruptsBroker
   void publishing_continuesAfterAMemoryAlarm() throws Exception {
     Publisher<byte[]> publisher = messaging.publisher(queue).timeout(Duration.ofSeconds(3)).open();
     Load load = load(publisher);
@@ -158,16 +165,12 @@ class RabbitFaultsTest {
 
     node.setMemoryAlarm(true);
     try {
-      await().atMost(TIMEOUT).until(() -> blockedAt() != 0);
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> System.nanoTime() - blockedAt() > TimeUnit.SECONDS.toNanos(10));
+      eventually().until(() -> blockedAt() != 0);
+      eventually().until(() -> System.nanoTime() - blockedAt() > TimeUnit.SECONDS.toNanos(10));
     } finally {
       node.setMemoryAlarm(false);
     }
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_UNBLOCKED));
+    eventually().until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_UNBLOCKED));
     load.awaitMoreOutcomes(Kind.CONFIRMED, 300);
     load.stop();
 
@@ -194,6 +197,7 @@ class RabbitFaultsTest {
   }
 
   @Test
+  @DisruptsBroker
   void close_waitsForAllConfirms() throws Exception {
     int count = 1_000; // as many as the send queue takes
     Publisher<byte[]> publisher = messaging.publisher(queue).timeout(TIMEOUT).open();
@@ -207,9 +211,9 @@ class RabbitFaultsTest {
         futures.add(
             publisher.publishAsync(Message.of(texts.get(i).getBytes(StandardCharsets.UTF_8))));
       }
-      await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.in.flight") > 0);
+      eventually().until(() -> count(messaging, "publisher.in.flight") > 0);
       closing.start();
-      await().atMost(TIMEOUT).until(() -> closing.getState() == Thread.State.TIMED_WAITING);
+      eventually().until(() -> closing.getState() == Thread.State.TIMED_WAITING);
       assertThat(futures).noneMatch(CompletableFuture::isDone);
     } finally {
       node.resume();
@@ -221,7 +225,6 @@ class RabbitFaultsTest {
     assertThat(broker.stored(queue)).isEqualTo(texts);
   }
 
-  @Tag("slow")
   @Test
   void suspendedProcess_reportsCorrectOutcomesAfterwards() throws Exception {
     Process client =
@@ -241,9 +244,7 @@ class RabbitFaultsTest {
 
       sendSignal(client, "STOP");
       long suspended = System.nanoTime();
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> System.nanoTime() - suspended > TimeUnit.SECONDS.toNanos(5));
+      eventually().until(() -> System.nanoTime() - suspended > TimeUnit.SECONDS.toNanos(5));
       sendSignal(client, "CONT");
 
       readUntil(output, lines, "confirmed 3000");

@@ -1,8 +1,9 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
@@ -46,13 +47,13 @@ class RabbitMessagingTest {
   void declaredQueue_deliversPublishedMessages() {
     String queue = ConsumerFixture.newName("api");
     List<String> handled = new CopyOnWriteArrayList<>();
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       messaging.declare(queue);
       Publisher<String> publisher = messaging.publisher(queue, Codec.text()).open();
       messaging.consumer(queue, Codec.text()).start(d -> handled.add(d.value()));
       publisher.publish("one");
       publisher.publish("two");
-      await().atMost(TIMEOUT).until(() -> handled.size() == 2);
+      eventually().until(() -> handled.size() == 2);
       assertThat(messaging.health().status()).isEqualTo(Health.Status.UP);
     }
     assertThat(handled).containsExactlyInAnyOrder("one", "two");
@@ -63,7 +64,7 @@ class RabbitMessagingTest {
     String queue = ConsumerFixture.newName("existing");
     broker.withChannel(
         c -> c.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "classic")));
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       messaging.declare(queue);
       messaging.declare(RabbitQueue.classic(queue));
     }
@@ -72,7 +73,7 @@ class RabbitMessagingTest {
   @Test
   void declareByName_createsAQuorumQueue() throws Exception {
     String queue = ConsumerFixture.newName("created");
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       messaging.declare(queue);
       RabbitQueue expected = RabbitQueue.quorum(queue);
       boolean isVersion4 = node.version().startsWith("4");
@@ -83,7 +84,7 @@ class RabbitMessagingTest {
   @Test
   void declareWithOtherArguments_isRefusedWithTheReason() {
     String queue = ConsumerFixture.newName("declared");
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       messaging.declare(RabbitQueue.quorum(queue).argument("x-delivery-limit", 7));
 
       assertThatThrownBy(
@@ -96,7 +97,7 @@ class RabbitMessagingTest {
   @Test
   void unknownExchangeType_isRefused_andOtherDeclarationsWork() {
     String queue = ConsumerFixture.newName("after");
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       assertThatThrownBy(() -> messaging.declareExchange(queue, "no-such-type"))
           .isInstanceOf(MessagingException.class)
           .hasMessageContaining("no-such-type");
@@ -107,7 +108,7 @@ class RabbitMessagingTest {
 
   @Test
   void declaration_afterClose_isRefused() {
-    RabbitMessaging messaging = RabbitMessaging.create(node.uri());
+    RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()));
     messaging.close(java.time.temporal.ChronoUnit.FOREVER.getDuration());
     assertThatThrownBy(() -> messaging.declare("late")).isInstanceOf(MessagingException.class);
   }
@@ -139,7 +140,7 @@ class RabbitMessagingTest {
         QueueProperties.of(source.declaration()).type() == QueueType.CLASSIC
             ? RabbitQueue.classic(retryQueue)
             : RabbitQueue.quorum(retryQueue).argument("x-delivery-limit", 1_000_000);
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       messaging.consumer(source.name()).start(delivery -> {});
       // The broker refuses this declaration if the existing queue has other arguments.
       messaging.declare(expected.argument("x-overflow", "reject-publish"));
@@ -151,7 +152,7 @@ class RabbitMessagingTest {
     String queue = ConsumerFixture.newName("shared");
     broker.withChannel(
         c -> c.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "quorum")));
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       assertThatThrownBy(() -> messaging.consumer(queue).exclusive().start(delivery -> {}))
           .isInstanceOf(MessagingException.class)
           .hasMessageContaining("quorum queues ignore exclusive()");
@@ -161,13 +162,11 @@ class RabbitMessagingTest {
   @Test
   void latency_includesTheTimeFromThePublisherToTheConsumer() {
     String queue = ConsumerFixture.newName("latency");
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       messaging.declare(queue);
       MessageConsumer consumer = messaging.consumer(queue).start(delivery -> {});
       messaging.publisher(queue).open().publish(new byte[1]);
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().until(
               () ->
                   consumer.latency().histogram(Latency.Stage.TRANSIT).getTotalCount() == 1
                       && consumer.latency().histogram(Latency.Stage.END_TO_END).getTotalCount()
@@ -180,7 +179,7 @@ class RabbitMessagingTest {
     String queue = ConsumerFixture.newName("busy");
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch end = new CountDownLatch(1);
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       messaging.declare(queue);
       messaging.publisher(queue, Codec.text()).open().publishAll(List.of("a", "b", "c", "d"));
       messaging
@@ -210,7 +209,7 @@ class RabbitMessagingTest {
     String queue = ConsumerFixture.newName("fixed");
     CountDownLatch begun = new CountDownLatch(3);
     CountDownLatch end = new CountDownLatch(1);
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       messaging.declare(queue);
       messaging.publisher(queue).open().publishAll(Collections.nCopies(200, new byte[10]));
       messaging
@@ -224,10 +223,7 @@ class RabbitMessagingTest {
               });
       assertThat(begun.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
-      await()
-          .during(Duration.ofMillis(500))
-          .atMost(TIMEOUT)
-          .until(
+      eventually().during(Duration.ofMillis(500)).until(
               () -> broker.withChannel(channel -> channel.messageCount(queue)) == 200 - prefetch);
       end.countDown();
     }
@@ -235,7 +231,7 @@ class RabbitMessagingTest {
 
   @Test
   void exceptionForInvalidSetting_containsNameAndRange() {
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       assertThatThrownBy(() -> messaging.consumer("q").concurrency(0))
           .hasMessage("concurrency must be from 1 to 10000, was 0");
       assertThatThrownBy(() -> messaging.consumer("q").memoryLimit(0))
@@ -256,7 +252,7 @@ class RabbitMessagingTest {
   @Test
   void exceptionForNullArgument_containsItsName() throws Exception {
     String queue = ConsumerFixture.newName("null");
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       messaging.declare(queue);
       Publisher<String> publisher = messaging.publisher(queue, Codec.text()).open();
       PullConsumer<String> consumer = messaging.consumer(queue, Codec.text()).pull();
@@ -278,7 +274,7 @@ class RabbitMessagingTest {
   @Test
   void tooLongName_isRefusedBeforeConnecting() {
     String name = "ä".repeat(128);
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       for (ThrowingCallable each :
           List.<ThrowingCallable>of(
               () -> messaging.publisher(name),
@@ -303,22 +299,20 @@ class RabbitMessagingTest {
   @Test
   void deletedQueue_isReportedWithAdviceToCreateIt() throws Exception {
     String queue = ConsumerFixture.newName("deleted");
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       broker.withChannel(channel -> channel.queueDeclare(queue, true, false, false, null));
       messaging.consumer(queue).start(delivery -> {});
 
       broker.withChannel(channel -> channel.queueDelete(queue));
 
-      await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().untilAsserted(
               () ->
                   assertThat(messaging.health().findings())
                       .singleElement()
                       .satisfies(f -> assertThat(f.problem()).contains("404"))
                       .satisfies(f -> assertThat(f.advice()).contains("create")));
       messaging.declare(RabbitQueue.classic(queue));
-      await().atMost(TIMEOUT).until(() -> messaging.health().status() == Health.Status.UP);
+      eventually().until(() -> messaging.health().status() == Health.Status.UP);
     }
   }
 
@@ -327,7 +321,7 @@ class RabbitMessagingTest {
     String queue = ConsumerFixture.newName("bound");
     String exchange = ConsumerFixture.newName("exchange");
     List<String> keys = new CopyOnWriteArrayList<>();
-    try (RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       messaging.declareExchange(exchange, "topic");
       messaging.declare(RabbitQueue.quorum(queue).bind(exchange, "orders.*"));
       Publisher<String> publisher =
@@ -337,7 +331,7 @@ class RabbitMessagingTest {
       messaging
           .consumer(queue, Codec.text())
           .start(d -> keys.add(d.value() + " " + d.message().routingKey()));
-      await().atMost(TIMEOUT).until(() -> keys.size() == 2);
+      eventually().until(() -> keys.size() == 2);
     }
     assertThat(keys).containsExactlyInAnyOrder("one orders.eu", "two orders.us");
   }
@@ -346,20 +340,17 @@ class RabbitMessagingTest {
   void exclusiveQueue_isDeclaredAgainAfterReconnect() throws Exception {
     String queue = ConsumerFixture.newName("own");
     List<String> handled = new CopyOnWriteArrayList<>();
-    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port());
-        RabbitMessaging messaging = RabbitMessaging.create(through(proxy))) {
+    try (FaultProxy proxy = node.openProxy();
+        RabbitMessaging messaging = watch(RabbitMessaging.create(through(proxy)))) {
       messaging.declare(RabbitQueue.exclusive(queue));
       messaging.consumer(queue, Codec.text()).start(d -> handled.add(d.value()));
       Publisher<String> publisher = messaging.publisher(queue, Codec.text()).open();
       publisher.publish("before");
-      await().atMost(TIMEOUT).until(() -> handled.contains("before"));
+      eventually().until(() -> handled.contains("before"));
 
       proxy.cut(FaultProxy.Cut.RESET);
 
-      await()
-          .atMost(TIMEOUT)
-          .ignoreExceptions()
-          .until(
+      eventually().ignoreExceptions().until(
               () -> {
                 publisher.publish("after");
                 return handled.contains("after");
@@ -372,10 +363,10 @@ class RabbitMessagingTest {
     String queue = ConsumerFixture.newName("later");
     List<String> handled = new CopyOnWriteArrayList<>();
     List<Event> events = new CopyOnWriteArrayList<>();
-    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port())) {
+    try (FaultProxy proxy = node.openProxy()) {
       proxy.refuse();
       try (RabbitMessaging messaging =
-          RabbitMessaging.builder().uri(through(proxy)).onEvent(events::add).build()) {
+          watch(RabbitMessaging.builder().uri(through(proxy)).onEvent(events::add).build())) {
         messaging.declare(queue);
         Publisher<String> publisher = messaging.publisher(queue, Codec.text()).open();
         messaging.consumer(queue, Codec.text()).start(d -> handled.add(d.value()));
@@ -384,8 +375,8 @@ class RabbitMessagingTest {
         proxy.accept();
 
         publisher.publish("one");
-        await().atMost(TIMEOUT).until(() -> handled.contains("one"));
-        await().atMost(TIMEOUT).until(() -> messaging.health().status() == Health.Status.UP);
+        eventually().until(() -> handled.contains("one"));
+        eventually().until(() -> messaging.health().status() == Health.Status.UP);
       }
     }
     assertThat(events).extracting(Event::type).contains(Event.Type.CONNECTED);
@@ -396,15 +387,13 @@ class RabbitMessagingTest {
     String queue = ConsumerFixture.newName("refused");
     broker.withChannel(
         c -> c.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "classic")));
-    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port())) {
+    try (FaultProxy proxy = node.openProxy()) {
       proxy.refuse();
-      try (RabbitMessaging messaging = RabbitMessaging.create(through(proxy))) {
+      try (RabbitMessaging messaging = watch(RabbitMessaging.create(through(proxy)))) {
         messaging.declare(RabbitQueue.quorum(queue));
         proxy.accept();
 
-        await()
-            .atMost(TIMEOUT)
-            .until(
+        eventually().until(
                 () ->
                     messaging.health().findings().stream()
                         .anyMatch(f -> f.problem().contains("x-queue-type")));

@@ -11,4 +11,9 @@ class RabbitPublisherFaultContractTest extends PublisherFaultContract {
   protected BrokerUnderTest broker() {
     return new RabbitUnderTest(RabbitNode.sharedProcess());
   }
+
+  @Override
+  protected BrokerUnderTest disruptableBroker() {
+    return new RabbitUnderTest(RabbitNode.disruptable());
+  }
 }

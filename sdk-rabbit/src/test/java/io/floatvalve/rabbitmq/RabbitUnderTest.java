@@ -60,7 +60,7 @@ final class RabbitUnderTest implements BrokerUnderTest {
 
   @Override
   public FaultProxy openProxy() throws IOException {
-    return FaultProxy.to(node.host(), node.port());
+    return node.openProxy();
   }
 
   @Override
@@ -76,10 +76,14 @@ final class RabbitUnderTest implements BrokerUnderTest {
 
   @Override
   public Publisher<byte[]> publisher(String queue) {
+    return publishing().publisher(queue).open();
+  }
+
+  private synchronized Messaging publishing() {
     if (publishing == null) {
       publishing = RabbitMessaging.create(node.uri());
     }
-    return publishing.publisher(queue).open();
+    return publishing;
   }
 
   @Override
@@ -175,7 +179,7 @@ final class RabbitUnderTest implements BrokerUnderTest {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     if (publishing != null) {
       publishing.close();
     }

@@ -1,7 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Publisher;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -16,7 +17,7 @@ final class RelayTest {
   void relayToAFullQueue_losesNothing() throws Exception {
     RabbitNode node = RabbitNode.shared();
     try (ConsumerFixture fixture = new ConsumerFixture(node);
-        RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
+        RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
       String source = fixture.queue("classic");
       String dead = fixture.queue("classic");
       String target =
@@ -30,9 +31,7 @@ final class RelayTest {
           .maxAttempts(1)
           .startNonBlocking(delivery -> out.publishAsync(delivery.value()));
 
-      await()
-          .atMost(ConsumerFixture.TIMEOUT)
-          .until(
+      eventually().until(
               () ->
                   Readings.count(messaging, "consumer.messages", "acknowledged")
                           + Readings.count(messaging, "consumer.messages", "dead_lettered")

@@ -1,8 +1,11 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.DisruptsBroker;
+import io.floatvalve.testkit.RabbitNode;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.MessageConsumer;
@@ -25,6 +28,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReplyFaultsTest extends TopologyFixture {
   private final String replies = queue + ".out";
   private final AtomicInteger calls = new AtomicInteger();
+
+  ReplyFaultsTest(RabbitNode node) {
+    super(node);
+  }
 
   @BeforeEach
   void declareQueue() {
@@ -82,11 +89,9 @@ class ReplyFaultsTest extends TopologyFixture {
 
     var other = messaging.requester(queue, Codec.text(), Codec.text()).open();
     assertThat(other.request("other")).isEqualTo("other");
-    await().atMost(TIMEOUT).until(() -> acknowledged() >= 2);
+    eventually().until(() -> acknowledged() >= 2);
     assertThat(acknowledged()).isEqualTo(2);
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(
+    eventually().untilAsserted(
             () ->
                 assertThat(messaging.health().findings())
                     .anyMatch(
@@ -95,13 +100,11 @@ class ReplyFaultsTest extends TopologyFixture {
                                 && each.problem().contains(replies)));
 
     List<String> received = consume(replies);
-    await().atMost(TIMEOUT).until(() -> acknowledged() >= 5 + 4);
+    eventually().until(() -> acknowledged() >= 5 + 4);
     assertThat(received).containsExactlyInAnyOrderElementsOf(asked);
     assertThat(calls).hasValue(5);
     if (!throughExchange) { // once is enough, because it takes 10 seconds
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> !Readings.findings(messaging).contains("replies-waiting"));
+      eventually().until(() -> !Readings.findings(messaging).contains("replies-waiting"));
     }
   }
 
@@ -110,14 +113,12 @@ class ReplyFaultsTest extends TopologyFixture {
     declareSmallReplyQueue();
     List<String> asked = ask(4, replies);
     echo(requests().concurrency(1).ordered());
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> Readings.count(messaging, "publisher.messages", "nacked") > 1);
+    eventually().until(() -> Readings.count(messaging, "publisher.messages", "nacked") > 1);
 
     List<String> received = new CopyOnWriteArrayList<>();
     messaging.consumer(replies, Codec.text()).ordered().start(each -> received.add(each.value()));
 
-    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(received).isEqualTo(asked));
+    eventually().untilAsserted(() -> assertThat(received).isEqualTo(asked));
     assertThat(calls).hasValue(4);
   }
 
@@ -126,25 +127,23 @@ class ReplyFaultsTest extends TopologyFixture {
     declareSmallReplyQueue();
     ask(4, replies);
     MessageConsumer consumer = echo(requests());
-    await().atMost(TIMEOUT).until(() -> calls.get() == 4);
+    eventually().until(() -> calls.get() == 4);
 
     consumer.close();
 
-    await().atMost(TIMEOUT).until(() -> messaging.readyMessages(queue) == 3);
+    eventually().until(() -> messaging.readyMessages(queue) == 3);
   }
 
   @Test
   void replyAboveTheLimitOfTheBroker_isGivenUp() {
     ask(1, replies);
     try (var generous =
-        RabbitMessaging.builder().uri(node.uri()).maxMessageBytes(32 << 20).build()) {
+        watch(RabbitMessaging.builder().uri(node.uri()).maxMessageBytes(32 << 20).build())) {
       generous
           .consumer(queue)
           .startReplying(Codec.bytes(), request -> new byte[(16 << 20) + calls.incrementAndGet()]);
 
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> Readings.count(generous, "consumer.messages", "acknowledged") == 1);
+      eventually().until(() -> Readings.count(generous, "consumer.messages", "acknowledged") == 1);
       assertThat(calls).hasValue(1);
     }
   }
@@ -156,38 +155,37 @@ class ReplyFaultsTest extends TopologyFixture {
     List<String> asked = ask(20, replies);
     node.setMemoryAlarm(true);
     var probe = messaging.publisher(queue + ".none", Codec.text()).open();
-    await()
-        .atMost(TIMEOUT)
-        .until(
+    eventually().until(
             () -> {
               var unused = probe.publishAsync("probe");
               return Readings.findings(messaging).contains("connection-blocked");
             });
     consumer.resume();
-    await().atMost(TIMEOUT).until(() -> calls.get() >= 4);
+    eventually().until(() -> calls.get() >= 4);
     return asked;
   }
 
   @Test
+  @DisruptsBroker
   void closeInAMemoryAlarm_leavesTheRequestsInTheirQueue() throws Exception {
     List<String> asked = startInAnAlarm();
 
     assertThat(messaging.close(Duration.ofMillis(500))).isFalse();
 
     node.setMemoryAlarm(false);
-    await().atMost(TIMEOUT).until(() -> broker.withChannel(c -> c.messageCount(queue)) == 20);
+    eventually().until(() -> broker.withChannel(c -> c.messageCount(queue)) == 20);
     assertThat(broker.stored(queue)).containsExactlyInAnyOrderElementsOf(asked);
   }
 
   @Test
-  @Tag("slow")
+  @DisruptsBroker
   void memoryAlarmBeyondThePublishTimeout_losesNoReply() throws Exception {
     List<String> asked = startInAnAlarm();
 
-    await().during(Duration.ofSeconds(32)).atMost(TIMEOUT).until(() -> acknowledged() == 0);
+    eventually().during(Duration.ofSeconds(32)).until(() -> acknowledged() == 0);
     node.setMemoryAlarm(false);
 
-    await().atMost(TIMEOUT).until(() -> acknowledged() == 20);
+    eventually().until(() -> acknowledged() == 20);
     assertThat(broker.stored(replies)).containsExactlyInAnyOrderElementsOf(asked);
     assertThat(calls).hasValue(20);
   }

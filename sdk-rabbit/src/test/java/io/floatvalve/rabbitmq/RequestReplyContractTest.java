@@ -1,11 +1,12 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.RabbitNode;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.text;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP;
 import io.floatvalve.Codec;
@@ -34,6 +35,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @NeedsRabbit(ownProcess = true)
 class RequestReplyContractTest extends TopologyFixture {
   private final AtomicInteger calls = new AtomicInteger();
+
+  RequestReplyContractTest(RabbitNode node) {
+    super(node);
+  }
 
   @BeforeEach
   void declareQueue() {
@@ -70,9 +75,7 @@ class RequestReplyContractTest extends TopologyFixture {
   }
 
   private void assertHandledOnce() {
-    await()
-        .atMost(TIMEOUT)
-        .until(
+    eventually().until(
             () ->
                 calls.get() > 1
                     || Readings.count(messaging, "consumer.messages", "acknowledged") == 1);
@@ -80,9 +83,7 @@ class RequestReplyContractTest extends TopologyFixture {
   }
 
   private AMQP.BasicProperties nextRequest() {
-    return await()
-        .atMost(TIMEOUT)
-        .until(() -> broker.withChannel(c -> c.basicGet(queue, true)), Objects::nonNull)
+    return eventually().until(() -> broker.withChannel(c -> c.basicGet(queue, true)), Objects::nonNull)
         .getProps();
   }
 
@@ -143,9 +144,7 @@ class RequestReplyContractTest extends TopologyFixture {
     var abandoned = nextRequest();
     var second = new CompletableFuture<CompletableFuture<String>>();
     Thread caller = Threads.start("caller", () -> second.complete(requester.requestAsync("b")));
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> second.isDone() || caller.getState() == Thread.State.TIMED_WAITING);
+    eventually().until(() -> second.isDone() || caller.getState() == Thread.State.TIMED_WAITING);
     assertThat(second).isNotDone();
 
     first.cancel(false);
@@ -175,7 +174,7 @@ class RequestReplyContractTest extends TopologyFixture {
     proxy.cutClientsOnly();
 
     assertFails(open, Reason.REPLY_QUEUE_LOST, true);
-    await().atMost(TIMEOUT).until(() -> Readings.count(messaging, "publisher.reconnects") > 0);
+    eventually().until(() -> Readings.count(messaging, "publisher.reconnects") > 0);
     echo();
     assertThat(requester.request("b")).isEqualTo("re b");
   }
@@ -186,9 +185,7 @@ class RequestReplyContractTest extends TopologyFixture {
     proxy.refuse();
     proxy.cut(FaultProxy.Cut.RESET);
 
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(
+    eventually().untilAsserted(
             () ->
                 assertThat(assertFails(requester.requestAsync("a"), Reason.NOT_SENT, false))
                     .hasMessageContaining("no reply queue"));
@@ -214,7 +211,7 @@ class RequestReplyContractTest extends TopologyFixture {
     messaging.publisher(jobs, Codec.text()).open().publish("job");
     var request = nextRequest();
     Thread closer = Threads.start("closer", messaging::close);
-    await().atMost(TIMEOUT).until(() -> broker.withChannel(c -> c.consumerCount(jobs)) == 0);
+    eventually().until(() -> broker.withChannel(c -> c.consumerCount(jobs)) == 0);
 
     answer(request, 'A');
 
@@ -228,17 +225,13 @@ class RequestReplyContractTest extends TopologyFixture {
     var reply = requester.requestAsync("a");
     var request = nextRequest();
     Thread closer = Threads.start("closer", requester::close);
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> !closer.isAlive() || closer.getState() == Thread.State.TIMED_WAITING);
+    eventually().until(() -> !closer.isAlive() || closer.getState() == Thread.State.TIMED_WAITING);
 
     assertFails(requester.requestAsync("b"), Reason.NOT_SENT, false);
     answer(request, 'A');
 
     assertThat(reply.get()).isEqualTo("A");
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertNotFound(c -> c.queueDeclarePassive(request.getReplyTo())));
+    eventually().untilAsserted(() -> assertNotFound(c -> c.queueDeclarePassive(request.getReplyTo())));
   }
 
   @Test
@@ -327,9 +320,7 @@ class RequestReplyContractTest extends TopologyFixture {
   private void assertReplyArrives(String replyTo, String replies) {
     ask(replyTo);
     var reply =
-        await()
-            .atMost(TIMEOUT)
-            .until(() -> broker.withChannel(c -> c.basicGet(replies, true)), Objects::nonNull);
+        eventually().until(() -> broker.withChannel(c -> c.basicGet(replies, true)), Objects::nonNull);
     assertThat(text(reply.getBody())).isEqualTo("re a");
     assertThat(reply.getProps().getCorrelationId()).isEqualTo(replyTo);
   }
@@ -357,7 +348,6 @@ class RequestReplyContractTest extends TopologyFixture {
   }
 
   @Test
-  @Tag("slow")
   void deletedReplyExchange_doesNotKeepTheServiceDown() throws Exception {
     echo();
     assertReplyArrives(exchange + "/a/b", declareReplyExchange());
@@ -365,10 +355,8 @@ class RequestReplyContractTest extends TopologyFixture {
 
     duringOutage(c -> c.exchangeDelete(exchange));
 
-    await().atMost(TIMEOUT).until(() -> Readings.count(messaging, "publisher.reconnects") > 0);
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> messaging.health().status() != Health.Status.DOWN);
+    eventually().until(() -> Readings.count(messaging, "publisher.reconnects") > 0);
+    eventually().until(() -> messaging.health().status() != Health.Status.DOWN);
   }
 
   @Test

@@ -1,11 +1,13 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.DisruptsBroker;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.rabbitmq.client.DefaultConsumer;
@@ -50,10 +52,10 @@ class ResubscriptionTest {
         channel -> {
           channel.basicQos(count);
           String tag = channel.basicConsume(queue, false, new DefaultConsumer(channel));
-          await().atMost(TIMEOUT).until(() -> channel.messageCount(queue) == all - count);
+          eventually().until(() -> channel.messageCount(queue) == all - count);
           return tag;
         });
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == all);
+    eventually().until(() -> fixture.ready(queue) == all);
   }
 
   @Test
@@ -63,18 +65,17 @@ class ResubscriptionTest {
     requeueFirst(queue, 200);
 
     MessageConsumer consumer = fixture.messaging.consumer(queue).ordered().start(Delivery::retry);
-    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(fixture.ready(queue)).isLessThan(800));
+    eventually().untilAsserted(() -> assertThat(fixture.ready(queue)).isLessThan(800));
     assertThat(fixture.ready(queue)).isGreaterThan(500);
     consumer.close();
 
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 1_000);
+    eventually().until(() -> fixture.ready(queue) == 1_000);
     fixture.messaging.consumer(queue).ordered().start(d -> handled.add(number(d)));
-    await().atMost(TIMEOUT).until(() -> handled.size() >= 1_000);
+    eventually().until(() -> handled.size() >= 1_000);
     assertThat(handled).isEqualTo(numbers(1_000));
   }
 
   @Test
-  @Tag("slow")
   void redeliveredMessages_areNotRequeuedForOtherConsumers() throws Exception {
     String queue = fixture.queue("classic");
     fixture.addBusyConsumer(queue);
@@ -94,11 +95,8 @@ class ResubscriptionTest {
             });
 
     try {
-      await().atMost(TIMEOUT).until(() -> calls.get() > 2_000);
-      await()
-          .during(Duration.ofSeconds(4))
-          .atMost(TIMEOUT)
-          .untilAsserted(
+      eventually().until(() -> calls.get() > 2_000);
+      eventually().during(Duration.ofSeconds(4)).untilAsserted(
               () -> assertThat(count(fixture.messaging, "consumer.messages", "requeued")).isZero());
     } finally {
       release.countDown();
@@ -123,16 +121,16 @@ class ResubscriptionTest {
       handled.add(number(next));
       next.ack();
     }
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue) == 0);
+    eventually().until(() -> fixture.ready(queue) == 0);
   }
 
   @Test
   void close_fetchesNoFurtherMessage() throws Exception {
     String queue = fixture.queue("quorum");
     fixture.publish(queue, 0, 5);
-    try (FaultProxy proxy = FaultProxy.to(fixture.node.host(), fixture.node.port())) {
+    try (FaultProxy proxy = fixture.node.openProxy()) {
       AmqpTap tap = AmqpTap.on(proxy);
-      try (RabbitMessaging tapped = through(fixture.node, proxy).build()) {
+      try (RabbitMessaging tapped = watch(through(fixture.node, proxy).build())) {
         MessageConsumer consumer =
             tapped
                 .consumer(queue)
@@ -142,9 +140,9 @@ class ResubscriptionTest {
                 .start(
                     d -> {
                       handled.add(number(d));
-                      await().until(() -> !tap.methods("basic.cancel").isEmpty());
+                      eventually().until(() -> !tap.methods("basic.cancel").isEmpty());
                     });
-        await().atMost(TIMEOUT).until(() -> !handled.isEmpty());
+        eventually().until(() -> !handled.isEmpty());
         consumer.close();
       }
     }
@@ -158,36 +156,35 @@ class ResubscriptionTest {
     String queue = fixture.queue("stream");
     fixture.publish(queue, -5, 0);
     long second = System.currentTimeMillis() / 1_000;
-    await().until(() -> System.currentTimeMillis() / 1_000 > second);
-    try (FaultProxy proxy = FaultProxy.to(fixture.node.host(), fixture.node.port());
+    eventually().until(() -> System.currentTimeMillis() / 1_000 > second);
+    try (FaultProxy proxy = fixture.node.openProxy();
         ConsumerFixture cut = new ConsumerFixture(fixture.node, through(fixture.node, proxy))) {
       cut.messaging.consumer(queue).ordered().start(d -> handled.add(number(d)));
-      await().atMost(TIMEOUT).until(() -> cut.reported(Event.Type.CONNECTED, "receives"));
+      eventually().until(() -> cut.reported(Event.Type.CONNECTED, "receives"));
 
       proxy.refuse().cut(FaultProxy.Cut.RESET);
       fixture.publish(queue, 0, 50);
       proxy.accept();
 
-      await().atMost(TIMEOUT).untilAsserted(() -> assertThat(handled).isEqualTo(numbers(50)));
+      eventually().untilAsserted(() -> assertThat(handled).isEqualTo(numbers(50)));
     }
   }
 
   @Test
-  @Tag("slow")
-  void oneConsumerPerChannel_closesTheConnectionOnlyOnce() throws Exception {
-    RabbitNode node = RabbitNode.sharedProcess();
+  @DisruptsBroker
+  void oneConsumerPerChannel_closesTheConnectionOnlyOnce(RabbitNode node) throws Exception {
     assumeFalse(node.version().startsWith("3."));
-    node.ctl("eval", "application:set_env(rabbit, consumer_max_per_channel, 1).");
+    node.eval("application:set_env(rabbit, consumer_max_per_channel, 1).");
     try (ConsumerFixture limited = new ConsumerFixture(node)) {
       String queue = limited.queue("quorum");
       limited.publish(queue, 0, 2_000);
 
       limited.messaging.consumer(queue).start(d -> handled.add(number(d)));
 
-      await().atMost(TIMEOUT).until(() -> handled.containsAll(numbers(2_000)));
+      eventually().until(() -> handled.containsAll(numbers(2_000)));
       assertThat(count(limited.messaging, "consumer.reconnects")).isOne();
     } finally {
-      node.ctl("eval", "application:set_env(rabbit, consumer_max_per_channel, infinity).");
+      node.eval("application:set_env(rabbit, consumer_max_per_channel, infinity).");
     }
   }
 }

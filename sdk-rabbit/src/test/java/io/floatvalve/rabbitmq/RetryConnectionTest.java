@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Health;
 import io.floatvalve.testkit.FaultProxy;
@@ -23,7 +23,7 @@ class RetryConnectionTest {
   private final RabbitNode node = RabbitNode.sharedProcess();
   private final String user = ConsumerFixture.newName("user");
   private final AtomicInteger succeeded = new AtomicInteger();
-  private final FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+  private final FaultProxy proxy = node.openProxy();
   private final ConsumerFixture fixture;
   private final String queue;
   private volatile String password = "first-secret";
@@ -59,13 +59,11 @@ class RetryConnectionTest {
   }
 
   private void awaitConsumer() {
-    await().atMost(TIMEOUT).until(() -> fixture.consumers(queue) > 0);
+    eventually().until(() -> fixture.consumers(queue) > 0);
   }
 
   private void awaitFinding(String code, String... parts) {
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(
+    eventually().untilAsserted(
             () ->
                 assertThat(fixture.messaging.health().findings())
                     .filteredOn(each -> each.code().equals(code))
@@ -82,13 +80,13 @@ class RetryConnectionTest {
 
     fixture.publish(queue, 0, 20);
 
-    await().atMost(TIMEOUT).until(() -> succeeded.get() == 20);
+    eventually().until(() -> succeeded.get() == 20);
     awaitFinding("retries-in-process", queue + ".retry", "user '" + user + "'", "ACCESS_REFUSED");
     assertThat(fixture.messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
 
     password = "second-secret";
     fixture.publish(queue, 20, 21);
-    await().atMost(TIMEOUT).until(() -> succeeded.get() == 21);
+    eventually().until(() -> succeeded.get() == 21);
     assertThat(Readings.findings(fixture.messaging)).doesNotContain("retries-in-process");
   }
 
@@ -99,7 +97,7 @@ class RetryConnectionTest {
 
     fixture.publish(queue, 0, 20);
 
-    await().atMost(TIMEOUT).until(() -> succeeded.get() == 20);
+    eventually().until(() -> succeeded.get() == 20);
     awaitFinding("retries-in-process", queue + ".retry", ":" + proxy.port());
   }
 
@@ -114,9 +112,7 @@ class RetryConnectionTest {
 
     awaitFinding("failed-messages-stuck", dead, "user '" + user + "'", "ACCESS_REFUSED");
     password = "second-secret";
-    await().atMost(TIMEOUT).until(() -> fixture.ready(dead) == 3);
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> !Readings.findings(fixture.messaging).contains("failed-messages-stuck"));
+    eventually().until(() -> fixture.ready(dead) == 3);
+    eventually().until(() -> !Readings.findings(fixture.messaging).contains("failed-messages-stuck"));
   }
 }

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -32,7 +33,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Retries and dead letters on a broker with policies, narrow permissions and others' queues. */
 @NeedsRabbit
-@Tag("slow")
 class RetryPoliciesTest {
   private static final Duration SHORT = Duration.ofMillis(50);
   private static final Duration LONG = Duration.ofHours(1);
@@ -44,9 +44,7 @@ class RetryPoliciesTest {
   @BeforeAll
   static void startBroker() {
     node = RabbitNode.startManaged();
-    node.ctl(
-        "eval",
-        """
+    node.eval("""
         B = fun erlang:list_to_binary/1,
         [ok = rabbit_policy:set(B("/"), B(K), B(P), [{B(K), V}], 0, B("queues"), B("t"))
           || {P, K, V} <- [{"-limit-", "delivery-limit", 1}, {"-ttl-.*retry", "message-ttl", 5000},
@@ -70,10 +68,6 @@ class RetryPoliciesTest {
   @AfterEach
   void closeConnections() {
     fixture.close();
-  }
-
-  private static ConditionFactory await() {
-    return Awaitility.await().pollInterval(Duration.ofMillis(150)).atMost(ConsumerFixture.TIMEOUT);
   }
 
   private String queue(String policy, String type, int messages) throws Exception {
@@ -101,16 +95,16 @@ class RetryPoliciesTest {
   }
 
   private void awaitCopies(int copies) {
-    await().until(() -> count(fixture.messaging, "consumer.messages", "retried") == copies);
+    eventually().until(() -> count(fixture.messaging, "consumer.messages", "retried") == copies);
   }
 
   private void awaitRetried(int messages) {
-    await().until(retried::size, size -> size >= messages);
+    eventually().until(retried::size, size -> size >= messages);
     assertThat(retried).hasSize(messages).doesNotHaveDuplicates();
   }
 
   private void awaitReady(String queue, int messages) {
-    await().until(() -> fixture.ready(queue), ready -> ready == messages);
+    eventually().until(() -> fixture.ready(queue), ready -> ready == messages);
   }
 
   private boolean exists(String queue) {
@@ -164,7 +158,7 @@ class RetryPoliciesTest {
               true,
               (tag, got) -> redelivered.add(got.getEnvelope().isRedeliver()),
               tag -> {});
-          return await().until(redelivered::size, size -> size == 20);
+          return eventually().until(redelivered::size, size -> size == 20);
         });
     assertThat(redelivered).containsOnly(false);
   }
@@ -180,10 +174,10 @@ class RetryPoliciesTest {
     }
     awaitCopies(20);
     fixture.delete(queue);
-    await().until(() -> fixture.reported(Event.Type.REFUSED_BY_BROKER, "cannot receive"));
-    await().during(Duration.ofSeconds(2)).until(() -> fixture.consumers(queue + ".retry") > 0);
+    eventually().until(() -> fixture.reported(Event.Type.REFUSED_BY_BROKER, "cannot receive"));
+    eventually().during(Duration.ofSeconds(2)).until(() -> fixture.consumers(queue + ".retry") > 0);
     fixture.declare(queue, type, Map.of());
-    await().untilAsserted(() -> assertThat(Set.copyOf(retried)).hasSize(20));
+    eventually().untilAsserted(() -> assertThat(Set.copyOf(retried)).hasSize(20));
   }
 
   @ParameterizedTest
@@ -214,11 +208,11 @@ class RetryPoliciesTest {
       awaitReady(classic + ".dead", 5);
       awaitReady(quorum + ".dead", 5);
       fixture.declare(quorum + ".unused", "quorum", Map.of());
-      await().pollDelay(Duration.ofSeconds(20)).until(() -> !exists(quorum + ".unused"));
+      eventually().pollDelay(Duration.ofSeconds(20)).until(() -> !exists(quorum + ".unused"));
       awaitReady(classic + ".dead", 5);
       awaitReady(quorum + ".dead", 5);
       List<GetResponse> renewed = new CopyOnWriteArrayList<>();
-      await()
+      eventually()
           .until(
               () -> renewed.addAll(fixture.receiveAll(limited + ".dead")) && renewed.size() >= 5);
       assertThat(renewed)
@@ -268,7 +262,7 @@ class RetryPoliciesTest {
   }
 
   private static void awaitFinding(RabbitMessaging messaging, String code, String text) {
-    await()
+    eventually()
         .untilAsserted(
             () ->
                 assertThat(messaging.health().findings())
@@ -338,7 +332,7 @@ class RetryPoliciesTest {
           return true;
         });
     consumer(queue).start(d -> retried.add(d.attempt() + " " + d.message().routingKey()));
-    await().until(() -> retried.size() == 100);
+    eventually().until(() -> retried.size() == 100);
     assertThat(retried).allMatch(each -> each.startsWith("3 ") && each.contains("key"));
   }
 
@@ -387,7 +381,7 @@ class RetryPoliciesTest {
     }
     awaitCopies(20);
     awaitFinding(fixture.messaging, "retries-late", queue + ".retry");
-    await().until(() -> fixture.ready(queue + ".retry") >= 10);
+    eventually().until(() -> fixture.ready(queue + ".retry") >= 10);
     consumer.close();
     awaitReady(queue + ".retry", 20);
   }
@@ -423,7 +417,7 @@ class RetryPoliciesTest {
                     started.countDown();
                     Thread.sleep(500);
                   });
-      await().until(() -> started.getCount() == 0);
+      eventually().until(() -> started.getCount() == 0);
       consumer.close();
       awaitReady(queue, 12 - seen.size());
     }
@@ -436,7 +430,7 @@ class RetryPoliciesTest {
   void closeWithAFullRetryQueue_losesNoRetry(String type) throws Exception {
     String queue = queue("small", type, 0);
     MessageConsumer consumer = failOnce(consumer(queue), LONG);
-    await().until(() -> fixture.consumers(queue + ".retry") == 1);
+    eventually().until(() -> fixture.consumers(queue + ".retry") == 1);
     for (int sent = 5; sent <= 30; sent += 5) {
       fixture.publish(queue, sent - 5, sent);
       awaitCopies(sent);
@@ -445,7 +439,7 @@ class RetryPoliciesTest {
 
     consumer.close();
 
-    await().until(() -> fixture.ready(queue) + fixture.ready(queue + ".retry"), all -> all == 30);
+    eventually().until(() -> fixture.ready(queue) + fixture.ready(queue + ".retry"), all -> all == 30);
     assertThat(fixture.ready(queue)).isZero();
     assertThat(fixture.broker.stored(queue + ".retry")).hasSize(30).doesNotHaveDuplicates();
   }
@@ -459,7 +453,7 @@ class RetryPoliciesTest {
 
     MessageConsumer consumer =
         consumer(queue).start(d -> retried.add(d.value() + " " + d.attempt()));
-    await().until(() -> retried.contains("due 3"));
+    eventually().until(() -> retried.contains("due 3"));
     consumer.close();
 
     assertThat(retried).containsExactly("due 3");

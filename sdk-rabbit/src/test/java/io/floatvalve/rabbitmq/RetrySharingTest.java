@@ -1,8 +1,9 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import io.floatvalve.Delivery;
@@ -56,16 +57,16 @@ class RetrySharingTest {
                   }
                 });
     fixture.publish(queue, 1, 31);
-    await().atMost(TIMEOUT).until(() -> metric("retries.waiting") == 30);
+    eventually().until(() -> metric("retries.waiting") == 30);
     fixture.publish(queue, new BasicProperties.Builder().priority(9).build(), new byte[] {'0'});
-    await().atMost(TIMEOUT).until(() -> metric("retries.waiting") == 31);
+    eventually().until(() -> metric("retries.waiting") == 31);
     consumer.pause(TIMEOUT);
-    await().atMost(TIMEOUT).until(() -> metric("waiting") == 31);
+    eventually().until(() -> metric("waiting") == 31);
     assertThat(messaging.explain()).containsPattern("retries +31 in this process");
 
     consumer.resume();
 
-    await().atMost(TIMEOUT).until(() -> retried.size() == 31);
+    eventually().until(() -> retried.size() == 31);
     assertThat(retried).startsWith(0).doesNotHaveDuplicates();
   }
 
@@ -76,7 +77,7 @@ class RetrySharingTest {
     AtomicLong sent = new AtomicLong();
     AtomicInteger failed = new AtomicInteger();
     try (FaultProxy proxy = FaultProxy.to("127.0.0.1", node.port());
-        RabbitMessaging tapped = ConsumerFixture.through(node, proxy).build()) {
+        RabbitMessaging tapped = watch(ConsumerFixture.through(node, proxy).build())) {
       proxy.tap((connection, direction, bytes) -> sent.addAndGet(bytes.remaining()));
       tapped
           .consumer(queue)
@@ -90,15 +91,12 @@ class RetrySharingTest {
       for (int i = 0; i < 150; i++) {
         fixture.publish(queue, null, new byte[size]);
       }
-      await().atMost(TIMEOUT).until(() -> failed.get() == 150);
+      eventually().until(() -> failed.get() == 150);
 
       AtomicLong before = new AtomicLong();
-      await()
-          .atMost(TIMEOUT)
-          .pollInterval(Duration.ofSeconds(3))
-          .until(() -> sent.get() - before.getAndSet(sent.get()) < size);
+      eventually().pollDelay(Duration.ofSeconds(3)).pollInterval(Duration.ofSeconds(3)).until(() -> sent.get() - before.getAndSet(sent.get()) < size);
     }
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue + ".retry") == 150);
+    eventually().until(() -> fixture.ready(queue + ".retry") == 150);
   }
 
   @ParameterizedTest
@@ -114,14 +112,12 @@ class RetrySharingTest {
     other.close();
     fixture.publish(queue, 0, 1);
 
-    await().atMost(TIMEOUT).until(() -> metric("waiting") == 1);
+    eventually().until(() -> metric("waiting") == 1);
     awaitConsumers(queue, 1);
   }
 
   private void awaitConsumers(String queue, int count) {
-    await()
-        .atMost(TIMEOUT)
-        .until(
+    eventually().until(
             () ->
                 fixture.consumers(queue) == count && fixture.consumers(queue + ".retry") == count);
   }
@@ -132,11 +128,11 @@ class RetrySharingTest {
     fixture.broker.withChannel(channel -> channel.queueDeclare(queue, true, false, true, null));
     MessageConsumer paused = messaging.consumer(queue).start(Delivery::ack);
     MessageConsumer other = messaging.consumer(queue).start(Delivery::ack);
-    await().atMost(TIMEOUT).until(() -> fixture.consumers(queue) == 2);
+    eventually().until(() -> fixture.consumers(queue) == 2);
 
     paused.pause(TIMEOUT);
 
-    await().during(Duration.ofSeconds(2)).until(() -> fixture.consumers(queue) == 2);
+    eventually().during(Duration.ofSeconds(2)).until(() -> fixture.consumers(queue) == 2);
     other.close();
     assertThat(fixture.consumers(queue)).isOne();
   }

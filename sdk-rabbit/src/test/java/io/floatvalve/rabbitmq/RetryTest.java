@@ -1,10 +1,11 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.GetResponse;
@@ -34,7 +35,7 @@ class RetryTest {
 
   private final RabbitNode node = RabbitNode.shared();
   private final ConsumerFixture fixture = new ConsumerFixture(node);
-  private final RabbitMessaging messaging = RabbitMessaging.create(node.uri());
+  private final RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()));
 
   @AfterEach
   void closeConnections() {
@@ -61,7 +62,7 @@ class RetryTest {
               }
               done.add(d.value());
             });
-    await().atMost(TIMEOUT).until(() -> done.size() == 200);
+    eventually().until(() -> done.size() == 200);
     messaging.close();
 
     assertThat(attempts.values()).containsOnly(3);
@@ -86,13 +87,13 @@ class RetryTest {
               done.add(d.value());
             });
     fixture.publish(queue, 0, 20);
-    await().atMost(TIMEOUT).until(done::size, size -> size == 20);
+    eventually().until(done::size, size -> size == 20);
 
     fixture.delete(queue + ".retry");
-    await().atMost(TIMEOUT).ignoreExceptions().until(() -> fixture.consumers(queue + ".retry") > 0);
+    eventually().ignoreExceptions().until(() -> fixture.consumers(queue + ".retry") > 0);
     fixture.publish(queue, 20, 40);
 
-    await().atMost(TIMEOUT).until(done::size, size -> size == 40);
+    eventually().until(done::size, size -> size == 40);
   }
 
   @Test
@@ -109,10 +110,10 @@ class RetryTest {
               d.retry();
               failed.incrementAndGet();
             });
-    await().atMost(TIMEOUT).until(() -> failed.get() == 5);
+    eventually().until(() -> failed.get() == 5);
     messaging.close();
 
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue + ".later") == 5);
+    eventually().until(() -> fixture.ready(queue + ".later") == 5);
     assertThatThrownBy(() -> fixture.ready(queue + ".retry"))
         .rootCause()
         .hasMessageContaining("404");
@@ -154,7 +155,7 @@ class RetryTest {
               attempts.set(d.attempt());
               throw new IllegalStateException("always fails");
             });
-    await().atMost(TIMEOUT).until(() -> attempts.get() > 10);
+    eventually().until(() -> attempts.get() > 10);
     messaging.close();
 
     assertThat(fixture.ready(queue) + fixture.ready(queue + ".retry")).isEqualTo(1);
@@ -174,7 +175,7 @@ class RetryTest {
             d -> {
               throw new IllegalStateException("handler failed");
             });
-    await().atMost(TIMEOUT).until(() -> fixture.ready(dead) == 10);
+    eventually().until(() -> fixture.ready(dead) == 10);
     // The message is not acknowledged, so it returns to the queue when the channel is closed.
     GetResponse letter = fixture.broker.withChannel(channel -> channel.basicGet(dead, false));
     Map<String, Object> headers = letter.getProps().getHeaders();
@@ -198,7 +199,7 @@ class RetryTest {
               }
               done.add(d.value());
             });
-    await().atMost(TIMEOUT).until(() -> done.size() == 10);
+    eventually().until(() -> done.size() == 10);
     assertThat(attempts).containsOnly(1, 2);
   }
 
@@ -220,13 +221,13 @@ class RetryTest {
               }
               done.add(d.value());
             });
-    await().atMost(TIMEOUT).until(() -> failed.get() == 20);
+    eventually().until(() -> failed.get() == 20);
     assertThat(messaging.pause(TIMEOUT)).isTrue();
     int accepted = fill(queue, 20);
     assertThat(fixture.ready(queue)).isGreaterThanOrEqualTo(20);
     messaging.resume();
 
-    await().atMost(TIMEOUT).until(() -> done.size() == 20 + accepted);
+    eventually().until(() -> done.size() == 20 + accepted);
     messaging.close();
     assertThat(fixture.ready(queue) + fixture.ready(queue + ".retry")).isZero();
   }
@@ -260,15 +261,15 @@ class RetryTest {
               }
               done.add(d.value());
             });
-    await().atMost(TIMEOUT).until(() -> failed.get() == 20 && done.size() == 20);
-    await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.messages", "retried") == 20);
+    eventually().until(() -> failed.get() == 20 && done.size() == 20);
+    eventually().until(() -> count(messaging, "consumer.messages", "retried") == 20);
     // Waits until Floatvalve has received all messages of the retry queue.
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue + ".retry") == 0);
+    eventually().until(() -> fixture.ready(queue + ".retry") == 0);
 
     fixture.delete(queue + ".retry");
     fixture.publish(queue, 100, 140);
 
-    await().atMost(TIMEOUT).until(() -> done.size() == 80);
+    eventually().until(() -> done.size() == 80);
   }
 
   /**
@@ -291,7 +292,7 @@ class RetryTest {
               done.add(d.value());
             });
     fixture.publish(queue, 0, 10);
-    await().atMost(TIMEOUT).until(() -> done.size() == 10);
+    eventually().until(() -> done.size() == 10);
 
     fixture.broker.withChannel(
         c -> {
@@ -301,7 +302,7 @@ class RetryTest {
         });
     fixture.publish(queue, 10, 20);
 
-    await().atMost(TIMEOUT).until(() -> done.size() == 20);
+    eventually().until(() -> done.size() == 20);
   }
 
   /**
@@ -309,7 +310,6 @@ class RetryTest {
    * with the same name.
    */
   @Test
-  @Tag("slow")
   void close_losesNoRetries_afterTheRetryQueueWasDeleted() throws Exception {
     String queue = fixture.queue("classic");
     fixture.publish(queue, 0, 20);
@@ -322,16 +322,16 @@ class RetryTest {
               failed.incrementAndGet();
               throw new IllegalStateException("fails");
             });
-    await().atMost(TIMEOUT).until(() -> failed.get() == 20 && fixture.ready(queue) == 0);
-    await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.messages", "retried") == 20);
+    eventually().until(() -> failed.get() == 20 && fixture.ready(queue) == 0);
+    eventually().until(() -> count(messaging, "consumer.messages", "retried") == 20);
     // Waits until Floatvalve has received all messages of the retry queue.
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue + ".retry") == 0);
+    eventually().until(() -> fixture.ready(queue + ".retry") == 0);
 
     fixture.delete(queue + ".retry");
-    await().atMost(TIMEOUT).until(() -> contains(queue + ".retry", 20));
+    eventually().until(() -> contains(queue + ".retry", 20));
     messaging.close();
 
-    await().atMost(TIMEOUT).until(() -> fixture.ready(queue + ".retry") == 20);
+    eventually().until(() -> fixture.ready(queue + ".retry") == 20);
   }
 
   /** Returns whether a queue contains this many messages, including unacknowledged ones. */
@@ -354,15 +354,13 @@ class RetryTest {
               throw new IllegalStateException("always fails");
             });
     fixture.publish(queue, 0, 20);
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> count(messaging, "consumer.messages", "dead_lettered") == 20);
-    await().atMost(TIMEOUT).until(() -> fixture.ready(dead) == 20);
+    eventually().until(() -> count(messaging, "consumer.messages", "dead_lettered") == 20);
+    eventually().until(() -> fixture.ready(dead) == 20);
 
     fixture.delete(dead);
     fixture.publish(queue, 20, 50);
 
-    await().atMost(TIMEOUT).ignoreExceptions().until(() -> fixture.ready(dead) == 30);
+    eventually().ignoreExceptions().until(() -> fixture.ready(dead) == 30);
   }
 
   @Test
@@ -384,11 +382,11 @@ class RetryTest {
               good.add(d.value());
             });
     long start = System.nanoTime();
-    await().atMost(TIMEOUT).until(() -> good.size() == 100);
+    eventually().until(() -> good.size() == 100);
     System.err.println(
         "good ones handled after " + (System.nanoTime() - start) / 1_000_000 + " ms");
 
-    await().atMost(TIMEOUT).until(() -> bad.values().stream().filter(n -> n >= 2).count() == 300);
+    eventually().until(() -> bad.values().stream().filter(n -> n >= 2).count() == 300);
     messaging.close();
     assertThat(fixture.ready(queue) + fixture.ready(queue + ".retry")).isEqualTo(300);
   }
@@ -420,7 +418,7 @@ class RetryTest {
               }
               done.add(d.value());
             });
-    await().atMost(TIMEOUT).until(() -> done.size() == 120);
+    eventually().until(() -> done.size() == 120);
     assertThat(seen).containsExactlyInAnyOrder("1 2147483647", "2 2147483647");
   }
 
@@ -443,7 +441,7 @@ class RetryTest {
               attempts.incrementAndGet();
               throw new IllegalStateException("always fails");
             });
-    await().atMost(TIMEOUT).until(() -> fixture.ready(dead) == 1);
+    eventually().until(() -> fixture.ready(dead) == 1);
     assertThat(attempts).hasValue(3);
   }
 }

@@ -1,9 +1,11 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.CapturedLog;
+import io.floatvalve.testkit.DisruptsBroker;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.floatvalve.Delivery;
@@ -23,15 +25,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@NeedsRabbit
-@Tag("slow")
+@NeedsRabbit(ownProcess = true)
+@DisruptsBroker
 class RetryTimeoutTest {
-  private final RabbitNode node = RabbitNode.sharedProcess();
+  private final RabbitNode node = RabbitNode.disruptable();
 
   private void setTimeout(int millis, int checkMillis) {
-    node.ctl(
-        "eval",
-        "application:set_env(rabbit, consumer_timeout, "
+    node.eval("application:set_env(rabbit, consumer_timeout, "
             + millis
             + "), application:set_env(rabbit, channel_tick_interval, "
             + checkMillis
@@ -65,7 +65,7 @@ class RetryTimeoutTest {
               });
       fixture.publish(queue, 0, 40);
 
-      await().atMost(TIMEOUT).until(retried::get, count -> count == 40);
+      eventually().until(retried::get, count -> count == 40);
       assertThat(fixture.events).noneMatch(each -> each.text().contains("PRECONDITION_FAILED"));
     }
   }
@@ -87,7 +87,7 @@ class RetryTimeoutTest {
 
       timeOutWithTwentyRetries(fixture, retries).close();
 
-      await().atMost(TIMEOUT).until(() -> fixture.ready(retries), ready -> ready >= 20);
+      eventually().until(() -> fixture.ready(retries), ready -> ready >= 20);
     }
   }
 
@@ -109,7 +109,7 @@ class RetryTimeoutTest {
 
   @Test
   void retriesThatATimeoutDeletes_outliveALostConnection() throws Exception {
-    try (FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+    try (FaultProxy proxy = node.openProxy();
         ConsumerFixture fixture = new ConsumerFixture(node, ConsumerFixture.through(node, proxy))) {
       String retries = retryQueueThatDropsAtATimeout(fixture);
       fixture.publish(retries, 0, 5);
@@ -126,8 +126,6 @@ class RetryTimeoutTest {
   @Test
   void timedOutRetries_thatDoNotFitAtClose_areReported() throws Exception {
     setTimeout(1_000, 200);
-    ByteArrayOutputStream log = new ByteArrayOutputStream();
-    PrintStream original = System.err;
     try (ConsumerFixture fixture = new ConsumerFixture(node)) {
       String retries = ConsumerFixture.newName("retries");
       fixture.declare(retries + ".dropped", "classic", Map.of());
@@ -147,7 +145,7 @@ class RetryTimeoutTest {
               retries + ".dropped"));
       PullConsumer<byte[]> consumer =
           fixture.messaging.consumer(fixture.queue("classic")).retryQueue(retries).pull();
-      await().atMost(TIMEOUT).until(() -> fixture.consumers(retries) == 1);
+      eventually().until(() -> fixture.consumers(retries) == 1);
       for (int i = 0; i < 30; i++) {
         if (i % 10 == 0) {
           fixture.publish(retries, i, i + 10);
@@ -156,14 +154,13 @@ class RetryTimeoutTest {
       }
       awaitTimeout(fixture, retries, 30);
 
-      System.setErr(new PrintStream(log, true, UTF_8));
+      try (CapturedLog log = CapturedLog.ofAllThreads()) {
       consumer.close();
 
-      assertThat(log.toString(UTF_8).contains("Queue '" + retries + "' may have lost"))
-          .as(log.toString(UTF_8))
+      assertThat(log.text().contains("Queue '" + retries + "' may have lost"))
+          .as(log.text())
           .isEqualTo(!node.timesOutInQueues());
-    } finally {
-      System.setErr(original);
+}
     }
   }
 
@@ -192,21 +189,15 @@ class RetryTimeoutTest {
   /** From 4.3 on, the consumer of the retries has a longer timeout than their queue. */
   private void awaitTimeout(ConsumerFixture fixture, String retries, int messages) {
     if (node.timesOutInQueues()) {
-      await()
-          .during(Duration.ofSeconds(2))
-          .atMost(TIMEOUT)
-          .until(() -> fixture.ready(retries) == 0 && fixture.consumers(retries) == 1);
+      eventually().during(Duration.ofSeconds(2)).until(() -> fixture.ready(retries) == 0 && fixture.consumers(retries) == 1);
     } else {
-      await().atMost(TIMEOUT).until(() -> fixture.ready(retries + ".dropped") >= messages);
+      eventually().until(() -> fixture.ready(retries + ".dropped") >= messages);
     }
   }
 
   private static void awaitDifferentMessages(PullConsumer<byte[]> consumer, int messages) {
     Set<Integer> received = new HashSet<>();
-    await()
-        .pollInterval(Duration.ofMillis(10))
-        .atMost(TIMEOUT)
-        .untilAsserted(
+    eventually().pollInterval(Duration.ofMillis(10)).untilAsserted(
             () -> {
               Delivery<byte[]> next = consumer.poll(Duration.ofMillis(100));
               if (next != null) {
@@ -224,14 +215,11 @@ class RetryTimeoutTest {
     setTimeout(1_800_000, 200);
     String queue = fixture.queue("quorum", Map.of("x-consumer-timeout", 1_000));
     PullConsumer<byte[]> consumer = fixture.messaging.consumer(queue).retryQueue(retries).pull();
-    await().atMost(TIMEOUT).until(() -> fixture.consumers(retries) == 1);
+    eventually().until(() -> fixture.consumers(retries) == 1);
     fixture.publish(retries, 0, 20);
     assertThat(ConsumerFixture.number(ConsumerFixture.next(consumer))).isLessThan(20);
     fixture.publish(queue, 20, 21);
-    await()
-        .pollInterval(Duration.ofMillis(2))
-        .atMost(TIMEOUT)
-        .until(() -> fixture.reported(Event.Type.CONNECTION_LOST, "the channel was lost"));
+    eventually().pollInterval(Duration.ofMillis(2)).until(() -> fixture.reported(Event.Type.CONNECTION_LOST, "the channel was lost"));
     return consumer;
   }
 }

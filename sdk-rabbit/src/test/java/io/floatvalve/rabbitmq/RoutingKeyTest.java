@@ -1,11 +1,13 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.CapturedLog;
+import io.floatvalve.testkit.RabbitNode;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
 import static io.floatvalve.rabbitmq.ConsumerFixture.next;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
@@ -17,6 +19,11 @@ import org.junit.jupiter.api.Test;
 /** The routing key of a received message that is published again. */
 @NeedsRabbit(ownProcess = true)
 class RoutingKeyTest extends TopologyFixture {
+
+  RoutingKeyTest(RabbitNode node) {
+    super(node);
+  }
+
   @Test
   void deadLetters_returnThroughTheirExchange() throws Exception {
     String deadLetters = queue + ".dead";
@@ -27,7 +34,7 @@ class RoutingKeyTest extends TopologyFixture {
       orders.publish("order", m -> m.routingKey("new"));
     }
     var failing = messaging.consumer(queue).deadLetter(deadLetters).start(d -> d.deadLetter("bad"));
-    await().atMost(TIMEOUT).until(() -> broker.withChannel(c -> c.messageCount(deadLetters)) == 10);
+    eventually().until(() -> broker.withChannel(c -> c.messageCount(deadLetters)) == 10);
     failing.close();
 
     try (var dead = messaging.consumer(deadLetters).ordered().pull()) {
@@ -55,19 +62,14 @@ class RoutingKeyTest extends TopologyFixture {
       delivery.ack();
     }
     var forward = messaging.exchangePublisher(exchange, "checked", Codec.text()).open();
-    ByteArrayOutputStream log = new ByteArrayOutputStream();
-    PrintStream systemErr = System.err;
 
-    System.setErr(new PrintStream(log, true, UTF_8));
-    try {
+    try (CapturedLog log = CapturedLog.ofThisThread()) {
       forward.publish(received);
       forward.publish(received);
       forward.publish(received.toBuilder().routingKey(null).build());
-    } finally {
-      System.setErr(systemErr);
-    }
 
-    assertThat(log.toString(UTF_8)).containsOnlyOnce("own routing key 'new', not with 'checked'");
+    assertThat(log.text()).containsOnlyOnce("own routing key 'new', not with 'checked'");
+}
     assertThat(broker.stored(queue)).hasSize(2);
     assertThat(broker.stored(checked)).hasSize(1);
   }

@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Event;
 import io.floatvalve.Message;
@@ -81,9 +81,7 @@ class ScriptedBrokerTest {
 
     server.awaitConsumer("q", TIMEOUT).close(code, text);
 
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(
+    eventually().atMost(TIMEOUT).untilAsserted(
             () -> assertThat(events).anyMatch(e -> e.text().contains("queue 'q' was deleted")));
   }
 
@@ -223,7 +221,7 @@ class ScriptedBrokerTest {
 
     server.awaitPublisher(TIMEOUT).ack(3, true);
 
-    await().until(() -> count(messaging, "publisher.in.flight") == 0);
+    eventually().until(() -> count(messaging, "publisher.in.flight") == 0);
     assertThat(count(messaging, "publisher.reconnects")).isZero();
   }
 
@@ -247,7 +245,7 @@ class ScriptedBrokerTest {
                   assertThat(u.detail()).contains(code + "").contains("BY_THE_SCRIPT");
                 });
       }
-      await().until(() -> count(messaging, "publisher.reconnects", "p" + code) == 1);
+      eventually().until(() -> count(messaging, "publisher.reconnects", "p" + code) == 1);
       assertThat(outcome(publisher.publishAsync(Message.of(new byte[1]))).kind())
           .isEqualTo(Kind.CONFIRMED);
     }
@@ -273,20 +271,19 @@ class ScriptedBrokerTest {
                 assertThat(u.detail()).contains("denied for too many requests");
               });
     }
-    await().until(() -> count(messaging, "publisher.reconnects") == 1);
+    eventually().until(() -> count(messaging, "publisher.reconnects") == 1);
     assertThat(outcome(publisher.publishAsync(Message.of(new byte[1]))).kind())
         .isEqualTo(Kind.CONFIRMED);
   }
 
   @Test
-  @Tag("slow")
   void closeOfABlockedPublisher_returnsInTime() throws Exception {
     server.script(Script.SILENCE);
     Publisher<byte[]> publisher = messaging.publisher("q").open();
     var sent = publish(publisher, 1).get(0);
     server.awaitPublishes(1, TIMEOUT);
     server.blockConnections("low on memory");
-    await().until(() -> count(messaging, "publisher.blocked") == 1);
+    eventually().until(() -> count(messaging, "publisher.blocked") == 1);
     server.stopReading();
     var waiting = publisher.publishAsync(Message.of(new byte[1]));
 
@@ -320,11 +317,9 @@ class ScriptedBrokerTest {
     server.script(Script.CONFIRM);
     server.resumeReading();
 
-    await()
-        .atMost(TIMEOUT)
-        .until(
+    eventually().atMost(TIMEOUT).until(
             () ->
                 outcome(publisher.publishAsync(Message.of(new byte[1]))).kind() == Kind.CONFIRMED);
-    await().atMost(TIMEOUT).until(() -> count(messaging, "publisher.in.flight") == 0);
+    eventually().atMost(TIMEOUT).until(() -> count(messaging, "publisher.in.flight") == 0);
   }
 }

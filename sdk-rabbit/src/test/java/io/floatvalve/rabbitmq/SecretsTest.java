@@ -23,11 +23,8 @@ final class SecretsTest {
   private static final String WRONG_PASSWORD = "Wr0ng-word-of-nobody";
 
   @Test
-  @Tag("slow")
   void passwords_areNeverPrinted(RabbitNode node, @TempDir Path folder) throws Exception {
-    node.ctl(
-        "eval",
-        ("rabbit_auth_backend_internal:add_user(<<\"%s\">>, <<\"%s\">>, <<\"t\">>),"
+    node.eval(("rabbit_auth_backend_internal:add_user(<<\"%s\">>, <<\"%s\">>, <<\"t\">>),"
                 + " rabbit_auth_backend_internal:set_permissions(<<\"%s\">>, <<\"/\">>,"
                 + " <<\".*\">>, <<\".*\">>, <<\".*\">>, <<\"t\">>).")
             .formatted(USER, CORRECT_PASSWORD, USER));

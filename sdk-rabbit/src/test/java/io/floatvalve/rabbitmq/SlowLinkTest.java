@@ -4,7 +4,7 @@ import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.testkit.FaultProxy.Direction.FROM_BROKER;
 import static io.floatvalve.testkit.FaultProxy.Direction.TO_BROKER;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Event;
 import io.floatvalve.PublishOutcome;
@@ -24,12 +24,11 @@ import org.junit.jupiter.api.Test;
 
 /** Commands wait behind large messages for longer than they may wait for a silent broker. */
 @NeedsRabbit
-@Tag("slow")
 class SlowLinkTest {
   private static final int MIB = 1 << 20;
 
   private final RabbitNode node = RabbitNode.shared();
-  private final FaultProxy proxy = FaultProxy.to(node.host(), node.port());
+  private final FaultProxy proxy = node.openProxy();
   private final ConsumerFixture fixture =
       new ConsumerFixture(node, ConsumerFixture.through(node, proxy));
   private final List<Boolean> redelivered = new CopyOnWriteArrayList<>();
@@ -51,7 +50,7 @@ class SlowLinkTest {
   }
 
   private void assertHandledWithoutALoss(int messages) {
-    await().atMost(TIMEOUT).until(() -> redelivered.size() >= messages || hasLostAChannel());
+    eventually().until(() -> redelivered.size() >= messages || hasLostAChannel());
     assertThat(fixture.events).noneMatch(each -> each.type() == Event.Type.CONNECTION_LOST);
     assertThat(redelivered).hasSize(messages).containsOnly(false);
   }
@@ -85,7 +84,7 @@ class SlowLinkTest {
         .consumer(busy)
         .prefetch(20)
         .start(each -> redelivered.add(each.redelivered()));
-    await().atMost(TIMEOUT).until(() -> !redelivered.isEmpty());
+    eventually().until(() -> !redelivered.isEmpty());
 
     fixture.messaging.consumer(other).start(each -> redelivered.add(each.redelivered()));
 
@@ -104,7 +103,7 @@ class SlowLinkTest {
     var outcome = all.get(0).publishAsync(new byte[8 * MIB]);
     for (int i = 1; i < all.size(); i++) {
       long bytes = (long) i * MIB / 2;
-      await().atMost(TIMEOUT).until(() -> sent.get() > bytes || outcome.isDone());
+      eventually().until(() -> sent.get() > bytes || outcome.isDone());
       Threads.start("closer", all.get(i)::close);
     }
 

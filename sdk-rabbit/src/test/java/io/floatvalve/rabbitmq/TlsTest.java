@@ -4,7 +4,7 @@ import static io.floatvalve.rabbitmq.Brokers.broker;
 import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Address;
@@ -78,7 +78,7 @@ class TlsTest {
         channel.send(i, Message.of(new byte[10_000]));
       }
       channel.flush();
-      await().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 100);
+      eventually().atMost(TIMEOUT).until(() -> recorded.confirmedUpTo() == 100);
       assertThat(recorded.events).filteredOn(e -> e.startsWith("returned ")).hasSize(100);
       channel.close(TIMEOUT);
     } finally {

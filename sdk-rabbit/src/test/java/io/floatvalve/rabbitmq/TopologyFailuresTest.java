@@ -1,12 +1,13 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.floatvalve.Codec;
@@ -62,7 +63,7 @@ class TopologyFailuresTest {
 
   @BeforeEach
   void connect() throws IOException {
-    proxy = FaultProxy.to(node.host(), node.port());
+    proxy = node.openProxy();
     fixture = new ConsumerFixture(node, through(node, proxy));
     messaging = fixture.messaging;
   }
@@ -84,26 +85,22 @@ class TopologyFailuresTest {
 
   private void assertConsumes(int number) throws Exception {
     fixture.publish(queue, number, number + 1);
-    await().atMost(TIMEOUT).until(() -> handled.contains(Integer.toString(number)));
+    eventually().atMost(TIMEOUT).until(() -> handled.contains(Integer.toString(number)));
   }
 
   private void awaitFinding(String code, String text) {
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(
+    eventually().atMost(TIMEOUT).untilAsserted(
             () ->
                 assertThat(messaging.health().findings())
                     .anyMatch(f -> f.code().equals(code) && f.problem().contains(text)));
   }
 
   private void awaitNoFinding(String code) {
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(findings(messaging)).doesNotContain(code));
+    eventually().atMost(TIMEOUT).untilAsserted(() -> assertThat(findings(messaging)).doesNotContain(code));
   }
 
   private static List<String> loggedErrors() throws IOException {
-    node.ctl("eval", "[catch logger_std_h:filesync(H) || H <- logger:get_handler_ids()].");
+    node.eval("[catch logger_std_h:filesync(H) || H <- logger:get_handler_ids()].");
     try (Stream<Path> files = Files.list(node.folder().resolve("log"))) {
       Path log = files.filter(each -> each.toString().endsWith("localhost.log")).findAny().get();
       return Files.readAllLines(log).stream().filter(line -> line.contains(" caused a ")).toList();
@@ -137,7 +134,7 @@ class TopologyFailuresTest {
 
     awaitFinding("declaration-refused", "transient_nonexcl_queues");
     messaging.publisher(queue, Codec.text()).open().publish("one");
-    await().atMost(TIMEOUT).until(() -> handled.contains("one"));
+    eventually().atMost(TIMEOUT).until(() -> handled.contains("one"));
     messaging.deleteQueue(refused);
     awaitNoFinding("declaration-refused");
   }
@@ -146,7 +143,7 @@ class TopologyFailuresTest {
   void unforeseenConnectionError_closesTheSharedConnectionOnce() throws Exception {
     assumeFalse(node.version().startsWith("3."));
     String quorum = newName("quorum");
-    node.ctl("eval", "rabbit_ra_systems:ensure_ra_system_stopped(quorum_queues).");
+    node.eval("rabbit_ra_systems:ensure_ra_system_stopped(quorum_queues).");
     try {
       beginOutage();
       messaging.declare(RabbitQueue.quorum(quorum));
@@ -156,7 +153,7 @@ class TopologyFailuresTest {
       awaitFinding("declaration-refused", "541");
       messaging.publisher(queue, Codec.text()).open().publish("ends with the connection");
     } finally {
-      node.ctl("eval", "rabbit_ra_systems:ensure_ra_system_started(quorum_queues).");
+      node.eval("rabbit_ra_systems:ensure_ra_system_started(quorum_queues).");
     }
 
     awaitNoFinding("declaration-refused");
@@ -165,23 +162,22 @@ class TopologyFailuresTest {
   }
 
   @Test
-  @Tag("slow")
   void commandWithoutAnAnswer_isSetAside() throws Exception {
     String stuck = fixture.queue("classic");
     String process =
         "amqqueue:get_pid(element(2, rabbit_amqqueue:lookup(rabbit_misc:r(<<\"/\">>, queue, <<\""
             + stuck
             + "\">>))))";
-    node.ctl("eval", "sys:suspend(" + process + ").");
+    node.eval("sys:suspend(" + process + ").");
     messaging.deleteQueue(stuck);
 
     messaging.declare(RabbitQueue.classic(queue));
     consumer().start(d -> handled.add(d.value()));
     messaging.publisher(queue, Codec.text()).open().publish("one");
 
-    await().atMost(TIMEOUT).until(() -> handled.contains("one"));
+    eventually().atMost(TIMEOUT).until(() -> handled.contains("one"));
     awaitFinding("declaration-unanswered", stuck);
-    node.ctl("eval", "sys:resume(" + process + ").");
+    node.eval("sys:resume(" + process + ").");
     awaitNoFinding("declaration-unanswered");
   }
 
@@ -253,13 +249,13 @@ class TopologyFailuresTest {
                 d -> {
                   throw new IllegalStateException("fails");
                 });
-    await().atMost(TIMEOUT).until(() -> count(messaging, "consumer.messages", "retried") >= 30);
+    eventually().atMost(TIMEOUT).until(() -> count(messaging, "consumer.messages", "retried") >= 30);
     earlier.close();
 
     (ordered ? consumer().orderedBy(m -> "key") : consumer().declareRetryQueues(false))
         .start(d -> handled.add(d.attempt() > 1 ? d.value() : "first attempt"));
 
-    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(handled).hasSize(30));
+    eventually().atMost(TIMEOUT).untilAsserted(() -> assertThat(handled).hasSize(30));
     assertThat(handled).doesNotContain("first attempt");
     fixture.delete(queue + ".retry");
     assertConsumesWithoutRetryQueue();
@@ -267,10 +263,7 @@ class TopologyFailuresTest {
 
   private void assertConsumesWithoutRetryQueue() throws Exception {
     fixture.publish(queue, 0, 1);
-    await()
-        .atMost(TIMEOUT)
-        .during(Duration.ofSeconds(2))
-        .untilAsserted(
+    eventually().atMost(TIMEOUT).during(Duration.ofSeconds(2)).untilAsserted(
             () -> {
               assertThat(handled).contains("first attempt");
               assertThatThrownBy(() -> fixture.ready(queue + ".retry"))
@@ -298,7 +291,7 @@ class TopologyFailuresTest {
   void startAndRestart_logNoErrorAtTheBroker() throws Exception {
     int before = loggedErrors().size();
     for (int start = 0; start < 2; start++) {
-      try (RabbitMessaging service = RabbitMessaging.create(node.uri())) {
+      try (RabbitMessaging service = watch(RabbitMessaging.create(node.uri()))) {
         service.declare(queue);
         service.declare(RabbitQueue.quorum(queue + "2"));
         service.declareExchange(exchange, "fanout");

@@ -1,10 +1,12 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.FailureReport;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
@@ -17,20 +19,22 @@ import org.junit.jupiter.api.AfterEach;
 
 /** A connection that a test can interrupt, and unused names for a queue and an exchange. */
 abstract class TopologyFixture {
-  final RabbitNode node = RabbitNode.sharedProcess();
-  final PlainClient broker = new PlainClient(node);
+  final RabbitNode node;
+  final PlainClient broker;
   final String queue = newName("queue");
   final String exchange = newName("exchange");
   final FaultProxy proxy;
   final RabbitMessaging messaging;
 
-  TopologyFixture() {
+  TopologyFixture(RabbitNode node) {
+    this.node = node;
+    broker = new PlainClient(node);
     try {
-      proxy = FaultProxy.to(node.host(), node.port());
+      proxy = node.openProxy();
     } catch (IOException e) {
       throw new IllegalStateException(e);
     }
-    messaging = ConsumerFixture.through(node, proxy).build();
+    messaging = watch(ConsumerFixture.through(node, proxy).onEvent(FailureReport.eventListener()).build());
   }
 
   @AfterEach
@@ -53,7 +57,7 @@ abstract class TopologyFixture {
 
   /** Waits until the broker accepts the commands of a plain client. */
   void awaitAccepted(AmqpConnection.ChannelCommands<Object> commands) {
-    await().atMost(TIMEOUT).ignoreExceptions().untilAsserted(() -> broker.withChannel(commands));
+    eventually().ignoreExceptions().untilAsserted(() -> broker.withChannel(commands));
   }
 
   void assertNotFound(AmqpConnection.ChannelCommands<Object> commands) {
@@ -62,10 +66,7 @@ abstract class TopologyFixture {
 
   /** Publishes to the exchange with a plain client until a handler has added the message. */
   void awaitRouted(String key, List<String> handled) {
-    await()
-        .atMost(TIMEOUT)
-        .ignoreExceptions()
-        .until(
+    eventually().ignoreExceptions().until(
             () ->
                 broker.withChannel(
                     c -> {

@@ -1,10 +1,11 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.RabbitNode;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.MessagingException;
@@ -20,6 +21,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The commands for queues, exchanges and bindings, and their effect after a reconnect. */
 @NeedsRabbit(ownProcess = true)
 class TopologyTest extends TopologyFixture {
+
+  TopologyTest(RabbitNode node) {
+    super(node);
+  }
+
   /** Returns when the application has restored its topology on a new connection. */
   private void reconnect() throws Exception {
     String marker = newName("marker");
@@ -29,7 +35,7 @@ class TopologyTest extends TopologyFixture {
   }
 
   private void awaitRestored(String name) {
-    await().atMost(TIMEOUT).ignoreExceptions().until(() -> messaging.readyMessages(name) == 0);
+    eventually().ignoreExceptions().until(() -> messaging.readyMessages(name) == 0);
   }
 
   @Test
@@ -135,7 +141,7 @@ class TopologyTest extends TopologyFixture {
     awaitRouted("new", handled);
 
     consumer.close();
-    await().atMost(TIMEOUT).untilAsserted(() -> assertNotFound(c -> c.queueDeclarePassive(queue)));
+    eventually().untilAsserted(() -> assertNotFound(c -> c.queueDeclarePassive(queue)));
     reconnect();
 
     assertNotFound(c -> c.queueDeclarePassive(queue));

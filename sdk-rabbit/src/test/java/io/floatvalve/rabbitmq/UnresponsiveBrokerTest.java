@@ -4,7 +4,7 @@ import static io.floatvalve.rabbitmq.Brokers.answersWithin;
 import static io.floatvalve.rabbitmq.Brokers.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Address;
@@ -100,15 +100,12 @@ class UnresponsiveBrokerTest {
 
     void awaitBlocked() {
       AtomicLong before = new AtomicLong(-1);
-      await()
-          .atMost(TIMEOUT)
-          .pollInterval(Duration.ofMillis(500))
-          .until(() -> before.getAndSet(sent.get()) == sent.get() && sent.get() > 0);
+      eventually().atMost(TIMEOUT).pollInterval(Duration.ofMillis(500)).until(() -> before.getAndSet(sent.get()) == sent.get() && sent.get() > 0);
       assertThat(ended).hasNullValue();
     }
 
     void awaitSendFailure() {
-      await().atMost(TIMEOUT).until(() -> ended.get() != null);
+      eventually().atMost(TIMEOUT).until(() -> ended.get() != null);
     }
   }
 
@@ -130,7 +127,7 @@ class UnresponsiveBrokerTest {
     assertThat(durationOf(channel::abort)).isLessThan(Duration.ofSeconds(5));
 
     sender.awaitSendFailure();
-    await().atMost(TIMEOUT).until(() -> other.has("lost connection"));
+    eventually().atMost(TIMEOUT).until(() -> other.has("lost connection"));
     assertThat(recorded.events).noneMatch(event -> event.startsWith("lost"));
     node.resume();
     open(new RecordingListener(), TIMEOUT);
@@ -158,23 +155,21 @@ class UnresponsiveBrokerTest {
     assertThat(durationOf(() -> broker.close(Duration.ofSeconds(1))))
         .isLessThan(Duration.ofSeconds(7));
     sender.awaitSendFailure();
-    await().atMost(TIMEOUT).until(() -> recorded.has("lost connection"));
+    eventually().atMost(TIMEOUT).until(() -> recorded.has("lost connection"));
   }
 
   @Test
-  @Tag("slow")
   void missedHeartbeats_endABlockedSend() {
     PublishLink channel = open(recorded, TIMEOUT);
     node.pause();
     Sender sender = new Sender(channel);
     sender.awaitBlocked();
 
-    await().atMost(Duration.ofMinutes(1)).until(() -> recorded.has("lost connection"));
+    eventually().until(() -> recorded.has("lost connection"));
     sender.awaitSendFailure();
   }
 
   @Test
-  @Tag("slow")
   void connectionWithoutAnswer_isReplaced() {
     open(new RecordingListener(), TIMEOUT).close(TIMEOUT);
     assertThat(sockets).singleElement().returns(false, Socket::isClosed);
@@ -193,28 +188,26 @@ class UnresponsiveBrokerTest {
     node.resume();
 
     open(new RecordingListener(), TIMEOUT);
-    await().atMost(TIMEOUT).until(sockets.get(0)::isClosed);
+    eventually().atMost(TIMEOUT).until(sockets.get(0)::isClosed);
     assertThat(recorded.events).isEmpty();
   }
 
   @Test
-  @Tag("slow")
   void connectionClosedByTheBroker_isReportedWithTheReason() throws Exception {
     open(recorded, TIMEOUT);
 
     node.ctl("close_all_connections", "go away");
 
-    await().atMost(TIMEOUT).until(() -> recorded.has("lost"));
+    eventually().atMost(TIMEOUT).until(() -> recorded.has("lost"));
     assertThat(recorded.events).containsExactly("lost connection 320 CONNECTION_FORCED - go away");
     RecordingListener next = new RecordingListener();
     PublishLink channel = open(next, TIMEOUT);
     channel.send(1, Message.of(new byte[1]).toBuilder().mandatory(false).build());
     channel.flush();
-    await().atMost(TIMEOUT).until(() -> next.confirmedUpTo() == 1);
+    eventually().atMost(TIMEOUT).until(() -> next.confirmedUpTo() == 1);
   }
 
   @Test
-  @Tag("slow")
   void blockedConnection_isReportedToAllItsChannels() throws Exception {
     PublishLink channel = open(recorded, TIMEOUT);
     RecordingListener idle = new RecordingListener();
@@ -224,9 +217,7 @@ class UnresponsiveBrokerTest {
     try {
       Message message = Message.of(new byte[1]).toBuilder().mandatory(false).build();
       AtomicLong sent = new AtomicLong();
-      await()
-          .atMost(TIMEOUT)
-          .until(
+      eventually().atMost(TIMEOUT).until(
               () -> {
                 channel.send(sent.incrementAndGet(), message);
                 channel.flush();
@@ -240,7 +231,7 @@ class UnresponsiveBrokerTest {
     } finally {
       node.setMemoryAlarm(false);
     }
-    await().atMost(TIMEOUT).until(() -> recorded.has("unblocked") && idle.has("unblocked"));
+    eventually().atMost(TIMEOUT).until(() -> recorded.has("unblocked") && idle.has("unblocked"));
     assertThat(idle.events).containsExactly("blocked low on memory", "unblocked");
   }
 }

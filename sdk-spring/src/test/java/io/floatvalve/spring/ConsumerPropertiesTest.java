@@ -3,7 +3,7 @@ package io.floatvalve.spring;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.rabbitmq.RabbitMessaging;
@@ -66,7 +66,7 @@ final class ConsumerPropertiesTest {
   }
 
   private void assertHandled(String... order) {
-    await().atMost(ofMinutes(1)).until(() -> handled.size() >= order.length);
+    eventually().until(() -> handled.size() >= order.length);
     assertThat(handled).containsExactly(order);
   }
 
@@ -102,9 +102,7 @@ final class ConsumerPropertiesTest {
           consume(messaging, attempt -> true);
 
           var letter =
-              await()
-                  .atMost(ofMinutes(1))
-                  .until(
+              eventually().until(
                       () -> messaging.withChannel(c -> c.basicGet(dead, true)), Objects::nonNull);
           assertThat(letter.getBody()).asString(UTF_8).isEqualTo("a1");
           assertThat(letter.getEnvelope().getExchange()).isEqualTo("amq.direct");

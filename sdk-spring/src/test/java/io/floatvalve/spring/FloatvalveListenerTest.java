@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.floatvalve.Codec;
@@ -113,7 +113,7 @@ final class FloatvalveListenerTest {
               send("array", "[" + JSON + "]");
 
               var received = context.getBean(Signatures.class).received;
-              await().atMost(ofMinutes(1)).until(() -> received.size() == 7);
+              eventually().until(() -> received.size() == 7);
               assertThat(received)
                   .isEqualTo(
                       Map.of(

@@ -3,7 +3,7 @@ package io.floatvalve.spring;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.floatvalve.Codec;
@@ -121,18 +121,14 @@ final class RunningApplicationTest {
     var application = context.getBean(Application.class);
     application.handlerStarted.await();
     assertThat(application.log).containsExactly("ready", "handle");
-    await()
-        .atMost(ofMinutes(1))
-        .until(
+    eventually().until(
             () ->
                 context.getBean(MeterRegistry.class).find("floatvalve.consumer.messages").meter()
                     != null);
 
     Thread shutdown = new Thread(context::close);
     shutdown.start();
-    await()
-        .atMost(ofMinutes(1))
-        .until(() -> !context.getBean(MessagingLifecycle.class).isRunning() || context.isClosed());
+    eventually().until(() -> !context.getBean(MessagingLifecycle.class).isRunning() || context.isClosed());
     application.handlerMayFinish.countDown();
     shutdown.join();
 
@@ -167,7 +163,7 @@ final class RunningApplicationTest {
     try {
       BROKER.ctl("close_all_connections", "test");
 
-      await().atMost(ofMinutes(1)).until(() -> !application.events.isEmpty());
+      eventually().until(() -> !application.events.isEmpty());
       assertThat(application.events).extracting(Event::type).contains(Event.Type.CONNECTION_LOST);
     } finally {
       context.close();

@@ -2,7 +2,7 @@ package io.floatvalve.spring;
 
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Messaging;
@@ -210,7 +210,7 @@ final class ServiceConnectionTest {
                   Messaging messaging = context.getBean(Messaging.class);
                   Thread opening = new Thread(() -> messaging.publisher("orders").open());
                   opening.start();
-                  await().atMost(ofMinutes(1)).until(() -> proxy.clientsThatSentData() > 0);
+                  eventually().until(() -> proxy.clientsThatSentData() > 0);
                   opening.interrupt(); // there is no broker behind the proxy
                   opening.join();
                 });

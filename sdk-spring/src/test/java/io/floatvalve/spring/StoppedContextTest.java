@@ -2,7 +2,7 @@ package io.floatvalve.spring;
 
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
@@ -62,9 +62,7 @@ final class StoppedContextTest {
       try (var publisher = messaging.publisher(queue, Codec.text()).open()) {
         values.forEach(each -> publisher.publish(each, message -> message.key(each)));
       }
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .untilAsserted(() -> assertThat(handled).containsExactlyInAnyOrderElementsOf(values));
+      eventually().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(handled).containsExactlyInAnyOrderElementsOf(values));
     }
   }
 
@@ -98,7 +96,6 @@ final class StoppedContextTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @NeedsPulsar
-  @Tag("slow")
   void stoppedContext_receivesNothingFromPulsar(boolean ordered) {
     assertContextsTakeTurns(PulsarNode.shared().serviceUrl(), ordered);
   }
@@ -120,16 +117,14 @@ final class StoppedContextTest {
               }
             });
     messaging.publisher(queue, Codec.text()).open().publish("a");
-    await().atMost(ofMinutes(1)).until(() -> !service.handled.isEmpty());
+    eventually().until(() -> !service.handled.isEmpty());
     messaging.pause(ofMinutes(1));
 
     service.context.stop();
 
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> messaging.readyMessages(queue + ".retry") == 1);
+    eventually().atMost(Duration.ofSeconds(30)).until(() -> messaging.readyMessages(queue + ".retry") == 1);
     service.context.start();
-    await().atMost(ofMinutes(1)).until(() -> service.handled.size() == 2);
+    eventually().until(() -> service.handled.size() == 2);
     assertThat(service.handled).containsExactly("attempt 1", "attempt 2");
   }
 
@@ -146,7 +141,7 @@ final class StoppedContextTest {
     service.context.stop();
 
     assertThat(pulled.ack()).isTrue();
-    await().atMost(Duration.ofSeconds(30)).until(() -> messaging.readyMessages(queue) == 2);
+    eventually().atMost(Duration.ofSeconds(30)).until(() -> messaging.readyMessages(queue) == 2);
     service.context.start();
     assertThat(pull.poll(ofMinutes(1)).value()).isIn("b", "c");
   }
@@ -164,14 +159,12 @@ final class StoppedContextTest {
         .start(each -> service.handled.add(each.value()));
     var publisher = messaging.broadcastPublisher("amq.direct", queue, Codec.text()).open();
     publisher.publish("before");
-    await().atMost(ofMinutes(1)).until(() -> service.handled.contains("before"));
+    eventually().until(() -> service.handled.contains("before"));
 
     service.context.stop();
     service.context.start();
 
-    await()
-        .atMost(ofMinutes(1))
-        .until(
+    eventually().until(
             () -> {
               publisher.publish("after");
               return service.handled.contains("after");

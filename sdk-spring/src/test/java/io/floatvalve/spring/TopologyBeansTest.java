@@ -2,7 +2,7 @@ package io.floatvalve.spring;
 
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.Codec;
@@ -115,9 +115,7 @@ final class TopologyBeansTest {
         .run(
             context -> {
               publishAndCount();
-              await()
-                  .atMost(ofMinutes(1))
-                  .until(() -> context.getBean(Receiver.class).received.contains("a"));
+              eventually().until(() -> context.getBean(Receiver.class).received.contains("a"));
             });
   }
 

@@ -6,7 +6,6 @@ import io.floatvalve.testkit.RabbitNode;
 import org.junit.jupiter.api.Tag;
 
 /** Shows that RabbitMQ does what the contract expects of the broker in memory. */
-@Tag("slow")
 @NeedsRabbit
 final class BrokerRabbitContractTest extends RabbitContract {
   BrokerRabbitContractTest(RabbitNode node) {

@@ -2,7 +2,7 @@ package io.floatvalve.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
@@ -59,7 +59,7 @@ final class InMemoryRabbitMessagingTest {
             });
 
     messaging.publisher("orders", Codec.text()).open().publish("a");
-    await().until(() -> messaging.explain().contains("NO_ROUTE"));
+    eventually().until(() -> messaging.explain().contains("NO_ROUTE"));
 
     assertThat(messaging.messages("orders")).hasSize(1);
     messaging.close(Duration.ZERO);

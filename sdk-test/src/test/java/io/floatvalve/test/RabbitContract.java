@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
@@ -71,7 +71,7 @@ abstract class RabbitContract {
   }
 
   private static void waitUntil(Callable<Boolean> condition) {
-    await().pollInterval(Duration.ofMillis(10)).atMost(LIMIT).until(condition);
+    eventually().pollInterval(Duration.ofMillis(10)).atMost(LIMIT).until(condition);
   }
 
   private void assertReady(String name, long count) {

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.admin;
 
+import org.junit.jupiter.api.parallel.Isolated;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Isolated // changes the proxy of the JVM
 final class AdminHttpTest {
   private static final Duration LONG = Duration.ofSeconds(30);
 

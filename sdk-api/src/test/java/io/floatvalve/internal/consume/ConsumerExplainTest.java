@@ -50,7 +50,6 @@ final class ConsumerExplainTest extends ConsumerFixture {
   }
 
   @Test
-  @Tag("slow")
   void eachStall_isReportedOnce() {
     Queue<CompletableFuture<@Nullable Void>> incompleteFutures = new ConcurrentLinkedQueue<>();
     consumer()

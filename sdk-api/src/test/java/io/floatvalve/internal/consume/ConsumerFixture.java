@@ -34,12 +34,6 @@ abstract class ConsumerFixture {
   FakeConsumeBroker broker = new FakeConsumeBroker();
   SimulatedMessaging messaging = connect(broker, MessagingSettings.DEFAULTS);
 
-  @BeforeAll
-  static void makeAwaitilityPollOften() {
-    Awaitility.setDefaultPollDelay(Duration.ZERO);
-    Awaitility.setDefaultPollInterval(Duration.ofMillis(3));
-  }
-
   @AfterEach
   final void closeMessaging() {
     broker.resumeTimers();

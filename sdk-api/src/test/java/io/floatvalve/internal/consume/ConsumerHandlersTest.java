@@ -1,5 +1,6 @@
 package io.floatvalve.internal.consume;
 
+import org.junit.jupiter.api.parallel.Isolated;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests of how handlers are called. */
+@Isolated // counts the threads of the JVM
 final class ConsumerHandlersTest extends ConsumerFixture {
   @Test
   void eachMessage_isHandledOnceAndAcknowledged() {

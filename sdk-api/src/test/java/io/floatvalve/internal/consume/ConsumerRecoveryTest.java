@@ -49,7 +49,6 @@ final class ConsumerRecoveryTest extends ConsumerFixture {
 
   @ParameterizedTest
   @ValueSource(longs = {11, 12, 13})
-  @Tag("slow")
   void repeatedChannelLoss_losesNoMessage_andKeepsKeyOrder(long seed) {
     Random random = new Random(seed);
     Set<String> violations = ConcurrentHashMap.newKeySet();

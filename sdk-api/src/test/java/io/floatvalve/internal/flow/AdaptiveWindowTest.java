@@ -315,7 +315,6 @@ final class AdaptiveWindowTest {
 
   @ParameterizedTest
   @CsvSource({"0, false", "0, true", "20, false", "20, true"})
-  @Tag("slow")
   void twoAdaptivePublishers_shareTheBrokerEvenly(double rtt, boolean fair) {
     for (long seed = 1; seed <= 3; seed++) {
       SimulatedBroker broker = shared(seed, rtt, fair);

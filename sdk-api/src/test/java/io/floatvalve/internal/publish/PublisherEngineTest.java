@@ -414,7 +414,6 @@ class PublisherEngineTest {
   }
 
   @Test
-  @Tag("slow")
   void silentChannel_isReplaced_andPublishingContinues() throws Exception {
     var publisher = builderThatSendsAtOnce().timeout(Duration.ofMillis(100)).open();
     var silent = broker.nextChannel();
@@ -501,7 +500,6 @@ class PublisherEngineTest {
   }
 
   @Test
-  @Tag("slow")
   void messagesTimeOut_whileAWriteIsBlocked() throws Exception {
     var publisher = builder().timeout(Duration.ofSeconds(4)).open();
     var channel = broker.nextChannel();
@@ -1107,7 +1105,6 @@ class PublisherEngineTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 4})
-  @Tag("slow")
   void eachMessage_hasOneOutcome_forRandomConfirms(int seed) throws Exception {
     broker.sendsImmediately = seed > 2;
     var publisher =

@@ -54,7 +54,6 @@ final class PublisherExplainTest {
   }
 
   @Test
-  @Tag("slow")
   void eachStall_isReportedOnce() throws Exception {
     PublisherEngine publisher = builder().openEngine();
     FakePublishBroker.FakeChannel channel = broker.nextChannel();

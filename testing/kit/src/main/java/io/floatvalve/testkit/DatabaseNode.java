@@ -1,6 +1,6 @@
 package io.floatvalve.testkit;
 
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,7 +19,6 @@ import java.util.stream.Stream;
  * If this JVM is killed, the next JVM that starts a server or a broker ends it.
  */
 public final class DatabaseNode implements AutoCloseable {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
 
   /** The servers refuse to run as root, so root runs them as this user. */
   private static final String USER = "nobody";
@@ -75,13 +74,13 @@ public final class DatabaseNode implements AutoCloseable {
   public void stop() throws IOException {
     // After SIGTERM, PostgreSQL would wait until its clients have disconnected.
     signal(product == DatabaseProduct.POSTGRESQL ? "INT" : "TERM", processes.alive());
-    await().atMost(LIMIT).until(() -> processes.alive().findAny().isEmpty());
+    eventually().until(() -> processes.alive().findAny().isEmpty());
   }
 
   /** Starts the stopped server, and returns when it accepts connections. */
   public void restart() throws IOException {
     Process server = launch(product.startCommand(folder.resolve("data"), port));
-    await().atMost(LIMIT).until(() -> !server.isAlive() || acceptsConnections());
+    eventually().until(() -> !server.isAlive() || acceptsConnections());
     if (!server.isAlive()) {
       throw new IOException(product + " has not started: " + Files.readString(log()));
     }

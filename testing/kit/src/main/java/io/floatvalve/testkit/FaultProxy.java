@@ -77,6 +77,7 @@ public final class FaultProxy implements AutoCloseable {
 
   private final InetSocketAddress target;
   private final int port;
+  private final Runnable onClose;
   private final Map<Direction, DirectionSettings> settings = new EnumMap<>(Direction.class);
   private final Set<ProxiedConnection> connections = ConcurrentHashMap.newKeySet();
   // Connections that the proxy has closed, but the client or the broker has not closed yet.
@@ -90,7 +91,8 @@ public final class FaultProxy implements AutoCloseable {
   private volatile boolean closed;
   private volatile @Nullable RuntimeException tapFailure;
 
-  private FaultProxy(InetSocketAddress target, ServerSocket socket) {
+  private FaultProxy(InetSocketAddress target, ServerSocket socket, Runnable onClose) {
+    this.onClose = onClose;
     this.target = target;
     for (Direction direction : Direction.values()) {
       settings.put(direction, new DirectionSettings());
@@ -106,14 +108,14 @@ public final class FaultProxy implements AutoCloseable {
    * @throws IOException if no port is free
    */
   public static FaultProxy to(String host, int port) throws IOException {
-    return new FaultProxy(new InetSocketAddress(host, port), FreePorts.listen());
+    return new FaultProxy(new InetSocketAddress(host, port), FreePorts.listen(), () -> {});
   }
 
   /** Opens a proxy on the port {@code proxyPort}. It forwards to a broker on 127.0.0.1. */
-  static FaultProxy onPort(int brokerPort, int proxyPort) throws IOException {
+  static FaultProxy onPort(int brokerPort, int proxyPort, Runnable onClose) throws IOException {
     return new FaultProxy(
         new InetSocketAddress(InetAddress.getLoopbackAddress(), brokerPort),
-        FreePorts.listen(proxyPort));
+        FreePorts.listen(proxyPort), onClose);
   }
 
   /** Returns the host to connect to: 127.0.0.1. */
@@ -283,11 +285,15 @@ public final class FaultProxy implements AutoCloseable {
    */
   @Override
   public void close() {
+    boolean wasOpen = !closed;
     closed = true;
     refuse();
     cut(Cut.RESET);
     ending.forEach(connection -> connection.cut(Cut.RESET));
     ending.clear();
+    if (wasOpen) {
+      onClose.run();
+    }
     RuntimeException failure = tapFailure;
     tapFailure = null;
     if (failure != null) {

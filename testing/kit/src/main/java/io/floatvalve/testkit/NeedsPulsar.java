@@ -1,5 +1,6 @@
 package io.floatvalve.testkit;
 
+import org.junit.jupiter.api.Tag;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -13,12 +14,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * <p>Without a broker, the test is skipped and the reason is printed. If the environment has {@code
  * CI=true}, it fails instead, so that a build cannot pass without tests. Test methods, life-cycle
  * methods and constructors can have a parameter of type {@link PulsarNode}. It receives {@link
- * PulsarNode#shared}.
+ * PulsarNode#shared}, unless the test is marked with {@link DisruptsBroker}.
  */
 @Documented
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
-@ExtendWith(NeedsPulsarExtension.class)
+@Tag("pulsar")
+@ExtendWith({NeedsPulsarExtension.class, FailureReport.class})
 public @interface NeedsPulsar {
   /**
    * Whether the test starts, stops or suspends brokers, or uses a node's proxy. Such a test needs a

@@ -33,6 +33,11 @@ final class NeedsPulsarExtension implements ExecutionCondition, ParameterResolve
 
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    return PulsarNode.shared();
+    return DisruptsBroker.Marked.is(context) ? PulsarNode.disruptable() : PulsarNode.shared();
+  }
+
+  @Override
+  public ExtensionContextScope getTestInstantiationExtensionContextScope(ExtensionContext root) {
+    return ExtensionContextScope.TEST_METHOD;
   }
 }

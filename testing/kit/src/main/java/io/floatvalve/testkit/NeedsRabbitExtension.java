@@ -34,7 +34,12 @@ final class NeedsRabbitExtension implements ExecutionCondition, ParameterResolve
 
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    return RabbitNode.shared();
+    return DisruptsBroker.Marked.is(context) ? RabbitNode.disruptable() : RabbitNode.shared();
+  }
+
+  @Override
+  public ExtensionContextScope getTestInstantiationExtensionContextScope(ExtensionContext root) {
+    return ExtensionContextScope.TEST_METHOD;
   }
 
   /** Decides what happens to a test whose broker is missing. */

@@ -1,5 +1,7 @@
 package io.floatvalve.testkit;
 
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.Queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
@@ -53,28 +55,22 @@ public final class PulsarNode implements AutoCloseable {
   }
 
   /**
-   * The {@code listenerName} for clients that use {@link #openProxy}. Without it, the broker would
-   * answer the first topic lookup with its own address, and the client would no longer use the
-   * proxy.
-   */
-  public static final String PROXY_LISTENER = "tap";
-
-  /**
    * The setting that restores Pulsar's default, with which a busy broker can send a message twice.
    */
   public static final String DEFAULT_DISPATCH =
       "dispatcherDispatchMessagesInSubscriptionThread=true";
 
-  /** Begins a line of the configuration that adds listeners to those of the node. */
-  static final String MORE_LISTENERS = "advertisedListeners+=";
+  /** How many proxies can be open at the same time, unless the caller chooses another number. */
+  private static final int PROXIES = 8;
+
+  private static final int SHARED_PROXIES = 64;
 
   private static final Duration START_LIMIT = Duration.ofMinutes(5);
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
 
   private static final Set<PulsarNode> OPEN = ConcurrentHashMap.newKeySet();
-  private static final Object SHARED_LOCK = new Object();
-  // guarded by SHARED_LOCK
-  private static @Nullable PulsarNode sharedNode;
+  private static final Reused SHARED = new Reused();
+  private static final Reused DISRUPTABLE = new Reused();
 
   static {
     Runtime.getRuntime()
@@ -148,19 +144,29 @@ public final class PulsarNode implements AutoCloseable {
    * @throws IllegalStateException as {@link #start(List)} does
    */
   public static PulsarNode start(List<String> configuration, List<String> jvmOptions) {
-    Path scratch = Path.of(System.getProperty("floatvalve.scratch", "target")).toAbsolutePath();
-    return start(configuration, jvmOptions, scratch);
+    return startWithProxies(PROXIES, configuration, jvmOptions);
+  }
+
+  /** Like {@link #start(List, List)}, for this many {@link #openProxy proxies} at a time. */
+  public static PulsarNode startWithProxies(
+      int proxies, List<String> configuration, List<String> jvmOptions) {
+    return start(proxies, configuration, jvmOptions, RabbitNode.scratch());
   }
 
   /** Like {@link #start(List, List)}, with the files of the node in an absolute folder. */
   public static PulsarNode start(
       List<String> configuration, List<String> jvmOptions, Path scratch) {
+    return start(PROXIES, configuration, jvmOptions, scratch);
+  }
+
+  private static PulsarNode start(
+      int proxies, List<String> configuration, List<String> jvmOptions, Path scratch) {
     PulsarInstall.Found found = PulsarInstall.find();
     PulsarInstall install =
         found.install().orElseThrow(() -> new IllegalStateException(found.whyMissing()));
     OwnedProcesses.killOrphans(scratch);
     try {
-      return start(new Local(install, scratch, configuration, jvmOptions));
+      return start(new Local(install, scratch, proxies, configuration, jvmOptions));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -181,10 +187,10 @@ public final class PulsarNode implements AutoCloseable {
     PulsarInstall.Found found = PulsarInstall.find();
     PulsarInstall install =
         found.install().orElseThrow(() -> new IllegalStateException(found.whyMissing()));
-    Path scratch = Path.of(System.getProperty("floatvalve.scratch", "target")).toAbsolutePath();
+    Path scratch = RabbitNode.scratch();
     OwnedProcesses.killOrphans(scratch);
     try {
-      Local local = new Local(install, scratch, List.of(), List.of());
+      Local local = new Local(install, scratch, PROXIES, List.of(), List.of());
       local.enableTls(authority, FreePorts.find(1).get(0), proxies);
       local.commandLine.addAll(configuration);
       PulsarNode node = start(local);
@@ -260,23 +266,22 @@ public final class PulsarNode implements AutoCloseable {
 
   /**
    * Returns the private node that all tests of this JVM share, even if an external broker is
-   * configured. The first call starts it. If a test has stopped or killed it, this method restarts
-   * it. {@link #close} does not stop it: it ends with the JVM. Thread-safe.
+   * configured. The first call starts it. {@link #close} does not stop it: it ends with the JVM.
    *
    * @throws IllegalStateException as {@link #start()} does
    */
   public static PulsarNode sharedProcess() {
-    synchronized (SHARED_LOCK) {
-      PulsarNode node = sharedNode;
-      if (node == null) {
-        node = start();
-        node.shared = true;
-        sharedNode = node;
-      } else if (!node.isRunning()) {
-        node.restart();
-      }
-      return node;
-    }
+    return SHARED.get();
+  }
+
+  /**
+   * Returns the private node for the tests that are marked with {@link DisruptsBroker}. The first
+   * call starts it, and a later call restarts it if a test has stopped it. It ends with the JVM.
+   *
+   * @throws IllegalStateException as {@link #start()} does
+   */
+  public static PulsarNode disruptable() {
+    return DISRUPTABLE.get();
   }
 
   /** Returns the address that clients connect to, such as {@code pulsar://127.0.0.1:20123}. */
@@ -327,18 +332,37 @@ public final class PulsarNode implements AutoCloseable {
   }
 
   /**
-   * Opens a proxy for clients that use {@link #PROXY_LISTENER}. There can be only one at a time,
-   * and the caller must close it.
+   * Opens a proxy that forwards to this broker. Its clients must set the {@link #listenerName}. In
+   * a test, its frames become part of the {@link FailureReport}. The caller must close it.
    *
-   * @throws IllegalStateException if there is one already
+   * @throws IllegalStateException if too many proxies are open
    */
   public FaultProxy openProxy() {
-    Local node = local();
-    try {
-      return FaultProxy.onPort(node.port, node.proxyPort);
-    } catch (IOException e) {
-      throw new IllegalStateException("cannot listen on port " + node.proxyPort, e);
+    Queue<Integer> free = local().freeProxyPorts;
+    Integer port = free.poll();
+    if (port == null) {
+      throw new IllegalStateException("all ports for proxies are in use; see startWithProxies()");
     }
+    try {
+      FaultProxy proxy = FaultProxy.onPort(port(), port, () -> free.add(port));
+      if (FailureReport.isCollecting()) {
+        PulsarTap tap = new PulsarTap();
+        FailureReport.add("frames at port " + port, tap::frames);
+        proxy.tap(tap);
+      }
+      return proxy;
+    } catch (IOException e) {
+      throw new IllegalStateException("cannot listen on port " + port, e);
+    }
+  }
+
+  /**
+   * Returns the {@code listenerName} for the clients of the proxy with this port. Without it, the
+   * broker would answer the first topic lookup with its own address, and the client would no longer
+   * use the proxy.
+   */
+  public static String listenerName(int proxyPort) {
+    return "proxy" + proxyPort;
   }
 
   /** Returns whether the broker's process is running or paused. */
@@ -446,6 +470,21 @@ public final class PulsarNode implements AutoCloseable {
     }
   }
 
+  /** A node that is started when a test first needs it, and then serves all later tests. */
+  private static final class Reused {
+    private @Nullable PulsarNode node;
+
+    synchronized PulsarNode get() {
+      if (node == null) {
+        node = startWithProxies(SHARED_PROXIES, List.of(), List.of());
+        node.shared = true;
+      } else if (!node.isRunning()) {
+        node.restart();
+      }
+      return node;
+    }
+  }
+
   /** The files and the process of a private node. */
   private static final class Local {
     /*
@@ -471,7 +510,7 @@ public final class PulsarNode implements AutoCloseable {
 
     final int port;
     final int adminPort;
-    final int proxyPort;
+    final Queue<Integer> freeProxyPorts;
     final Path folder;
     final OwnedProcesses processes;
     private final List<String> commandLine = new ArrayList<>();
@@ -479,14 +518,14 @@ public final class PulsarNode implements AutoCloseable {
     private boolean paused;
     private int tlsPort;
 
-    Local(PulsarInstall install, Path scratch, List<String> configuration, List<String> jvmOptions)
+    Local(PulsarInstall install, Path scratch, int proxies, List<String> configuration, List<String> jvmOptions)
         throws IOException {
       folder = Files.createDirectories(scratch.resolve("pulsar-" + UUID.randomUUID()));
       processes = new OwnedProcesses(scratch, folder);
-      List<Integer> ports = FreePorts.find(4);
+      List<Integer> ports = FreePorts.find(3);
       port = ports.get(0);
       adminPort = ports.get(1);
-      proxyPort = ports.get(2);
+      freeProxyPorts = new ConcurrentLinkedQueue<>(FreePorts.find(proxies));
       Path unpacked = Files.createDirectories(folder.resolve("unpacked"));
 
       commandLine.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -499,21 +538,19 @@ public final class PulsarNode implements AutoCloseable {
       commandLine.add(folder.resolve("data").toString());
       commandLine.add(Integer.toString(port));
       commandLine.add(Integer.toString(adminPort));
-      commandLine.add(Integer.toString(ports.get(3)));
+      commandLine.add(Integer.toString(ports.get(2)));
       commandLine.add("internalListenerName=internal");
       commandLine.add(advertisedListeners());
-      for (String each : configuration) {
-        commandLine.add(each.replace(MORE_LISTENERS, advertisedListeners() + ","));
-      }
+      commandLine.addAll(configuration);
     }
 
     private String advertisedListeners() {
-      return "advertisedListeners=internal:pulsar://127.0.0.1:"
-          + port
-          + ","
-          + PROXY_LISTENER
-          + ":pulsar://127.0.0.1:"
-          + proxyPort;
+      StringBuilder listeners = new StringBuilder("advertisedListeners=");
+      listeners.append("internal:pulsar://127.0.0.1:").append(port);
+      for (int each : freeProxyPorts) {
+        listeners.append(',').append(listenerName(each)).append(":pulsar://127.0.0.1:").append(each);
+      }
+      return listeners.toString();
     }
 
     void enableTls(TestAuthority authority, int tlsPort, List<TlsProxy> proxies) {

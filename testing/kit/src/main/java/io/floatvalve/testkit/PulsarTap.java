@@ -1,5 +1,7 @@
 package io.floatvalve.testkit;
 
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.Queue;
 import io.floatvalve.testkit.FaultProxy.Direction;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -18,7 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 public final class PulsarTap implements FaultProxy.Tap {
   private static final byte TLS_HANDSHAKE = 0x16;
 
-  private final List<PulsarFrame> frames = new CopyOnWriteArrayList<>();
+  private final Queue<PulsarFrame> frames = new ConcurrentLinkedQueue<>();
   private final Map<Stream, PulsarFrameDecoder> streams = new ConcurrentHashMap<>();
 
   /**

@@ -70,9 +70,8 @@ public final class RabbitNode implements AutoCloseable {
   private static final Duration CTL_LIMIT = Duration.ofMinutes(5);
 
   private static final Set<RabbitNode> OPEN = ConcurrentHashMap.newKeySet();
-  private static final Object SHARED_LOCK = new Object();
-  // guarded by SHARED_LOCK
-  private static @Nullable RabbitNode sharedNode;
+  private static final Reused SHARED = new Reused();
+  private static final Reused DISRUPTABLE = new Reused();
 
   static {
     Runtime.getRuntime()
@@ -355,23 +354,22 @@ public final class RabbitNode implements AutoCloseable {
 
   /**
    * Returns the private node that all tests of this JVM share, even if an external broker is
-   * configured. The first call starts it. If a test has stopped or killed it, this method restarts
-   * it. {@link #close} does not stop it: it ends with the JVM. Thread-safe.
+   * configured. The first call starts it. {@link #close} does not stop it: it ends with the JVM.
    *
    * @throws IllegalStateException as {@link #start()} does
    */
   public static RabbitNode sharedProcess() {
-    synchronized (SHARED_LOCK) {
-      RabbitNode node = sharedNode;
-      if (node == null) {
-        node = start();
-        node.shared = true;
-        sharedNode = node;
-      } else if (!node.isRunning()) {
-        node.restart();
-      }
-      return node;
-    }
+    return SHARED.get();
+  }
+
+  /**
+   * Returns the private node for the tests that are marked with {@link DisruptsBroker}. The first
+   * call starts it, and a later call restarts it if a test has stopped it. It ends with the JVM.
+   *
+   * @throws IllegalStateException as {@link #start()} does
+   */
+  public static RabbitNode disruptable() {
+    return DISRUPTABLE.get();
   }
 
   /** Returns the address with credentials, such as {@code amqp://guest:guest@127.0.0.1:20123}. */
@@ -414,6 +412,16 @@ public final class RabbitNode implements AutoCloseable {
       version = known;
     }
     return known;
+  }
+
+  /**
+   * Opens a proxy that forwards to this broker. Its frames become part of the test's {@link
+   * FailureReport}. The caller must close it.
+   */
+  public FaultProxy openProxy() throws IOException {
+    FaultProxy proxy = FaultProxy.to(host(), port());
+    FailureReport.add("frames at port " + proxy.port(), AmqpTap.on(proxy, 100)::events);
+    return proxy;
   }
 
   /** Returns whether the broker's process is running or paused. */
@@ -478,6 +486,16 @@ public final class RabbitNode implements AutoCloseable {
    */
   public String ctl(String... arguments) {
     return local().ctl(List.of(arguments));
+  }
+
+  /**
+   * Evaluates Erlang expressions in the broker. They are separated by commas, and end with a full
+   * stop. Much faster than {@link #ctl}.
+   *
+   * @throws IllegalStateException if the evaluation fails
+   */
+  public void eval(String expressions) {
+    local().eval(expressions);
   }
 
   /**
@@ -705,6 +723,21 @@ public final class RabbitNode implements AutoCloseable {
     }
   }
 
+  /** A node that is started when a test first needs it, and then serves all later tests. */
+  private static final class Reused {
+    private @Nullable RabbitNode node;
+
+    synchronized RabbitNode get() {
+      if (node == null) {
+        node = start();
+        node.shared = true;
+      } else if (!node.isRunning()) {
+        node.restart();
+      }
+      return node;
+    }
+  }
+
   /** The files and processes of a private node. */
   private static final class Local {
     final int port;
@@ -857,13 +890,17 @@ public final class RabbitNode implements AutoCloseable {
       paused = name.equals("STOP");
     }
 
-    /**
-     * Calls an Erlang function on the node, which must return {@code ok}. Uses {@code erl_call},
-     * which takes milliseconds, or {@code rabbitmqctl} if Erlang was installed without it.
-     */
     void callErlang(String module, String function, String arguments) {
+      eval("ok = " + module + ":" + function + "(" + arguments + ").");
+    }
+
+    /**
+     * Uses {@code erl_call}, which takes milliseconds, or {@code rabbitmqctl} if Erlang was
+     * installed without it.
+     */
+    void eval(String expressions) {
       runningProcess();
-      String call = "ok = " + module + ":" + function + "(" + arguments + ").";
+      String call = expressions.strip().replaceFirst("[.]$", ", ok.");
       try {
         Path output = Files.createTempFile(folder, "call", ".out");
         Process process =

@@ -3,7 +3,7 @@ package io.floatvalve.testkit;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.FaultProxy.Cut;
 import io.floatvalve.testkit.FaultProxy.Direction;
@@ -51,7 +51,7 @@ class FaultProxyTest {
     proxy = closeLater(FaultProxy.to("127.0.0.1", server.getLocalPort()));
     client = closeLater(new Socket(proxy.host(), proxy.port()));
     broker = closeLater(server.accept());
-    await().until(() -> proxy.connections() == 1);
+    eventually().until(() -> proxy.connections() == 1);
   }
 
   @AfterEach
@@ -74,7 +74,7 @@ class FaultProxyTest {
     broker.getOutputStream().write("answer".getBytes(US_ASCII));
     broker.close();
     assertThat(readAll(client)).asString(US_ASCII).isEqualTo("answer");
-    await().until(() -> proxy.connections() == 0);
+    eventually().until(() -> proxy.connections() == 0);
   }
 
   @Test
@@ -144,10 +144,7 @@ class FaultProxyTest {
             },
             threads);
 
-    await()
-        .during(Duration.ofMillis(500))
-        .atMost(Duration.ofSeconds(20))
-        .until(written::get, count -> count > 0 && count < MEBIBYTE);
+    eventually().during(Duration.ofMillis(500)).atMost(Duration.ofSeconds(20)).until(written::get, count -> count > 0 && count < MEBIBYTE);
     assertThat(broker.getInputStream().available()).isZero();
     broker.getOutputStream().write(9);
     assertThat(client.getInputStream().read())
@@ -214,9 +211,7 @@ class FaultProxyTest {
     CompletableFuture<Void> down = startWriting(broker, written);
     AtomicLong before = new AtomicLong();
     // Wait until both writers are blocked.
-    await()
-        .pollInterval(Duration.ofMillis(200))
-        .until(() -> written.get() > 0 && before.getAndSet(written.get()) == written.get());
+    eventually().pollInterval(Duration.ofMillis(200)).until(() -> written.get() > 0 && before.getAndSet(written.get()) == written.get());
     assertThat(up).isNotDone();
     assertThat(down).isNotDone();
 
@@ -233,7 +228,7 @@ class FaultProxyTest {
     broker.close();
 
     assertThatThrownBy(() -> client.getInputStream().read()).isInstanceOf(SocketException.class);
-    await().until(() -> proxy.connections() == 0);
+    eventually().until(() -> proxy.connections() == 0);
   }
 
   @Test
@@ -241,8 +236,7 @@ class FaultProxyTest {
     proxy.refuse();
 
     // The operating system may close the port a moment later.
-    await()
-        .untilAsserted(
+    eventually().untilAsserted(
             () ->
                 assertThatThrownBy(() -> new Socket(proxy.host(), proxy.port()).close())
                     .isInstanceOf(ConnectException.class));
@@ -252,7 +246,7 @@ class FaultProxyTest {
     proxy.accept();
     closeLater(new Socket(proxy.host(), proxy.port()));
     closeLater(server.accept());
-    await().until(() -> proxy.connections() == 2);
+    eventually().until(() -> proxy.connections() == 2);
     assertThat(proxy.accepted()).isEqualTo(2);
   }
 
@@ -275,18 +269,18 @@ class FaultProxyTest {
     proxy.tap((connection, direction, bytes) -> seen.addAndGet(bytes.remaining()));
     CompletableFuture<Void> up = startWriting(client, new AtomicLong());
     CompletableFuture<Void> down = startWriting(broker, new AtomicLong());
-    await().until(() -> seen.get() > 0);
+    eventually().until(() -> seen.get() > 0);
     proxy.stall();
     String prefix = "fault-proxy-1-";
     // The connection has four threads. Threads of earlier tests with the same names may need a
     // moment to end.
-    await().untilAsserted(() -> assertThat(threads(prefix)).hasSize(4));
+    eventually().untilAsserted(() -> assertThat(threads(prefix)).hasSize(4));
 
     CompletableFuture.runAsync(proxy::close, threads).get(20, TimeUnit.SECONDS);
 
     assertThat(up).failsWithin(Duration.ofSeconds(20));
     assertThat(down).failsWithin(Duration.ofSeconds(20));
-    await().untilAsserted(() -> assertThat(threads(prefix)).isEmpty());
+    eventually().untilAsserted(() -> assertThat(threads(prefix)).isEmpty());
   }
 
   @Test

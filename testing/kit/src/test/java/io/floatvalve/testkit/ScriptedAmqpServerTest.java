@@ -3,7 +3,7 @@ package io.floatvalve.testkit;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.AlreadyClosedException;
@@ -182,7 +182,7 @@ class ScriptedAmqpServerTest {
     connection.addShutdownListener(shutdown::complete);
     server.closeConnections(320, "CONNECTION_FORCED - by the test");
     assertThat(shutdown.get(10, TimeUnit.SECONDS).getMessage()).contains("320", "by the test");
-    await().until(() -> server.connections() == 0);
+    eventually().until(() -> server.connections() == 0);
 
     Connection second = factory().newConnection();
     CompletableFuture<ShutdownSignalException> dropped = new CompletableFuture<>();
@@ -254,21 +254,20 @@ class ScriptedAmqpServerTest {
   }
 
   @Test
-  @Tag("slow")
   void heartbeats_keepAnIdleConnectionOpen() throws Exception {
     ConnectionFactory factory = factory();
     factory.setRequestedHeartbeat(2); // The server disconnects a client that is silent for 4 s.
     try (FaultProxy proxy = FaultProxy.to(server.host(), server.port())) {
       factory.setPort(proxy.port());
       try (Connection idle = factory.newConnection()) {
-        await().during(Duration.ofSeconds(5)).atMost(LIMIT).until(idle::isOpen);
+        eventually().during(Duration.ofSeconds(5)).atMost(LIMIT).until(idle::isOpen);
         assertThat(server.connections()).isEqualTo(2);
 
         proxy.stall(FaultProxy.Direction.TO_BROKER);
 
-        await().atMost(LIMIT).until(() -> server.connections() == 1);
+        eventually().atMost(LIMIT).until(() -> server.connections() == 1);
         proxy.unstall();
-        await().atMost(LIMIT).until(() -> !idle.isOpen());
+        eventually().atMost(LIMIT).until(() -> !idle.isOpen());
       } catch (AlreadyClosedException e) {
         assertThat(e).as("exception when a lost connection is closed").isNotNull();
       }
@@ -318,7 +317,7 @@ class ScriptedAmqpServerTest {
   }
 
   private List<String> awaitRecorded(int count) {
-    await().atMost(LIMIT).until(() -> recorded.size() >= count);
+    eventually().atMost(LIMIT).until(() -> recorded.size() >= count);
     return List.copyOf(recorded);
   }
 }

@@ -2,7 +2,7 @@ package io.floatvalve.pulsar.internal.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
@@ -60,9 +60,7 @@ final class AdminReaderTest {
       List<Address> addresses = List.of(Address.topic(topic));
 
       BrokerStatistics view =
-          await()
-              .atMost(TIMEOUT)
-              .until(
+          eventually().until(
                   () -> reader.of(addresses, "viewers", "mine"),
                   v -> v.isPresent() && v.get().unacked().orElse(0) == 10)
               .orElseThrow();
@@ -84,9 +82,7 @@ final class AdminReaderTest {
               });
       assertThat(view.source()).contains(node.adminUrl());
       BrokerStatistics unknown =
-          await()
-              .atMost(TIMEOUT)
-              .until(() -> reader.of(addresses, "others", ""), v -> !v.orElseThrow().isEmpty())
+          eventually().until(() -> reader.of(addresses, "others", ""), v -> !v.orElseThrow().isEmpty())
               .get();
       assertThat(unknown.backlog()).isEmpty();
     }

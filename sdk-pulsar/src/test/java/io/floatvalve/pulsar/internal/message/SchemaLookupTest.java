@@ -1,9 +1,10 @@
 package io.floatvalve.pulsar.internal.message;
 
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Event;
 import io.floatvalve.pulsar.BrokerFixture;
@@ -46,7 +47,7 @@ final class SchemaLookupTest {
     Set<Event.Type> events = ConcurrentHashMap.newKeySet();
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging messaging =
-            BrokerFixture.builder(proxy).onEvent(event -> events.add(event.type())).build()) {
+            watch(BrokerFixture.builder(proxy).onEvent(event -> events.add(event.type())).build())) {
       var consumer =
           messaging
               .consumer(topic, SCHEMA)
@@ -55,15 +56,12 @@ final class SchemaLookupTest {
               .deadLetter(topic + "-dead")
               .pull();
       sendOrder(node);
-      await().atMost(TIMEOUT).until(() -> Readings.count(messaging, "consumer.waiting") > 0);
+      eventually().until(() -> Readings.count(messaging, "consumer.waiting") > 0);
       proxy.refuse().cut(FaultProxy.Cut.RESET);
 
       var price = new FutureTask<>(() -> requireNonNull(consumer.poll(TIMEOUT)).value().price);
       new Thread(price).start();
-      await()
-          .during(Duration.ofSeconds(1))
-          .atMost(TIMEOUT)
-          .until(() -> events.contains(Event.Type.CONNECTION_LOST));
+      eventually().during(Duration.ofSeconds(1)).until(() -> events.contains(Event.Type.CONNECTION_LOST));
       proxy.accept();
 
       assertThat(price.get()).isEqualTo(200);

@@ -1,7 +1,7 @@
 package io.floatvalve.pulsar.internal.publish;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.PublishLink;
@@ -215,7 +215,7 @@ final class TopicProducerTest {
   /** Pulsar's producer reports the time of a connection loss in whole milliseconds. */
   private static void awaitNextMillisecond() {
     long now = System.currentTimeMillis();
-    await().atMost(TIMEOUT).until(() -> System.currentTimeMillis() > now);
+    eventually().atMost(TIMEOUT).until(() -> System.currentTimeMillis() > now);
   }
 
   @ParameterizedTest
@@ -265,7 +265,7 @@ final class TopicProducerTest {
     answer.completeExceptionally(failure.cause);
     producer.sent.remove().completeExceptionally(failure.cause);
 
-    await().atMost(TIMEOUT).until(() -> producer.closed);
+    eventually().atMost(TIMEOUT).until(() -> producer.closed);
     assertThat(reports).hasSize(3).last().isEqualTo("lost");
     assertThat(reports.get(1)).startsWith("message 2 nacked");
   }
@@ -321,11 +321,11 @@ final class TopicProducerTest {
   void lostConnection_isReportedOnce() {
     TopicProducer unused = link();
     producer.loseConnection();
-    await().atMost(TIMEOUT).until(() -> reports.contains("disconnected"));
+    eventually().atMost(TIMEOUT).until(() -> reports.contains("disconnected"));
 
     producer.connected = true;
 
-    await().atMost(TIMEOUT).until(() -> reports.contains("reconnected"));
+    eventually().atMost(TIMEOUT).until(() -> reports.contains("reconnected"));
     assertThat(reports).containsExactly("disconnected", "reconnected");
   }
 
@@ -335,7 +335,7 @@ final class TopicProducerTest {
 
     producer.lostAtMillis = System.currentTimeMillis(); // the producer is already connected again
 
-    await().atMost(TIMEOUT).until(() -> reports.contains("reconnected"));
+    eventually().atMost(TIMEOUT).until(() -> reports.contains("reconnected"));
     assertThat(reports).containsExactly("disconnected", "reconnected");
   }
 

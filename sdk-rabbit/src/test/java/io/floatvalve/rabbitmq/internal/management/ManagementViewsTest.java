@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq.internal.management;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIf;
 
 class ManagementViewsTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String QUEUE = "a queue/with a slash";
 
   static boolean cannotStartNode() {
@@ -32,7 +31,6 @@ class ManagementViewsTest {
   @Test
   @NeedsRabbit
   @DisabledIf("cannotStartNode")
-  @Tag("slow")
   void queueStatistics_areRead_andErrorsContainNoPassword() throws Exception {
     try (RabbitNode node = RabbitNode.startManaged()) {
       ConnectionFactory factory = new ConnectionFactory();
@@ -52,9 +50,7 @@ class ManagementViewsTest {
         List<Address> addresses = List.of(Address.queue(QUEUE));
 
         BrokerStatistics view =
-            await()
-                .atMost(TIMEOUT)
-                .until(
+            eventually().until(
                     () -> reader.of(addresses, null, "mine-"),
                     v ->
                         v.isPresent()
@@ -75,9 +71,7 @@ class ManagementViewsTest {
                 });
         BrokerStatisticsReader refused =
             management.withCredentials(() -> new Credentials("guest", "s3cret")).statisticsReader();
-        await()
-            .atMost(TIMEOUT)
-            .until(
+        eventually().until(
                 () -> {
                   BrokerStatistics none = refused.of(addresses, null, "").orElseThrow();
                   assertThat(none.isEmpty()).isTrue();
@@ -98,9 +92,7 @@ class ManagementViewsTest {
            "consumer_details": [{"consumer_tag": "mine-1"}]}""");
       BrokerStatisticsReader reader = Management.at(admin.url()).statisticsReader();
       BrokerStatistics view =
-          await()
-              .atMost(TIMEOUT)
-              .until(
+          eventually().until(
                   () -> reader.of(List.of(Address.queue("log")), null, "mine-").orElseThrow(),
                   each -> !each.consumers().isEmpty());
       assertThat(view.undelivered()).isEmpty();

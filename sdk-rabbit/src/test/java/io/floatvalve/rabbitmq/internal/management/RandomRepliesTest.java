@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq.internal.management;
 
 import static io.floatvalve.testkit.RandomReplies.SECRET;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
@@ -54,10 +54,7 @@ final class RandomRepliesTest {
 
   private static BrokerStatistics poll(
       BrokerStatisticsReader reader, String name, Predicate<BrokerStatistics> answered) {
-    return await()
-        .pollInterval(Duration.ofMillis(2))
-        .atMost(Duration.ofSeconds(60))
-        .until(
+    return eventually().pollInterval(Duration.ofMillis(2)).until(
             () -> reader.of(List.of(Address.queue(name)), "billing", "mine").orElseThrow(),
             answered);
   }

@@ -156,7 +156,6 @@ interface BackOffContract {
   }
 
   @Test
-  @Tag("slow")
   default void manyBadMessages_reachTheDeadLetters_whileOthersKeepComing(Fixture fixture)
       throws Exception {
     List<Message> messages = new ArrayList<>();
@@ -262,7 +261,6 @@ interface BackOffContract {
   }
 
   @Test
-  @Tag("slow")
   default void callThatHangsInAnOutage_doesNotHoldTheOnlyPermit(Fixture fixture) throws Exception {
     fixture.publish("a", 50);
     Database database = new Database();

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A real broker for the contracts. Only one thread at a time uses it. If a method throws, the test
+ * A real broker for the contracts. Several tests use it at the same time. If a method throws, the test
  * fails.
  */
 public interface BrokerUnderTest extends AutoCloseable {

@@ -19,7 +19,6 @@ interface ConsumerLimitsContract {
   Duration FOREVER = Duration.ofMillis(Long.MAX_VALUE);
 
   @Test
-  @Tag("slow")
   default void close_waitsForAHandlerThatNeedsMostOfTheTimeout(Fixture fixture) throws Exception {
     fixture.publish("m", 1);
     CountDownLatch closing = fixture.latch();

@@ -1,5 +1,6 @@
 package io.floatvalve.testkit.contract;
 
+import io.floatvalve.testkit.DisruptsBroker;
 import static io.floatvalve.testkit.contract.Waits.LIMIT;
 import static io.floatvalve.testkit.contract.Waits.awaitOpen;
 import static io.floatvalve.testkit.contract.Waits.eventually;
@@ -122,7 +123,7 @@ interface ConsumerRecoveryContract {
   }
 
   @Test
-  @Tag("slow")
+  @DisruptsBroker
   default void killedBroker_losesNoMessage_andKeepsTheOrderOfEachKey(Fixture fixture)
       throws Exception {
     consumeDuring(
@@ -175,7 +176,6 @@ interface ConsumerRecoveryContract {
   }
 
   @Test
-  @Tag("slow")
   default void connectionLoss_keepsTheOrderOfAnOrderedConsumer(Fixture fixture) throws Exception {
     consumeDuring(
         fixture,
@@ -190,7 +190,6 @@ interface ConsumerRecoveryContract {
   }
 
   @ParameterizedTest
-  @Tag("slow")
   @EnumSource(Direction.class)
   default void stalledNetwork_isDetected_andNoMessageIsLost(Direction direction, Fixture fixture)
       throws Exception {

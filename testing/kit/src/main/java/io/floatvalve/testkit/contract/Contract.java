@@ -1,5 +1,13 @@
 package io.floatvalve.testkit.contract;
 
+import org.junit.jupiter.api.extension.ParameterResolutionException;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.Tag;
+import org.jspecify.annotations.Nullable;
+import io.floatvalve.testkit.FailureReport;
+import io.floatvalve.testkit.DisruptsBroker;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -13,14 +21,16 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Runs contracts on one broker. Each subject is an interface whose default methods are the tests. A
- * test receives a new {@link Fixture} as its last parameter. To add a subject, let one of the
- * subclasses in this package implement it.
+ * test receives a new {@link Fixture} as its last parameter, and runs beside the others. To add a
+ * subject, let one of the subclasses in this package implement it.
  */
+@Tag("contract")
 @Timeout(300)
+@Execution(ExecutionMode.CONCURRENT)
+@ExtendWith(FailureReport.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class Contract {
-  private BrokerUnderTest broker;
-  private Fixture fixture;
+  private @Nullable BrokerUnderTest shared;
 
   @RegisterExtension
   final ParameterResolver fixtures =
@@ -32,7 +42,11 @@ public abstract class Contract {
 
         @Override
         public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-          return fixture;
+          try {
+            return openFixture(context);
+          } catch (Exception e) {
+            throw new ParameterResolutionException("the fixture cannot be opened", e);
+          }
         }
       };
 
@@ -41,27 +55,37 @@ public abstract class Contract {
   /** Returns the broker for the tests. Called once. The result is closed at the end. */
   protected abstract BrokerUnderTest broker() throws Exception;
 
-  @BeforeAll
-  final void openBroker() throws Exception {
-    broker = broker();
+  /** Returns the broker for one test that is marked with {@link DisruptsBroker}. */
+  protected BrokerUnderTest disruptableBroker() throws Exception {
+    throw new UnsupportedOperationException("these contracts have no broker that they may stop");
+  }
+
+  private Fixture openFixture(ExtensionContext test) throws Exception {
+    // JUnit closes the values of this store after the test, the last one first.
+    ExtensionContext.Store toClose = test.getStore(ExtensionContext.Namespace.GLOBAL);
+    BrokerUnderTest broker;
+    if (DisruptsBroker.Marked.is(test)) {
+      broker = disruptableBroker();
+      toClose.put(broker, broker);
+    } else {
+      broker = sharedBroker();
+    }
+    Fixture fixture = new Fixture(broker);
+    toClose.put(fixture, (AutoCloseable) fixture::close);
+    return fixture;
+  }
+
+  private synchronized BrokerUnderTest sharedBroker() throws Exception {
+    if (shared == null) {
+      shared = broker();
+    }
+    return shared;
   }
 
   @AfterAll
-  final void closeBroker() {
-    if (broker != null) {
-      broker.close();
-    }
-  }
-
-  @BeforeEach
-  final void openFixture() throws Exception {
-    fixture = new Fixture(broker);
-  }
-
-  @AfterEach
-  final void closeFixture() {
-    if (fixture != null) {
-      fixture.close();
+  final synchronized void closeBroker() {
+    if (shared != null) {
+      shared.close();
     }
   }
 }

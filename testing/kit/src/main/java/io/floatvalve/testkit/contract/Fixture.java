@@ -1,5 +1,6 @@
 package io.floatvalve.testkit.contract;
 
+import io.floatvalve.testkit.FailureReport;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static io.floatvalve.testkit.contract.Waits.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -51,6 +52,7 @@ final class Fixture {
     destination = broker.createDestination();
     proxy = broker.openProxy();
     listeners.add(events::add);
+    FailureReport.add("events", () -> List.copyOf(events));
   }
 
   /** Shortens how long {@code close} of a consumer waits. Must be called before connecting. */
@@ -68,7 +70,7 @@ final class Fixture {
   /** Connects when it is first called. */
   synchronized Messaging messaging() {
     if (messaging == null) {
-      messaging = broker.connect(proxy, timeouts, listeners);
+      messaging = FailureReport.watch(broker.connect(proxy, timeouts, listeners));
     }
     return messaging;
   }
@@ -180,13 +182,9 @@ final class Fixture {
         .noneMatch(each -> each.type() == Metric.Type.GAUGE && each.tags().containsKey(tag));
   }
 
-  /** Waits for a condition. A failure shows the state of the publishers and consumers. */
+  /** Waits for a condition. */
   void waitUntil(Callable<Boolean> condition) {
-    try {
-      Waits.polling().until(condition);
-    } catch (ConditionTimeoutException e) {
-      throw new AssertionError("the condition is still false:\n" + messaging().explain(), e);
-    }
+    Waits.polling().until(condition);
   }
 
   /**

@@ -1,7 +1,7 @@
 package io.floatvalve.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
@@ -144,9 +144,7 @@ final class Load {
 
   /** Waits until each published message has an outcome. */
   void awaitOutcomes() {
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .untilAsserted(
+    eventually().untilAsserted(
             () -> assertThat(outcomes()).as("number of outcomes").isEqualTo(published()));
   }
 

@@ -131,7 +131,6 @@ interface MissingConfirmContract {
   }
 
   @Test
-  @Tag("slow")
   default void loopOnASlowLink_slowsDown_andNamesTheRate(Fixture fixture) throws Exception {
     Publisher<byte[]> publisher = fixture.publisher().timeout(Duration.ofSeconds(10)).open();
     fixture.proxy.rate(Direction.TO_BROKER, 200_000);

@@ -61,7 +61,6 @@ interface PublishOutcomeContract {
   }
 
   @Test
-  @Tag("slow")
   default void sharedRateLimit_appliesToTheSumOfAllPublishers(Fixture fixture) throws Exception {
     RateLimit limit = RateLimit.messagesPerSecond(200);
     Load load = new Load();

@@ -27,7 +27,6 @@ interface PublisherCloseFaultContract {
 
   @ParameterizedTest
   @EnumSource(Direction.class)
-  @Tag("slow")
   default void close_reportsAllOutcomes_whileTheNetworkStalls(Direction stalled, Fixture fixture)
       throws Exception {
     Publisher<byte[]> publisher = fixture.publisher().maxInFlight(10).timeout(LIMIT).open();
@@ -60,7 +59,6 @@ interface PublisherCloseFaultContract {
 
   @ParameterizedTest
   @EnumSource(Direction.class)
-  @Tag("slow")
   default void closeDuringAStall_leavesTheConnectionUsable(Direction stalled, Fixture fixture)
       throws Exception {
     Duration timeout = Duration.ofSeconds(1);

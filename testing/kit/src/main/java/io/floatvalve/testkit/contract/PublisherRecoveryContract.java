@@ -1,5 +1,6 @@
 package io.floatvalve.testkit.contract;
 
+import io.floatvalve.testkit.DisruptsBroker;
 import static io.floatvalve.testkit.contract.Waits.LIMIT;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static io.floatvalve.testkit.contract.Waits.outcome;
@@ -89,7 +90,7 @@ interface PublisherRecoveryContract {
   }
 
   @Test
-  @Tag("slow")
+  @DisruptsBroker
   default void killedBroker_losesNoConfirmedMessage(Fixture fixture) throws Exception {
     Publisher<byte[]> publisher = fixture.publisher().timeout(TIMEOUT).open();
 
@@ -139,7 +140,6 @@ interface PublisherRecoveryContract {
 
   @ParameterizedTest
   @EnumSource(Direction.class)
-  @Tag("slow")
   default void stalledNetwork_causesTimeouts_thenPublishingContinues(
       Direction direction, Fixture fixture) throws Exception {
     Publisher<byte[]> publisher = fixture.publisher().timeout(TIMEOUT).open();
@@ -193,7 +193,6 @@ interface PublisherRecoveryContract {
   }
 
   @Test
-  @Tag("slow")
   default void resending_confirmsEveryMessage_andMayStoreDuplicates(Fixture fixture)
       throws Exception {
     Publisher<byte[]> publisher = fixture.publisher().timeout(LIMIT).resendUnconfirmed(true).open();

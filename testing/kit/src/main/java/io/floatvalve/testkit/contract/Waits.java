@@ -1,5 +1,6 @@
 package io.floatvalve.testkit.contract;
 
+import io.floatvalve.testkit.Eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -28,7 +29,7 @@ final class Waits {
   private Waits() {}
 
   static ConditionFactory polling() {
-    return await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(50)).atMost(LIMIT);
+    return Eventually.eventually().atMost(LIMIT);
   }
 
   /** Repeats assertions until they pass. */

@@ -1,0 +1,15 @@
+package io.floatvalve.rabbitmq;
+
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import io.floatvalve.testkit.contract.BrokerUnderTest;
+import io.floatvalve.testkit.contract.ThreadsContract;
+import org.junit.jupiter.api.Tag;
+
+@NeedsRabbit
+class QuorumThreadsContractTest extends ThreadsContract {
+  @Override
+  protected BrokerUnderTest broker() {
+    return new RabbitUnderTest(RabbitNode.shared(), "quorum");
+  }
+}

@@ -1,0 +1,14 @@
+package io.floatvalve.rabbitmq;
+
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import io.floatvalve.testkit.contract.BrokerUnderTest;
+import io.floatvalve.testkit.contract.ThreadsContract;
+
+@NeedsRabbit
+class RabbitThreadsContractTest extends ThreadsContract {
+  @Override
+  protected BrokerUnderTest broker() {
+    return new RabbitUnderTest(RabbitNode.shared(), "classic");
+  }
+}
