@@ -51,9 +51,7 @@ final class AmqpConnectionTest {
 
     connection.socket().abort();
 
-    // the planned errors reach the default handler of uncaught exceptions
     eventually()
-        .dontCatchUncaughtExceptions()
         .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(lost).containsExactlyInAnyOrder(1, 2, 3, 4));
   }

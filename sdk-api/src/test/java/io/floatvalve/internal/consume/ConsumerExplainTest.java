@@ -1,5 +1,7 @@
 package io.floatvalve.internal.consume;
 
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests of {@code explain}, and of the events about stalled consumers. */
+@Execution(ExecutionMode.CONCURRENT)
 final class ConsumerExplainTest extends ConsumerFixture {
   private static final Duration STALL = Duration.ofMillis(300);
 

@@ -1,5 +1,7 @@
 package io.floatvalve.internal.consume;
 
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -25,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests of lost channels and redeliveries. */
+@Execution(ExecutionMode.CONCURRENT)
 final class ConsumerRecoveryTest extends ConsumerFixture {
   @Test
   void messagesOfALostChannel_areRedelivered() throws Exception {

@@ -1,5 +1,7 @@
 package io.floatvalve.internal.publish;
 
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -51,6 +53,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests of the publisher engine with a simulated broker. */
 @Timeout(60)
+@Execution(ExecutionMode.CONCURRENT)
 class PublisherEngineTest {
   private static final Set<Thread.State> WAITING =
       Set.of(Thread.State.WAITING, Thread.State.TIMED_WAITING);
