@@ -33,10 +33,7 @@ public final class BeforeUpgrade {
    */
   public static void main(String[] args) throws Exception {
     Path folder = Path.of(args[3]);
-    Files.writeString(
-        folder.resolve(JAR_FILE),
-        Path.of(Messaging.class.getProtectionDomain().getCodeSource().getLocation().toURI())
-            .toString());
+    writeLocationOfJar(folder);
     try (Orders orders = Orders.declare(Orders.Storage.valueOf(args[0]), args[1], args[2]);
         LatencyLog log = LatencyLog.open(folder, Duration.ofMillis(100));
         Publisher<byte[]> publisher = orders.messaging().publisher(orders.source()).open()) {
@@ -55,6 +52,13 @@ public final class BeforeUpgrade {
       }
       Orders.ids("queued").forEach(id -> publisher.publish(Orders.message(id)));
     }
+  }
+
+  static void writeLocationOfJar(Path folder) throws Exception {
+    Files.writeString(
+        folder.resolve(JAR_FILE),
+        Path.of(Messaging.class.getProtectionDomain().getCodeSource().getLocation().toURI())
+            .toString());
   }
 
   /** One failure is too few: a retry whose count cannot be read is taken for a second attempt. */

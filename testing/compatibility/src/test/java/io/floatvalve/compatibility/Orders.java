@@ -50,7 +50,7 @@ record Orders(Messaging messaging, String source) implements AutoCloseable {
     return consumer(source + ".dead").pull();
   }
 
-  private ConsumerBuilder<byte[]> consumer(String name) {
+  ConsumerBuilder<byte[]> consumer(String name) {
     ConsumerBuilder<byte[]> builder = messaging.consumer(name);
     return messaging instanceof PulsarMessaging ? builder.subscription("billing") : builder;
   }

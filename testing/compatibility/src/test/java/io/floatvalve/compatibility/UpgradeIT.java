@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.GetResponse;
 import io.floatvalve.Delivery;
 import io.floatvalve.Health;
 import io.floatvalve.LatencyLog;
@@ -32,9 +33,14 @@ import java.util.Map;
 import java.util.UUID;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramLogReader;
+import org.apache.pulsar.client.api.MessageId;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.Reader;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -44,27 +50,28 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class UpgradeIT {
   private static final String FIRST_RELEASE = "db3740f1";
   private static final String SECOND_RELEASE = "cc727b10";
+  private static final String THIRD_RELEASE = "29669aa0";
 
   private final String source = "orders-" + UUID.randomUUID();
 
   @TempDir Path folder;
 
   @ParameterizedTest
-  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE})
+  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE})
   @NeedsRabbit
   void defaultQueueOfARelease_isReadWhole(String release, RabbitNode node) throws Exception {
     upgrade(release, Storage.DEFAULT_QUEUE, node.uri());
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE})
+  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE})
   @NeedsRabbit
   void classicQueueOfARelease_isReadWhole(String release, RabbitNode node) throws Exception {
     upgrade(release, Storage.CLASSIC_QUEUE, node.uri());
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE})
+  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE})
   @NeedsPulsar
   void topicOfARelease_isReadWhole(String release, PulsarNode node) throws Exception {
     upgrade(release, Storage.TOPIC, node.serviceUrl());
@@ -83,7 +90,7 @@ final class UpgradeIT {
       Map<String, Object> arguments = Map.of("x-queue-type", type, "x-expires", 600_000);
       channel.queueDeclare(source + ".retry", true, false, false, arguments);
 
-      runRelease(SECOND_RELEASE, storage, node.uri(), Duration.ofSeconds(25));
+      runRelease(SECOND_RELEASE, BeforeUpgrade.class, storage, node.uri(), Duration.ofSeconds(25));
 
       // Counting leaves the messages as the release has stored them. Receiving would not.
       await().until(() -> channel.messageCount(source), ready -> ready == 2 * Orders.COUNT);
@@ -94,8 +101,99 @@ final class UpgradeIT {
     continueWithCurrentCode(storage, node.uri());
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"DEFAULT_QUEUE", "CLASSIC_QUEUE"})
+  @NeedsRabbit
+  void outageFailureInARetryQueue_isRead(Storage storage, RabbitNode node) throws Exception {
+    retryAfterAnOutageFailure(storage, node.uri());
+
+    ConnectionFactory factory = new ConnectionFactory();
+    factory.setUri(node.uri());
+    try (Connection plain = factory.newConnection()) {
+      Channel channel = plain.createChannel();
+      GetResponse retry =
+          await()
+              .atMost(1, MINUTES)
+              .until(() -> channel.basicGet(source + ".retry", true), next -> next != null);
+
+      assertThat(retry.getProps().getHeaders())
+          .containsEntry("x-floatvalve-retry-attempts", 1)
+          .containsKey("x-floatvalve-refusal");
+    }
+  }
+
+  @Test
+  @NeedsPulsar
+  void outageFailureInARetryTopic_isRead(PulsarNode node) throws Exception {
+    retryAfterAnOutageFailure(Storage.TOPIC, node.serviceUrl());
+
+    try (PulsarClient plain = PulsarClient.builder().serviceUrl(node.serviceUrl()).build()) {
+      assertThat(lastProperties(plain, source + "-billing-RETRY"))
+          .containsEntry("floatvalve-attempts", "1")
+          .containsKey("floatvalve-refusal");
+    }
+  }
+
+  @Test
+  @NeedsPulsar
+  void deadLettersThatNameTheirTopic_areReplayedWithoutThatName(PulsarNode node) throws Exception {
+    String uri = node.serviceUrl();
+    runRelease(THIRD_RELEASE, BeforeUpgrade.class, Storage.TOPIC, uri, Duration.ofMinutes(10));
+
+    try (Orders orders = Orders.declare(Storage.TOPIC, uri, source);
+        PulsarClient plain = PulsarClient.builder().serviceUrl(uri).build()) {
+      assertThat(lastProperties(plain, source + ".dead"))
+          .containsEntry("floatvalve-kept-in", "persistent://public/default/" + source + ".dead");
+
+      assertThat(orders.messaging().deadLetters(source + ".dead").subscription("billing").replay())
+          .isEqualTo(Orders.COUNT);
+
+      assertThat(lastProperties(plain, source + "-billing-RETRY"))
+          .containsEntry("floatvalve-message-id", "dead-" + (Orders.COUNT - 1))
+          .doesNotContainKey("floatvalve-kept-in");
+    }
+  }
+
+  /**
+   * Lets the current code receive the retry of an outage failure, and retry it once more. Its
+   * consumer has no {@code backOffOn}. So the new retry has the header for outage failures only if
+   * the release has written that header, and the current code has read it.
+   */
+  private void retryAfterAnOutageFailure(Storage storage, String uri) throws Exception {
+    runRelease(THIRD_RELEASE, OutageBeforeUpgrade.class, storage, uri, Duration.ofSeconds(5));
+
+    try (Orders orders = Orders.declare(storage, uri, source);
+        PullConsumer<byte[]> consumer = orders.consume()) {
+      expectEachOnce(
+          consumer,
+          List.of(OutageBeforeUpgrade.ID),
+          delivery -> {
+            assertThat(Instant.now()).as("arrival").isAfter(due().minusSeconds(1));
+            assertThat(delivery.attempt()).isOne();
+            assertThat(delivery.message().headers())
+                .containsOnlyKeys(Orders.message(OutageBeforeUpgrade.ID).headers().keySet());
+            delivery.retryAfter(Duration.ofMinutes(10));
+          });
+    }
+  }
+
+  /** Returns the properties of the message that was stored last in a topic. */
+  private static Map<String, String> lastProperties(PulsarClient client, String topic)
+      throws IOException {
+    try (Reader<byte[]> reader =
+        client
+            .newReader()
+            .topic(topic)
+            .startMessageId(MessageId.latest)
+            .startMessageIdInclusive()
+            .create()) {
+      assertThat(reader.hasMessageAvailable()).as("%s has a message", topic).isTrue();
+      return reader.readNext().getProperties();
+    }
+  }
+
   private void upgrade(String release, Storage storage, String uri) throws Exception {
-    runRelease(release, storage, uri, Duration.ofSeconds(12));
+    runRelease(release, BeforeUpgrade.class, storage, uri, Duration.ofSeconds(12));
     continueWithCurrentCode(storage, uri);
   }
 
@@ -110,7 +208,8 @@ final class UpgradeIT {
     }
   }
 
-  private void runRelease(String release, Storage storage, String uri, Duration retryDelay)
+  private void runRelease(
+      String release, Class<?> program, Storage storage, String uri, Duration retryDelay)
       throws Exception {
     String releases = System.getProperty("floatvalve.releasedJars");
     assertThat(releases).as("the jars that testing/compatibility/upgrade builds").isNotNull();
@@ -122,7 +221,7 @@ final class UpgradeIT {
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 jars + "/*" + File.pathSeparator + System.getProperty("java.class.path"),
-                BeforeUpgrade.class.getName(),
+                program.getName(),
                 storage.name(),
                 uri,
                 source,
