@@ -32,19 +32,16 @@
     <module>sdk-spring</module>
     <module>cli</module>
     <module>testing/memory-contracts</module>
-    <module>testing/published</module>
-    <module>testing/compatibility</module>
-    <module>testing/load</module>
+    <module>testing/release</module>
+    <module>testing/faults</module>
     <module>testing/benchmarks</module>
-    <module>testing/demo</module>
-    <module>testing/monitoring</module>
-    <module>testing/comparisons</module>
-    <module>testing/recipes</module>
+    <module>testing/manual</module>
+    <module>testing/manual/monitoring</module>
     <module>testing/outages</module>
     <module>examples</module>
     <module>examples/orders</module>
-    <module>testing/spring-boot</module>
-    <module>testing/spring-migration</module>
+    <module>testing/spring/orders</module>
+    <module>testing/spring/migration</module>
   </modules>
 
   <properties>
@@ -424,11 +421,12 @@
           <java>
             <includes>
               <include>src/*/java/**/*.java</include>
+              <include>examples/demo/src/**/*.java</include>
               <!-- These folders do not inherit from this POM. -->
               <include>examples/orders/src/**/*.java</include>
-              <include>testing/spring-boot/src/**/*.java</include>
-              <include>testing/spring-migration/**/src/**/*.java</include>
-              <include>testing/release-check/**/*.java</include>
+              <include>testing/spring/orders/src/**/*.java</include>
+              <include>testing/spring/migration/**/src/**/*.java</include>
+              <include>testing/release/application/**/*.java</include>
             </includes>
           </java>
         </configuration>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>floatvalve-examples</artifactId>
   <name>Floatvalve examples</name>
-  <description>Small applications to copy from.</description>
+  <description>Small applications to copy from, and the program behind ./demo.</description>
   <properties>
     <test.forks>2</test.forks>
     <module.name>io.floatvalve.examples</module.name>
@@ -46,9 +46,10 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- The demo and the tests start brokers with it. The examples do not use it. -->
       <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-testing-kit</artifactId>
-      <scope>test</scope>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -78,4 +79,22 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.basedir}/src/main/java</root>
+                <root>${project.basedir}/demo/src/main/java</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -5,7 +5,7 @@
   <artifactId>floatvalve-testing-pulsar-broker-3</artifactId>
   <version>0</version>
   <packaging>pom</packaging>
-  <description>The jars of the broker for testing/contracts-on-pulsar-3. It has no parent, because that broker needs older libraries.</description>
+  <description>The jars of the broker for testing/bin/on-broker pulsar-3.0. It has no parent, because that broker needs older libraries.</description>
   <properties>
     <pulsar.broker.version>3.0.7</pulsar.broker.version>
   </properties>

@@ -40,7 +40,7 @@ class DocumentationTest {
 
   /**
    * Finds the Java code of a page. Code directly after an HTML comment is left out, because a test
-   * in {@code testing/comparisons} or {@code testing/recipes} compiles and runs it.
+   * in {@code testing/manual} compiles and runs it.
    */
   private static final Pattern CODE =
       Pattern.compile("(?<!-->\n)```java\n(.*?)```", Pattern.DOTALL);

@@ -1,0 +1,87 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.floatvalve</groupId>
+    <artifactId>floatvalve</artifactId>
+    <version>0.2.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>floatvalve-testing-faults</artifactId>
+  <name>Floatvalve load tests</name>
+  <description>Load tests that look for lost messages and measure latencies.</description>
+  <properties>
+    <test.forks>2</test.forks>
+    <module.name>io.floatvalve.load</module.name>
+    <!-- This module is not published. -->
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+    <maven.source.skip>true</maven.source.skip>
+    <cyclonedx.skip>true</cyclonedx.skip>
+  </properties>
+  <dependencies>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-cli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-rabbitmq</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-pulsar</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-testing-kit</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.rabbitmq</groupId>
+      <artifactId>amqp-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.pulsar</groupId>
+      <artifactId>pulsar-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.assertj</groupId>
+      <artifactId>assertj-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Writes the class path to a file that the script testing/faults/run reads. -->
+            <id>class-path</id>
+            <phase>package</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <outputFile>${project.build.directory}/classpath</outputFile>
+              <includeScope>runtime</includeScope>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+</project>
