@@ -4,31 +4,18 @@ import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
-import io.floatvalve.PublisherBuilder;
-import java.util.function.Function;
 
 /** Floatvalve with its default settings. */
 final class FloatvalveClient implements Client {
   private final Messaging messaging;
-  private final Function<String, PublisherBuilder<byte[]>> publishers;
 
   FloatvalveClient(Messaging messaging) {
-    this(messaging, messaging::publisher);
-  }
-
-  /**
-   * Creates a client.
-   *
-   * @param publishers returns the settings of the publisher for a queue or topic
-   */
-  FloatvalveClient(Messaging messaging, Function<String, PublisherBuilder<byte[]>> publishers) {
     this.messaging = messaging;
-    this.publishers = publishers;
   }
 
   @Override
   public void publish(String queue, byte[] payload, Progress progress) throws Exception {
-    try (Publisher<byte[]> publisher = publishers.apply(queue).open()) {
+    try (Publisher<byte[]> publisher = messaging.publisher(queue).open()) {
       for (int i = 0; i < progress.total(); i++) {
         int message = i;
         progress.awaitPlannedTime(i);

@@ -2,7 +2,6 @@ package io.floatvalve.benchmarks;
 
 import static picocli.CommandLine.ScopeType.INHERIT;
 
-import io.floatvalve.Messaging;
 import io.floatvalve.benchmarks.fleet.FleetCommand;
 import io.floatvalve.benchmarks.flow.FlowCommand;
 import io.floatvalve.benchmarks.idle.IdleCommand;
@@ -15,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -25,7 +23,6 @@ import picocli.CommandLine.Option;
     name = "testing/benchmarks/run",
     description = "Compares Floatvalve with other libraries on private brokers.",
     subcommands = {
-      RabbitCases.class,
       FlowCommand.class,
       FleetCommand.class,
       QuotaCommand.class,
@@ -56,14 +53,6 @@ final class Main {
   private int bulkMillis = 1_500;
 
   private int queues;
-
-  int messages() {
-    return messages;
-  }
-
-  int rounds() {
-    return rounds;
-  }
 
   public static void main(String[] args) {
     System.exit(new CommandLine(new Main()).execute(args));
@@ -195,54 +184,5 @@ final class Main {
     Progress consumed = new Progress(count, 0);
     (what == Report.Case.CONSUME ? client : plain).consume(queue, consumed); // empties the queue
     return what == Report.Case.CONSUME ? consumed : published;
-  }
-
-  @Command(
-      name = "pulsar-cases",
-      description = "Compares with Pulsar's client: large messages, partitions, a slow network.")
-  int pulsarCases(
-      @Option(names = "--only", description = "The only case to measure: ${COMPLETION-CANDIDATES}.")
-          PulsarCases.@Nullable Case only)
-      throws Exception {
-    try (PulsarCases cases = new PulsarCases(rounds)) {
-      for (PulsarCases.Case each : PulsarCases.Case.values()) {
-        if (only == null || only == each) {
-          cases.run(each);
-        }
-      }
-    }
-    return 0;
-  }
-
-  @Command(description = "Compares the adaptive prefetch with fixed prefetch values.")
-  int prefetch(
-      @Option(
-              names = "--handler-millis",
-              defaultValue = "1",
-              description = "The time that a handler takes.")
-          int handlerMillis,
-      @Option(
-              names = "--fixed",
-              defaultValue = "16,32,64,128,256,1000",
-              split = ",",
-              description = "Fixed prefetch values. The first one is the reference.")
-          int[] fixed)
-      throws Exception {
-    try (RabbitNode node = RabbitNode.start();
-        Client plain = new PlainRabbit(node.uri());
-        Messaging messaging = RabbitMessaging.create(node.uri())) {
-      Comparison<Client> comparison =
-          new Comparison<Client>(
-              "prefetch " + fixed[0], new HandlerClient(messaging, fixed[0], handlerMillis));
-      for (int i = 1; i < fixed.length; i++) {
-        comparison.add(
-            "prefetch " + fixed[i], new HandlerClient(messaging, fixed[i], handlerMillis));
-      }
-      comparison.add("adaptive", new HandlerClient(messaging, 0, handlerMillis));
-      comparison.measureClients(
-          rounds, client -> run(client, Report.Case.CONSUME, plain, messaging::declare));
-      comparison.print("Handlers of " + handlerMillis + " ms, 16 at once");
-    }
-    return 0;
   }
 }

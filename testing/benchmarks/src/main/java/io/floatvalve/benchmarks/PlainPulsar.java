@@ -1,7 +1,6 @@
 package io.floatvalve.benchmarks;
 
 import java.util.concurrent.TimeUnit;
-import org.apache.pulsar.client.api.ClientBuilder;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.Producer;
@@ -13,20 +12,9 @@ import org.apache.pulsar.client.api.SubscriptionType;
 /** Pulsar's client, with a fixed limit on pending and prefetched messages. */
 final class PlainPulsar implements Client {
   private final PulsarClient client;
-  private final boolean batches;
 
   PlainPulsar(String serviceUrl) throws PulsarClientException {
-    this(PulsarClient.builder().serviceUrl(serviceUrl), true);
-  }
-
-  /**
-   * Creates a client with these settings.
-   *
-   * @param batches whether producers send messages in batches
-   */
-  PlainPulsar(ClientBuilder settings, boolean batches) throws PulsarClientException {
-    this.client = settings.build();
-    this.batches = batches;
+    client = PulsarClient.builder().serviceUrl(serviceUrl).build();
   }
 
   @Override
@@ -35,7 +23,6 @@ final class PlainPulsar implements Client {
         client
             .newProducer()
             .topic(topic)
-            .enableBatching(batches)
             .maxPendingMessages(WINDOW)
             .blockIfQueueFull(true)
             .sendTimeout(0, TimeUnit.SECONDS)

@@ -19,19 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PlainRabbit implements Client {
   private final Connection connection;
-  private final int window;
 
   PlainRabbit(String uri) throws Exception {
-    this(uri, WINDOW);
-  }
-
-  /**
-   * Connects.
-   *
-   * @param window the maximum number of unconfirmed or unacknowledged messages
-   */
-  PlainRabbit(String uri, int window) throws Exception {
-    this.window = window;
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(uri);
     connection = factory.newConnection();
@@ -41,7 +30,7 @@ final class PlainRabbit implements Client {
   public void publish(String queue, byte[] payload, Progress progress) throws Exception {
     try (Channel channel = connection.createChannel()) {
       channel.rpc(new AMQP.Confirm.Select.Builder().build());
-      Unconfirmed unconfirmed = new Unconfirmed(window);
+      Unconfirmed unconfirmed = new Unconfirmed();
       channel.addConfirmListener(
           (tag, multiple) -> unconfirmed.completeFutures(tag, multiple, true),
           (tag, multiple) -> unconfirmed.completeFutures(tag, multiple, false));
@@ -72,7 +61,7 @@ final class PlainRabbit implements Client {
   @Override
   public void consume(String queue, Progress progress) throws Exception {
     try (Channel channel = connection.createChannel()) {
-      channel.basicQos(window);
+      channel.basicQos(WINDOW);
       channel.basicConsume(
           queue,
           false,
@@ -82,7 +71,7 @@ final class PlainRabbit implements Client {
                 String consumer, Envelope envelope, AMQP.BasicProperties properties, byte[] body)
                 throws IOException {
               long tag = envelope.getDeliveryTag();
-              if (tag % (window / 4) == 0 || tag == progress.total()) {
+              if (tag % (WINDOW / 4) == 0 || tag == progress.total()) {
                 channel.basicAck(tag, true);
               }
               progress.countMessage((int) tag);
@@ -99,8 +88,9 @@ final class PlainRabbit implements Client {
 
   /** The futures of unconfirmed messages, by delivery tag. */
   private static final class Unconfirmed {
-    private final int mask;
-    private final Semaphore room;
+    private static final int MASK = Integer.highestOneBit(4 * WINDOW) - 1;
+
+    private final Semaphore room = new Semaphore(WINDOW);
     private final Object lock = new Object();
     // Guarded by lock. Longer than the limit on unconfirmed messages, because confirms can arrive
     // out of order.
@@ -108,17 +98,15 @@ final class PlainRabbit implements Client {
     private long oldest = 1; // guarded by lock
 
     @SuppressWarnings({"unchecked", "rawtypes"}) // an array of a generic type
-    Unconfirmed(int window) {
-      mask = Integer.highestOneBit(4 * window) - 1;
-      room = new Semaphore(window);
-      ring = new CompletableFuture[mask + 1];
+    Unconfirmed() {
+      ring = new CompletableFuture[MASK + 1];
     }
 
     CompletableFuture<Boolean> add(long tag) throws InterruptedException {
       room.acquire();
       CompletableFuture<Boolean> future = new CompletableFuture<>();
       synchronized (lock) {
-        ring[(int) tag & mask] = future;
+        ring[(int) tag & MASK] = future;
       }
       return future;
     }
@@ -127,9 +115,9 @@ final class PlainRabbit implements Client {
       int completed = 0;
       synchronized (lock) {
         for (long each = multiple ? oldest : tag; each <= tag; each++) {
-          CompletableFuture<Boolean> future = ring[(int) each & mask];
+          CompletableFuture<Boolean> future = ring[(int) each & MASK];
           if (future != null) {
-            ring[(int) each & mask] = null;
+            ring[(int) each & MASK] = null;
             completed++;
             future.complete(confirmed);
           }
