@@ -22,12 +22,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "testing/benchmarks/run",
     description = "Compares Floatvalve with other libraries on private brokers.",
-    subcommands = {
-      FlowCommand.class,
-      FleetCommand.class,
-      QuotaCommand.class,
-      IdleCommand.class
-    },
+    subcommands = {FlowCommand.class, FleetCommand.class, QuotaCommand.class, IdleCommand.class},
     mixinStandardHelpOptions = true,
     showDefaultValues = true)
 final class Main {

@@ -46,8 +46,8 @@ final class RabbitBulk implements AutoCloseable {
     options.measure(
         report,
         "RabbitMQ: `publish` of 1 KB from 64 threads, classic queue",
-        new Comparison<BulkSender>("amqp-client, a channel each", threads.onAll(plain(1)))
-            .add("spring-rabbit `invoke`, a channel each", threads.onAll(spring(1)))
+        new Comparison<BulkSender>("amqp-client, a channel each", threads.onAll(plain()))
+            .add("spring-rabbit `invoke`, a channel each", threads.onAll(spring()))
             .add("Floatvalve", this::publishOnAllThreads),
         sender -> run(sender, "classic", 1, BYTES));
   }
@@ -57,8 +57,8 @@ final class RabbitBulk implements AutoCloseable {
     options.measure(
         report,
         "RabbitMQ: `publishAll` of " + what + ", " + type + " queue",
-        new Comparison<BulkSender>("amqp-client, no window", plain(length))
-            .add("spring-rabbit `invoke`, no window", spring(length))
+        new Comparison<BulkSender>("amqp-client, no window", plain())
+            .add("spring-rabbit `invoke`, no window", spring())
             .add("Floatvalve", this::publishAll),
         sender -> run(sender, type, length, bytes));
   }
@@ -73,35 +73,31 @@ final class RabbitBulk implements AutoCloseable {
     }
   }
 
-  private BulkSender plain(int waitEach) {
+  private BulkSender plain() {
     return (queue, lists) -> {
       try (Channel channel = connection.createChannel()) {
         channel.confirmSelect();
         for (List<byte[]> list : lists) {
-          for (int i = 1; i <= list.size(); i++) {
+          for (byte[] payload : list) {
             channel.basicPublish(
-                "", queue, true, MessageProperties.MINIMAL_PERSISTENT_BASIC, list.get(i - 1));
-            if (i % waitEach == 0) {
-              channel.waitForConfirmsOrDie(TIMEOUT_MILLIS);
-            }
+                "", queue, true, MessageProperties.MINIMAL_PERSISTENT_BASIC, payload);
           }
+          channel.waitForConfirmsOrDie(TIMEOUT_MILLIS);
         }
       }
     };
   }
 
-  private BulkSender spring(int waitEach) {
+  private BulkSender spring() {
     RabbitTemplate template = new RabbitTemplate(springConnections);
     return (queue, lists) ->
         template.invoke(
             operations -> {
               for (List<byte[]> list : lists) {
-                for (int i = 1; i <= list.size(); i++) {
-                  operations.convertAndSend("", queue, list.get(i - 1));
-                  if (i % waitEach == 0) {
-                    operations.waitForConfirmsOrDie(TIMEOUT_MILLIS);
-                  }
+                for (byte[] payload : list) {
+                  operations.convertAndSend("", queue, payload);
                 }
+                operations.waitForConfirmsOrDie(TIMEOUT_MILLIS);
               }
               return queue;
             });
