@@ -1,6 +1,7 @@
 package io.floatvalve.benchmarks.fleet;
 
 import io.floatvalve.benchmarks.BarChart;
+import io.floatvalve.benchmarks.broker.Broker;
 import java.util.List;
 import java.util.Locale;
 

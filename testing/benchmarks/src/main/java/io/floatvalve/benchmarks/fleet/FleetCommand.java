@@ -1,5 +1,7 @@
 package io.floatvalve.benchmarks.fleet;
 
+import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.benchmarks.broker.Brokers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -7,6 +9,7 @@ import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -103,27 +106,25 @@ public final class FleetCommand implements Callable<Integer> {
     return new CommandLine.ParameterException(spec.commandLine(), message);
   }
 
-  private void measure(List<FleetCase> cases) {
-    List<Broker> brokers = new CopyOnWriteArrayList<>();
-    try {
-      Threads.forEach(EnumSet.copyOf(kinds), kind -> start(kind, brokers));
+  private void measure(List<FleetCase> cases) throws IOException {
+    int detours = parallel * Math.max(FleetCase.INSTANCES, settings.size());
+    Set<Broker.Kind> chosen = EnumSet.copyOf(kinds);
+    try (Brokers brokers = new Brokers(detours, List.of("managedLedgerCacheSizeMB=200"))) {
+      Threads.forEach(chosen, kind -> warmUp(brokers.get(kind)));
       Semaphore turn = new Semaphore(parallel, true);
       Queue<Trial> trials = new ConcurrentLinkedQueue<>();
       for (FleetCase each : cases) {
-        brokers.forEach(broker -> trials.add(new Trial(each, broker, turn)));
+        for (Broker.Kind kind : chosen) {
+          trials.add(new Trial(each, brokers.get(kind), turn));
+        }
       }
       Threads.forEach(Collections.nCopies(parallel + QUIET_TRIALS, trials), this::runAll);
-    } finally {
-      Threads.forEach(brokers, Broker::close);
     }
   }
 
-  private void start(Broker.Kind kind, List<Broker> started) throws Exception {
-    int proxies = parallel * Math.max(FleetCase.INSTANCES, settings.size());
-    Broker broker = kind == Broker.Kind.RABBIT ? new RabbitBroker() : new PulsarBroker(proxies);
-    started.add(broker);
+  private void warmUp(Broker broker) throws Exception {
     if (new Trial(FleetCases.WARM_UP, broker, new Semaphore(1)).run(settings).lostMessages()) {
-      throw new IllegalStateException("The warm-up has lost messages on " + kind.title);
+      throw new IllegalStateException("The warm-up has lost messages on " + broker.kind().title);
     }
   }
 

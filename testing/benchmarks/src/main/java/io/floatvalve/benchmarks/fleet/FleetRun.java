@@ -1,5 +1,7 @@
 package io.floatvalve.benchmarks.fleet;
 
+import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.benchmarks.broker.QueueSettings;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -36,7 +38,7 @@ final class FleetRun implements Closeable {
    * Creates the queue and the clients. Then publishes the backlog, or starts the idle consumers.
    */
   void prepare() throws Exception {
-    queue = broker.createQueue(queueName);
+    queue = broker.createQueue(queueName, QueueSettings.DEFAULT);
     for (int i = 0; i < FleetCase.INSTANCES && !plan.needsProcesses(); i++) {
       int instance = i;
       members.add(new Member(plan, i, setting, broker, queueName, all -> handle(instance, all)));
@@ -78,7 +80,7 @@ final class FleetRun implements Closeable {
     Broker.Queue target = Objects.requireNonNull(queue);
     for (int message = 0; message < plan.messages; message++) {
       clock.sleepUntil(plan.plannedSecond(message));
-      target.publish(Tally.payload(message));
+      target.publish(null, Tally.payload(message));
     }
     target.awaitConfirms();
   }

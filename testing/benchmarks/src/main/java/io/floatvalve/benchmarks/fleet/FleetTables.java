@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks.fleet;
 
+import io.floatvalve.benchmarks.broker.Broker;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -4,8 +4,8 @@ import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
-import io.floatvalve.pulsar.PulsarMessaging;
-import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.broker.Broker;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -19,10 +19,7 @@ final class FloatvalveInstance implements Instance {
 
   FloatvalveInstance(Address address, int prefetch) {
     this.prefetch = prefetch;
-    messaging =
-        address.isPulsar()
-            ? PulsarMessaging.builder().serviceUrl(address.url()).client(address::configure).build()
-            : RabbitMessaging.create(address.url());
+    messaging = address.connect();
   }
 
   @Override
@@ -30,7 +27,7 @@ final class FloatvalveInstance implements Instance {
     ConsumerBuilder<byte[]> builder =
         messaging
             .consumer(queue)
-            .subscription(SUBSCRIPTION)
+            .subscription(Broker.SUBSCRIPTION)
             .concurrency(FleetCase.HANDLERS)
             .retryDelays(FleetCase.RETRY_DELAY)
             .backOffOn(Refusal.class);

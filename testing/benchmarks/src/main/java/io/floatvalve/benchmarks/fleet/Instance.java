@@ -1,13 +1,12 @@
 package io.floatvalve.benchmarks.fleet;
 
+import io.floatvalve.benchmarks.broker.Address;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 
 /** One instance of the consuming application, with its own connection. */
 interface Instance extends Closeable {
-  String SUBSCRIPTION = "fleet";
-
   /** The code of the application. It throws to have the messages delivered again. */
   interface Handler {
     void handle(List<byte[]> payloads);

@@ -1,6 +1,7 @@
 package io.floatvalve.benchmarks.fleet;
 
-import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.broker.Broker;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Objects;
@@ -33,10 +34,7 @@ final class Member implements Closeable {
     this.queue = queue;
     this.handler = handler;
     if (plan.has(FleetCase.Action.CUT_OFF, number) || !plan.roundTrip.isZero()) {
-      detour = broker.openDetour();
-      for (FaultProxy.Direction each : FaultProxy.Direction.values()) {
-        detour.proxy().delay(each, plan.roundTrip.dividedBy(2));
-      }
+      detour = broker.openDetour().withRoundTrip(plan.roundTrip);
       address = detour.address();
     } else {
       detour = null;

@@ -2,6 +2,7 @@ package io.floatvalve.benchmarks.fleet;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.floatvalve.benchmarks.broker.Address;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,6 +2,8 @@ package io.floatvalve.benchmarks.fleet;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.broker.Broker;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +36,7 @@ final class PulsarClientInstance implements Instance {
         client
             .newConsumer()
             .topic(queue)
-            .subscriptionName(SUBSCRIPTION)
+            .subscriptionName(Broker.SUBSCRIPTION)
             .subscriptionType(SubscriptionType.Shared)
             .negativeAckRedeliveryDelay(FleetCase.RETRY_DELAY.toMillis(), MILLISECONDS);
     if (batch > 1) {

@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks.fleet;
 
+import io.floatvalve.benchmarks.broker.Broker;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalDouble;

@@ -1,5 +1,7 @@
 package io.floatvalve.benchmarks.fleet;
 
+import io.floatvalve.benchmarks.broker.Broker;
+
 /** How the instances of a run consume. Each setting is a column of the results. */
 enum Setting {
   DEFAULT("default", 0),

@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks.fleet;
 
+import io.floatvalve.benchmarks.broker.Address;
 import java.net.URI;
 import java.util.List;
 import org.springframework.amqp.core.BatchMessageListener;

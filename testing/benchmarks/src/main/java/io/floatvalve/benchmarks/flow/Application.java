@@ -6,6 +6,8 @@ import io.floatvalve.Message;
 import io.floatvalve.Messaging;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.RateLimit;
+import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.rabbitmq.RabbitConsumerBuilder;
 import io.floatvalve.testkit.Readings;
 import java.time.Duration;
@@ -32,11 +34,11 @@ final class Application implements AutoCloseable {
   private final List<CompletableFuture<Void>> pollers = new ArrayList<>();
   private volatile boolean closed;
 
-  Application(FlowCase flowCase, Backlog backlog, HandledMessages messages) {
+  Application(FlowCase flowCase, Address address, String queue, HandledMessages messages) {
     this.flowCase = flowCase;
     this.workload = flowCase.workload();
-    this.queue = backlog.name();
-    this.messaging = backlog.connect();
+    this.queue = queue;
+    this.messaging = address.connect();
     this.messages = messages;
   }
 
@@ -63,7 +65,7 @@ final class Application implements AutoCloseable {
     ConsumerBuilder<byte[]> builder =
         messaging
             .consumer(queue)
-            .subscription(Backlog.SUBSCRIPTION)
+            .subscription(Broker.SUBSCRIPTION)
             .retryDelays(Duration.ofMillis(workload.retryMillis()));
     if (flowCase.source() == Source.STREAM) {
       ((RabbitConsumerBuilder<byte[]>) builder).streamOffset(messages.firstMissing());

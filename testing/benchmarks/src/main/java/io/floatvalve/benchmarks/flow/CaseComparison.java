@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks.flow;
 
+import io.floatvalve.benchmarks.broker.Brokers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -47,7 +48,7 @@ final class CaseComparison {
   }
 
   private Result runOne(int prefetch, boolean reference, CountDownLatch prepared) {
-    try (FlowRun run = new FlowRun(flowCase, prefetch, brokers.createBacklog(flowCase))) {
+    try (FlowRun run = new FlowRun(flowCase, prefetch, brokers.get(flowCase.source().broker()))) {
       run.prepare();
       prepared.countDown();
       prepared.await();

@@ -1,5 +1,7 @@
 package io.floatvalve.benchmarks.flow;
 
+import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.benchmarks.broker.Brokers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -24,6 +26,10 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true)
 public final class FlowCommand implements Callable<Integer> {
   private static final int MAX_PARALLEL = 16;
+
+  /** With the default tick of a second, the time of the last retry would decide a run. */
+  private static final List<String> PULSAR_CONFIGURATION =
+      List.of("delayedDeliveryTickTimeMillis=50", "managedLedgerCacheSizeMB=400");
 
   @Parameters(
       paramLabel = "CASE",
@@ -127,9 +133,11 @@ public final class FlowCommand implements Callable<Integer> {
     FlowTable table = new FlowTable(prefetches);
     int casesAtOnce = Math.max(1, parallel);
     ExecutorService pool = Executors.newFixedThreadPool(casesAtOnce);
-    try (Brokers brokers = new Brokers(casesAtOnce * prefetches.size())) {
+    try (Brokers brokers = new Brokers(casesAtOnce * prefetches.size(), PULSAR_CONFIGURATION)) {
       cases.stream()
-          .map(each -> each.source().isPulsar() ? Source.PULSAR_1 : Source.QUORUM)
+          .map(
+              each ->
+                  each.source().broker() == Broker.Kind.PULSAR ? Source.PULSAR_1 : Source.QUORUM)
           .distinct()
           .forEach(source -> warmUp(brokers, source));
       table.printHeader();

@@ -1,5 +1,7 @@
 package io.floatvalve.benchmarks.flow;
 
+import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.testkit.FaultProxy;
 import java.io.Closeable;
 import java.io.IOException;
@@ -11,12 +13,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Consumes the messages of a case once, with one setting of the prefetch. */
 final class FlowRun implements Closeable {
-  private static final Duration HALF_ROUND_TRIP = Duration.ofMillis(10);
+  private static final AtomicInteger QUEUES = new AtomicInteger();
+  private static final Duration ROUND_TRIP_TIME = Duration.ofMillis(20);
   private static final int IDLE_MILLIS = 1_200;
   private static final int CHECK_MILLIS = 10;
   private static final double SAMPLE_SECONDS = 0.4;
@@ -26,22 +30,25 @@ final class FlowRun implements Closeable {
   private final FlowCase flowCase;
   private final Workload workload;
   private final int prefetch;
-  private final Backlog backlog;
+  private final Broker broker;
+  private final String queueName = "flow-" + QUEUES.incrementAndGet();
+  private final Broker.Queue queue;
   private final HandledMessages messages;
   private final Deque<Application> prepared = new ArrayDeque<>();
   private final List<Application> running = new ArrayList<>();
   private final Set<String> findings = new TreeSet<>();
-  private @Nullable FaultProxy proxy;
+  private Broker.@Nullable Detour detour;
   private int publishedBursts;
   private int held;
   private double elapsed;
   private double progress;
 
-  FlowRun(FlowCase flowCase, int prefetch, Backlog backlog) {
+  FlowRun(FlowCase flowCase, int prefetch, Broker broker) throws Exception {
     this.flowCase = flowCase;
     this.workload = flowCase.workload();
     this.prefetch = prefetch;
-    this.backlog = backlog;
+    this.broker = broker;
+    this.queue = broker.createQueue(queueName, flowCase.source().settings(flowCase.handler()));
     this.messages = new HandledMessages(flowCase);
   }
 
@@ -50,16 +57,12 @@ final class FlowRun implements Closeable {
     publishBurst();
     Situation situation = flowCase.situation();
     if (situation.needsProxy()) {
-      Duration delay = situation == Situation.ROUND_TRIP ? HALF_ROUND_TRIP : Duration.ZERO;
-      proxy =
-          backlog
-              .openProxy()
-              .delay(FaultProxy.Direction.TO_BROKER, delay)
-              .delay(FaultProxy.Direction.FROM_BROKER, delay);
+      Duration time = situation == Situation.ROUND_TRIP ? ROUND_TRIP_TIME : Duration.ZERO;
+      detour = broker.openDetour().withRoundTrip(time);
     }
-    prepared.add(new Application(flowCase, backlog, messages));
+    prepared.add(connect());
     if (situation == Situation.RESTART || situation == Situation.SECOND_CONSUMER) {
-      prepared.add(new Application(flowCase, backlog, messages));
+      prepared.add(connect());
     }
   }
 
@@ -117,7 +120,7 @@ final class FlowRun implements Closeable {
         startNext();
       }
       case LOST_CONNECTION -> {
-        if (Objects.requireNonNull(proxy).cut(FaultProxy.Cut.RESET) == 0) {
+        if (Objects.requireNonNull(detour).proxy().cut(FaultProxy.Cut.RESET) == 0) {
           throw new IllegalStateException("The consumer has no connection through the proxy");
         }
       }
@@ -135,7 +138,7 @@ final class FlowRun implements Closeable {
     if (!awaitAll(FINISH_SECONDS)) {
       messages.stopCheckingOrder();
       stopRunning();
-      try (Application drain = new Application(flowCase, backlog, messages)) {
+      try (Application drain = connect()) {
         drain.startDraining();
         awaitAll(DRAIN_SECONDS);
       }
@@ -153,8 +156,18 @@ final class FlowRun implements Closeable {
   }
 
   private void publishBurst() throws Exception {
-    backlog.publish(workload.startOf(publishedBursts), workload.startOf(publishedBursts + 1));
+    int end = workload.startOf(publishedBursts + 1);
+    for (int number = workload.startOf(publishedBursts); number < end; number++) {
+      Job job = workload.jobs().get(number);
+      queue.publish(job.keyName(), job.payload(number));
+    }
+    queue.awaitConfirms();
     publishedBursts++;
+  }
+
+  private Application connect() {
+    Address address = detour == null ? broker.address() : detour.address();
+    return new Application(flowCase, address, queueName, messages);
   }
 
   private void startNext() {
@@ -174,9 +187,13 @@ final class FlowRun implements Closeable {
 
   @Override
   public void close() throws IOException {
-    try (backlog) {
+    try (queue) {
       prepared.forEach(Application::close);
       stopRunning();
+    } finally {
+      if (detour != null) {
+        detour.close().run();
+      }
     }
   }
 }

@@ -4,6 +4,7 @@ import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
 import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
+import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.testkit.Readings;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -70,7 +71,7 @@ final class OutageRun {
     try {
       for (Messaging each : clients) {
         each.consumer(queue, Codec.text())
-            .subscription(Backlog.SUBSCRIPTION)
+            .subscription(Broker.SUBSCRIPTION)
             .concurrency(plan.concurrency())
             .retryDelays(Duration.ofSeconds(1))
             .deadLetter(queue + "-dead")

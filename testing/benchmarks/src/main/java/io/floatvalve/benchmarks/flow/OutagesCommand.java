@@ -1,6 +1,7 @@
 package io.floatvalve.benchmarks.flow;
 
 import io.floatvalve.benchmarks.ResultsSection;
+import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.flow.OutageRun.Outcome;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
@@ -98,7 +99,7 @@ final class OutagesCommand implements Callable<Integer> {
   private List<Callable<Outcome>> prepare(
       OutageCase plan, String name, String uri, PulsarNode pulsar) throws Exception {
     pulsar.rest().createTopic(name);
-    pulsar.rest().createSubscription(name, Backlog.SUBSCRIPTION);
+    pulsar.rest().createSubscription(name, Broker.SUBSCRIPTION);
     var onPulsar = new OutageRun(plan, name, () -> PulsarMessaging.create(pulsar.serviceUrl()));
     var onRabbit = new OutageRun(plan, name, () -> RabbitMessaging.create(uri));
     List<Callable<Outcome>> runs = new ArrayList<>();

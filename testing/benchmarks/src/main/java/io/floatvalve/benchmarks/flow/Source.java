@@ -1,5 +1,10 @@
 package io.floatvalve.benchmarks.flow;
 
+import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.benchmarks.broker.QueueSettings;
+import io.floatvalve.benchmarks.broker.QueueSettings.Batching;
+import java.util.Map;
+
 /** The kinds of queues and topics. */
 enum Source {
   CLASSIC(0),
@@ -18,11 +23,24 @@ enum Source {
     this.partitions = partitions;
   }
 
-  boolean isPulsar() {
-    return partitions > 0;
+  Broker.Kind broker() {
+    return partitions > 0 ? Broker.Kind.PULSAR : Broker.Kind.RABBIT;
   }
 
-  boolean isBatched() {
-    return this == PULSAR_1_BATCHED || this == PULSAR_4_BATCHED;
+  QueueSettings settings(Handler handler) {
+    Batching batches = handler.isKeyed() ? Batching.BY_KEY : Batching.IN_ORDER;
+    return switch (this) {
+      case CLASSIC -> queue(Map.of("x-queue-type", "classic"));
+      case QUORUM -> queue(Map.of("x-queue-type", "quorum"));
+      case SINGLE_ACTIVE ->
+          queue(Map.of("x-queue-type", "quorum", "x-single-active-consumer", true));
+      case STREAM -> queue(Map.of("x-queue-type", "stream"));
+      case PULSAR_1, PULSAR_4 -> new QueueSettings(Map.of(), partitions, Batching.NONE);
+      case PULSAR_1_BATCHED, PULSAR_4_BATCHED -> new QueueSettings(Map.of(), partitions, batches);
+    };
+  }
+
+  private static QueueSettings queue(Map<String, Object> arguments) {
+    return new QueueSettings(arguments, 1, Batching.NONE);
   }
 }

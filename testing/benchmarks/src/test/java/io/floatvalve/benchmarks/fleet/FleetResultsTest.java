@@ -2,6 +2,7 @@ package io.floatvalve.benchmarks.fleet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.benchmarks.broker.Broker;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;

@@ -1,0 +1,120 @@
+package io.floatvalve.benchmarks.broker;
+
+import io.floatvalve.benchmarks.broker.QueueSettings.Batching;
+import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.PulsarRest;
+import io.floatvalve.testkit.PulsarWithProxies;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.pulsar.client.api.BatcherBuilder;
+import org.apache.pulsar.client.api.Consumer;
+import org.apache.pulsar.client.api.Producer;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.TypedMessageBuilder;
+import org.jspecify.annotations.Nullable;
+
+/** Pulsar, whose topics its own client fills. */
+final class PulsarBroker implements Broker {
+  private static final int BATCH_MESSAGES = 100;
+
+  private final PulsarWithProxies pulsar;
+  private final PulsarClient client;
+
+  PulsarBroker(int proxies, List<String> configuration) throws IOException {
+    List<String> all = new ArrayList<>(configuration);
+    all.add("managedLedgerCacheEvictionTimeThresholdMillis=60000");
+    pulsar = PulsarWithProxies.start(proxies, all, List.of("-Xmx1g", "-XX:MaxDirectMemorySize=1g"));
+    client = PulsarClient.builder().serviceUrl(pulsar.node().serviceUrl()).build();
+  }
+
+  @Override
+  public Kind kind() {
+    return Kind.PULSAR;
+  }
+
+  @Override
+  public Address address() {
+    return new Address(pulsar.node().serviceUrl(), null);
+  }
+
+  @Override
+  public Detour openDetour() {
+    FaultProxy proxy = pulsar.borrowProxy();
+    String url = "pulsar://" + proxy.host() + ":" + proxy.port();
+    Address address = new Address(url, PulsarWithProxies.listenerName(proxy.port()));
+    return new Detour(proxy, address, () -> pulsar.returnProxy(proxy));
+  }
+
+  @Override
+  public Queue createQueue(String name, QueueSettings settings) throws IOException {
+    PulsarRest rest = pulsar.node().rest();
+    if (settings.partitions() > 1) {
+      rest.createPartitionedTopic(name, settings.partitions());
+    } else {
+      rest.createTopic(name);
+    }
+    rest.createSubscription(name, SUBSCRIPTION);
+    // The broker caches messages only for connected consumers. Without the cache, parallel runs
+    // queue at the bookie, which serves each in proportion to its prefetch.
+    Consumer<byte[]> cacheKeeper =
+        client.newConsumer().topic(name).subscriptionName("cache").startPaused(true).subscribe();
+    return new Topic(createProducer(name, settings.batching()), cacheKeeper);
+  }
+
+  /** Only sizes and flushes end a batch, so that all runs of a case receive the same batches. */
+  private Producer<byte[]> createProducer(String topic, Batching batching) throws IOException {
+    boolean byKey = batching == Batching.BY_KEY;
+    return client
+        .newProducer()
+        .topic(topic)
+        .blockIfQueueFull(true)
+        .enableBatching(batching != Batching.NONE)
+        .batcherBuilder(byKey ? BatcherBuilder.KEY_BASED : BatcherBuilder.DEFAULT)
+        .batchingMaxMessages(byKey ? 10 * BATCH_MESSAGES : BATCH_MESSAGES)
+        .batchingMaxPublishDelay(10, TimeUnit.SECONDS)
+        .create();
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (pulsar) {
+      client.close();
+    }
+  }
+
+  private static final class Topic implements Queue {
+    private final Producer<byte[]> producer;
+    private final Consumer<byte[]> cacheKeeper;
+    private final List<CompletableFuture<?>> sent = new ArrayList<>();
+
+    Topic(Producer<byte[]> producer, Consumer<byte[]> cacheKeeper) {
+      this.producer = producer;
+      this.cacheKeeper = cacheKeeper;
+    }
+
+    @Override
+    public void publish(@Nullable String key, byte[] payload) {
+      TypedMessageBuilder<byte[]> message = producer.newMessage().value(payload);
+      if (key != null) {
+        message.key(key);
+      }
+      sent.add(message.sendAsync());
+    }
+
+    @Override
+    public void awaitConfirms() throws IOException {
+      producer.flush();
+      sent.forEach(CompletableFuture::join);
+      sent.clear();
+    }
+
+    @Override
+    public void close() throws IOException {
+      producer.close();
+      cacheKeeper.close();
+    }
+  }
+}
