@@ -11,7 +11,6 @@
   <name>Floatvalve load tests</name>
   <description>Load tests that look for lost messages and measure latencies.</description>
   <properties>
-    <test.forks>2</test.forks>
     <module.name>io.floatvalve.load</module.name>
     <!-- This module is not published. -->
     <maven.deploy.skip>true</maven.deploy.skip>

@@ -21,7 +21,6 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <test.excluded>slow</test.excluded>
     <test.timeout>5m</test.timeout>
   </properties>
   <dependencyManagement>
@@ -116,7 +115,6 @@
         <version>3.5.6</version>
         <configuration>
           <argLine>-Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
-          <excludedGroups>${test.excluded}</excludedGroups>
           <forkedProcessTimeoutInSeconds>1500</forkedProcessTimeoutInSeconds>
           <!-- In its own thread, a test fails in time even if it ignores the interrupt. -->
           <properties>

@@ -16,7 +16,6 @@
     <java.version>17</java.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <test.excluded>slow</test.excluded>
     <test.timeout>5m</test.timeout>
     <test.unanalysed>OrdersServiceTest|Service</test.unanalysed>
   </properties>
@@ -76,7 +75,6 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <excludedGroups>${test.excluded}</excludedGroups>
           <forkedProcessTimeoutInSeconds>1500</forkedProcessTimeoutInSeconds>
           <!-- In its own thread, a test fails in time even if it ignores the interrupt. -->
           <properties>

@@ -5,7 +5,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -112,7 +112,7 @@ final class EverydayTasksTest {
                   });
       Publisher<Order> orders = messaging.publisher("tasks", JSON).open();
       orders.publish(new Order(1, "Ada"));
-      await().atMost(LIMIT).until(() -> channel.messageCount("tasks.dead") == 1);
+      eventually().atMost(LIMIT).until(() -> channel.messageCount("tasks.dead") == 1);
       consumer.close();
       assertThat(attempts).containsExactly(1, 2, 3, 4, 5);
       assertThat(channel.messageCount("tasks")).isZero();
@@ -124,7 +124,7 @@ final class EverydayTasksTest {
 
       List<Integer> again = new CopyOnWriteArrayList<>();
       messaging.consumer("tasks", JSON).start(delivery -> again.add(delivery.attempt()));
-      await().atMost(LIMIT).until(() -> !again.isEmpty());
+      eventually().atMost(LIMIT).until(() -> !again.isEmpty());
       assertThat(again).containsExactly(1);
     }
 
@@ -196,7 +196,7 @@ final class EverydayTasksTest {
       messaging.close();
 
       assertThat(finished).containsExactlyInAnyOrderElementsOf(started);
-      await().atMost(LIMIT).until(() -> channel.messageCount("tasks") == 50 - finished.size());
+      eventually().atMost(LIMIT).until(() -> channel.messageCount("tasks") == 50 - finished.size());
       List<Integer> remaining = new ArrayList<>(finished);
       for (GetResponse m; (m = channel.basicGet("tasks", true)) != null; ) {
         remaining.add(JSON.decode(io.floatvalve.Message.of(m.getBody())).id());
@@ -208,7 +208,6 @@ final class EverydayTasksTest {
 
   @Test
   @NeedsPulsar
-  @Tag("slow")
   void publishingAndDeadLettering_workOnPulsar(PulsarNode node) {
     List<Order> billed = new CopyOnWriteArrayList<>();
     try (var messaging = PulsarMessaging.create(node.serviceUrl())) {
@@ -227,9 +226,7 @@ final class EverydayTasksTest {
                 billed.add(delivery.value());
               });
       orders.publish(new Order(2, ""));
-      await()
-          .atMost(LIMIT)
-          .ignoreExceptions() // the topic does not exist yet
+      eventually().atMost(LIMIT).ignoreExceptions() // the topic does not exist yet
           .until(
               () ->
                   node.rest()

@@ -1,7 +1,7 @@
 package examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -83,7 +83,6 @@ final class ExamplesTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsRabbit
   void slowInstance_handlesFewerMessagesWithTheDefault(RabbitNode node) throws Exception {
     List<Integer> handled =
@@ -122,7 +121,6 @@ final class ExamplesTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsPulsar
   void rateLimitOnPulsar_printsLatenciesWithAndWithoutALimit(PulsarNode node) throws Exception {
     assertThat(run("RateLimitOnPulsar", node))
@@ -131,7 +129,6 @@ final class ExamplesTest {
 
   @Test
   @NeedsPulsar
-  @Tag("slow")
   void slowConsumerOnPulsar_printsTheStateOfTheConsumer(PulsarNode node) throws Exception {
     assertThat(run("SlowConsumerOnPulsar", node)).contains("images");
   }
@@ -180,9 +177,7 @@ final class ExamplesTest {
             .redirectOutput(output.toFile())
             .start();
     try {
-      await()
-          .atMost(Duration.ofSeconds(60))
-          .until(() -> Files.readString(output).contains("Billing Order[id=1, customer=Ada]"));
+      eventually().until(() -> Files.readString(output).contains("Billing Order[id=1, customer=Ada]"));
       assertThat(process.isAlive()).isTrue();
     } finally {
       process.destroyForcibly();

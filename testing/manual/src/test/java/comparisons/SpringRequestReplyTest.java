@@ -2,7 +2,7 @@ package comparisons;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.jackson.JsonCodec;
@@ -33,7 +33,6 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.ParameterizedTypeReference;
 
 /** Request and reply with spring-rabbit on the other side. Floatvalve loses its connections. */
-@Tag("slow")
 @NeedsRabbit
 final class SpringRequestReplyTest {
   private static final Duration LIMIT = Duration.ofMinutes(1);
@@ -91,7 +90,7 @@ final class SpringRequestReplyTest {
   }
 
   private void awaitReconnect() {
-    await().atMost(LIMIT).until(() -> Readings.count(messaging, "publisher.reconnects") > 0);
+    eventually().until(() -> Readings.count(messaging, "publisher.reconnects") > 0);
   }
 
   @Test

@@ -3,7 +3,7 @@ package comparisons;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -32,7 +32,6 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.annotation.Configuration;
 
 /** Runs the same tasks with each library, and checks the results with RabbitMQ's Java client. */
-@Tag("slow")
 @NeedsRabbit
 final class TasksTest {
   private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -103,9 +102,7 @@ final class TasksTest {
 
   private String nextMessage(String queue) {
     return new String(
-        await()
-            .atMost(LIMIT)
-            .until(() -> channel.basicGet(queue, true), message -> message != null)
+        eventually().atMost(LIMIT).until(() -> channel.basicGet(queue, true), message -> message != null)
             .getBody(),
         UTF_8);
   }
@@ -148,7 +145,7 @@ final class TasksTest {
         .consume(bill);
     publishOrder("orders");
 
-    await().atMost(LIMIT).until(() -> attempts.size() == 2);
+    eventually().atMost(LIMIT).until(() -> attempts.size() == 2);
     assertThat(attempts).containsOnly(ORDER);
   }
 
@@ -187,7 +184,7 @@ final class TasksTest {
     declareOrders();
     channel.queueDeclare("orders.dead", true, false, false, null);
     publishOrder("orders.dead");
-    await().atMost(LIMIT).until(() -> channel.messageCount("orders.dead") == 1);
+    eventually().atMost(LIMIT).until(() -> channel.messageCount("orders.dead") == 1);
 
     start(library, 4).moveDeadLettersBack();
 
@@ -273,13 +270,13 @@ final class TasksTest {
     start(library, 9, bill, SpringRabbitTasks.Json.class, SpringRabbitTasks.Consuming.class)
         .consume(bill);
     publishOrder("orders");
-    await().atMost(LIMIT).until(() -> steps.contains("began"));
+    eventually().atMost(LIMIT).until(() -> steps.contains("began"));
 
     tasks.shutDown(handlers);
 
     assertThat(steps).containsExactly("began", "ended");
     // If the message was not acknowledged, the broker puts it back into the queue after a moment.
-    await().pollDelay(Duration.ofMillis(200)).until(() -> true);
+    eventually().pollDelay(Duration.ofMillis(200)).until(() -> true);
     assertThat(channel.messageCount("orders")).isZero();
   }
 
@@ -323,11 +320,9 @@ final class TasksTest {
   void ordersOnPulsar_areHandledByBothLibraries(PulsarNode pulsar) throws Exception {
     List<Order> billed = new CopyOnWriteArrayList<>();
     var client = PulsarClientTasks.run(pulsar.serviceUrl(), RETRY_MILLIS, ORDER, billed::add);
-    await().atMost(LIMIT).until(() -> billed.size() == 1);
+    eventually().atMost(LIMIT).until(() -> billed.size() == 1);
     // Without its acknowledgement, the first order would be billed again.
-    await()
-        .atMost(LIMIT)
-        .until(
+    eventually().atMost(LIMIT).until(
             () ->
                 pulsar.rest().topicStats("orders").number("subscriptions", "billing", "msgBacklog")
                     == 0);
@@ -335,7 +330,7 @@ final class TasksTest {
 
     var messaging =
         FloatvalvePulsarTasks.run(pulsar.serviceUrl(), new Order(2, "Grace"), billed::add);
-    await().atMost(LIMIT).until(() -> billed.size() == 2);
+    eventually().atMost(LIMIT).until(() -> billed.size() == 2);
     messaging.close();
 
     assertThat(billed).containsExactly(ORDER, new Order(2, "Grace"));

@@ -2,7 +2,7 @@ package recipes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
 @NeedsRabbit
 final class OutboxTest {
   @TempDir Path folder;
@@ -86,9 +85,7 @@ final class OutboxTest {
   }
 
   private void awaitOutput(String text) {
-    await()
-        .atMost(Duration.ofMinutes(2))
-        .until(
+    eventually().atMost(Duration.ofMinutes(2)).until(
             () -> {
               String output = new String(Files.readAllBytes(folder.resolve("output")), UTF_8);
               assertThat(shop.isAlive()).as(output).isTrue();

@@ -3,7 +3,7 @@ package recipes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.GetResponse;
 import io.floatvalve.Publisher;
@@ -30,9 +30,7 @@ final class RecipesTest {
   }
 
   private static GetResponse next(RabbitMessaging messaging, String queue) {
-    return await()
-        .atMost(Duration.ofMinutes(1))
-        .until(() -> messaging.withChannel(c -> c.basicGet(queue, true)), Objects::nonNull);
+    return eventually().until(() -> messaging.withChannel(c -> c.basicGet(queue, true)), Objects::nonNull);
   }
 
   @Test

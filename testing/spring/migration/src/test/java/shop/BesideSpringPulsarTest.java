@@ -1,7 +1,7 @@
 package shop;
 
 import static java.time.Duration.ofMinutes;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
@@ -32,7 +32,6 @@ import org.springframework.pulsar.core.PulsarTemplate;
 import tools.jackson.databind.json.JsonMapper;
 
 @NeedsPulsar
-@Tag("slow")
 final class BesideSpringPulsarTest {
   @EnableAutoConfiguration
   static class Unchanged {
@@ -109,8 +108,6 @@ final class BesideSpringPulsarTest {
   }
 
   private static void awaitBilled(BeanFactory service, String customer) {
-    await()
-        .atMost(ofMinutes(1))
-        .until(() -> service.getBean(Unchanged.class).billed.contains(new Order(customer)));
+    eventually().until(() -> service.getBean(Unchanged.class).billed.contains(new Order(customer)));
   }
 }

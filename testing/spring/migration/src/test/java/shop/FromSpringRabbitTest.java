@@ -2,7 +2,7 @@ package shop;
 
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -28,7 +28,6 @@ import shop.RabbitShop.Invoice;
 import shop.RabbitShop.WithConsumerBean;
 
 @NeedsRabbit
-@Tag("slow")
 final class FromSpringRabbitTest {
   private static final Order ORDER = new Order("Zoë");
 
@@ -48,7 +47,7 @@ final class FromSpringRabbitTest {
 
   private static void assertInvoice(BeanFactory service) {
     List<Invoice> invoices = service.getBean(Archive.class).invoices;
-    await().atMost(ofMinutes(1)).until(() -> !invoices.isEmpty());
+    eventually().until(() -> !invoices.isEmpty());
     assertThat(invoices).containsOnly(new Invoice("Zoë", true));
   }
 
@@ -93,9 +92,7 @@ final class FromSpringRabbitTest {
   void queueBeans_areDeclaredBeforeConsumerBeans(RabbitNode broker) {
     try (var service = start(WithConsumerBean.class, broker.port())) {
       order(service);
-      await()
-          .atMost(ofMinutes(1))
-          .until(() -> service.getBean(WithConsumerBean.class).received.contains(ORDER));
+      eventually().until(() -> service.getBean(WithConsumerBean.class).received.contains(ORDER));
     }
   }
 
@@ -110,9 +107,9 @@ final class FromSpringRabbitTest {
                 "spring.rabbitmq.listener.simple.auto-startup=false",
                 "spring.jmx.enabled=true",
                 "management.endpoints.jmx.exposure.include=health,floatvalve")) {
-      await().atMost(ofMinutes(1)).until(() -> health(service).startsWith("DOWN"));
+      eventually().until(() -> health(service).startsWith("DOWN"));
       proxy.accept();
-      await().atMost(ofMinutes(1)).until(() -> health(service).startsWith("UP"));
+      eventually().until(() -> health(service).startsWith("UP"));
       assertThat(service.containsBean("floatvalveEndpoint")).isTrue();
 
       service.getBean(RabbitListenerEndpointRegistry.class).start();

@@ -34,7 +34,6 @@ import org.springframework.validation.annotation.Validated;
 import shop.BothLibraries.Dead;
 
 @NeedsRabbit
-@Tag("slow")
 final class InvalidPayloadTest {
   private static final String GOOD = "{\"weight\":3}";
   private static final String BAD = "{\"weight\":0}";

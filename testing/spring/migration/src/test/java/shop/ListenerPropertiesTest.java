@@ -3,7 +3,7 @@ package shop;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.spring.FloatvalveListener;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -50,7 +50,6 @@ import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
  * both libraries. Without it, there is a warning at the start.
  */
 @NeedsRabbit
-@Tag("slow")
 @ExtendWith(OutputCaptureExtension.class)
 final class ListenerPropertiesTest {
 
@@ -149,10 +148,7 @@ final class ListenerPropertiesTest {
             context -> {
               try {
                 LIBRARIES.forEach(library -> send(context, library, text));
-                await()
-                    .atMost(ofMinutes(1))
-                    .during(ofMillis(200))
-                    .untilAsserted(
+                eventually().during(ofMillis(200)).untilAsserted(
                         () ->
                             assertThat(LIBRARIES.stream().map(each -> result(context, each)))
                                 .containsExactly(result, result));
@@ -271,11 +267,9 @@ final class ListenerPropertiesTest {
               shop.gate.release(10);
               admin.deleteQueue(name + ".floatvalve");
 
-              await()
-                  .atMost(ofMinutes(1))
-                  .until(() -> admin.getQueueInfo(name + ".floatvalve") != null);
+              eventually().until(() -> admin.getQueueInfo(name + ".floatvalve") != null);
               send(context, "floatvalve", "wait");
-              await().atMost(ofMinutes(1)).until(() -> shop.calls.get("floatvalve").get() == 10);
+              eventually().until(() -> shop.calls.get("floatvalve").get() == 10);
             });
   }
 }

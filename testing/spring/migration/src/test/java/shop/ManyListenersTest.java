@@ -2,7 +2,7 @@ package shop;
 
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.floatvalve.Codec;
@@ -26,7 +26,6 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 /** A service with 50 listeners, each with a backlog in which each ID comes twice. */
 @NeedsRabbit
-@Tag("slow")
 final class ManyListenersTest {
 
   private static final int LISTENERS = 50;
@@ -88,7 +87,7 @@ final class ManyListenersTest {
           messaging.pause(ofMinutes(1));
           listeners.names().forEach(listeners::start);
           messaging.resume();
-          await().atMost(ofMinutes(2)).until(() -> handled.get() == LISTENERS * IDS * 2);
+          eventually().atMost(ofMinutes(2)).until(() -> handled.get() == LISTENERS * IDS * 2);
         });
 
     assertThat(failures).hasValue(0);

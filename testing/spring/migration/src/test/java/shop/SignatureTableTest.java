@@ -50,7 +50,6 @@ import shop.BothLibraries.Dead;
  * result is equal, or Floatvalve says at the start that it differs, or only Floatvalve can read it.
  */
 @NeedsRabbit
-@Tag("slow")
 @ExtendWith(OutputCaptureExtension.class)
 final class SignatureTableTest {
   private static final String DEAD = "a dead letter";

@@ -1,7 +1,7 @@
 package services;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -26,7 +26,6 @@ import services.Service.Kind;
  * Floatvalve must not lose an order. The same service with spring-rabbit is only measured, for
  * {@code docs/from-spring-rabbit.md}.
  */
-@Tag("slow")
 @NeedsRabbit(ownProcess = true)
 final class OrdersServiceTest {
   /**
@@ -60,7 +59,7 @@ final class OrdersServiceTest {
         AtomicBoolean stop = new AtomicBoolean();
         List<Thread> clients = startClients(service, 32, round + "-", stop);
         int before = answers.size();
-        await().atMost(Duration.ofMinutes(1)).until(() -> answers.size() > before + 500);
+        eventually().until(() -> answers.size() > before + 500);
 
         service.terminate();
         int answered = answers.size();
@@ -121,10 +120,7 @@ final class OrdersServiceTest {
    */
   private Set<String> findLostOrders(Kind kind, RabbitNode broker) throws Exception {
     Service service = Service.start(kind, broker.uri());
-    await()
-        .atMost(Duration.ofMinutes(2))
-        .pollInterval(Duration.ofSeconds(1))
-        .until(() -> broker.ctl("-q", "list_queues", "messages").lines().allMatch(isZero()));
+    eventually().atMost(Duration.ofMinutes(2)).pollInterval(Duration.ofSeconds(1)).until(() -> broker.ctl("-q", "list_queues", "messages").lines().allMatch(isZero()));
     service.close();
     Set<String> lost = new HashSet<>(answers.keySet());
     lost.removeIf(id -> answers.get(id) != 202);
@@ -174,16 +170,10 @@ final class OrdersServiceTest {
   /** Measures the time from the restart of the broker until an order is stored. */
   private static void measureRecovery(Kind kind, Service service) {
     long start = System.nanoTime();
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .pollInterval(Duration.ofMillis(20))
-        .until(() -> service.order("up") == 202);
+    eventually().pollInterval(Duration.ofMillis(20)).until(() -> service.order("up") == 202);
     System.out.printf(
         "%s: first order accepted %d ms after the broker started%n", kind, millisSince(start));
-    await()
-        .atMost(Duration.ofMinutes(1))
-        .pollInterval(Duration.ofMillis(20))
-        .until(() -> service.get("/orders/up").startsWith("200"));
+    eventually().pollInterval(Duration.ofMillis(20)).until(() -> service.get("/orders/up").startsWith("200"));
     System.out.printf(
         "%s: first order stored %d ms after the broker started%n", kind, millisSince(start));
   }
@@ -201,10 +191,10 @@ final class OrdersServiceTest {
       try (Service service = Service.start(kind, broker.uri())) {
         broker.syncDeclarations();
         List<Thread> clients = startClients(service, 8, "", stop);
-        await().atMost(Duration.ofMinutes(1)).until(() -> answers.size() > 500);
+        eventually().until(() -> answers.size() > 500);
         broker.kill();
         int before = answers.size();
-        await().atMost(Duration.ofMinutes(1)).until(() -> answers.size() > before + 40);
+        eventually().until(() -> answers.size() > before + 40);
         broker.restart();
         measureRecovery(kind, service);
         stop.set(true);

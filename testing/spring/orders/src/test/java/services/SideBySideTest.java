@@ -21,7 +21,6 @@ final class SideBySideTest {
   record Order(String id, int quantity) {}
 
   @Test
-  @Tag("slow")
   void eachLibrary_readsTheMessagesOfTheOther(RabbitNode broker) throws Exception {
     Order order = new Order("1", 3);
     JsonCodec<Order> json = JsonCodec.of(Order.class);

@@ -17,7 +17,7 @@ final class PulsarDemo implements DemoBroker {
   private final PulsarMessaging publishing =
       PulsarMessaging.builder()
           .serviceUrl("pulsar://127.0.0.1:" + network.port())
-          .client(settings -> settings.listenerName(PulsarNode.PROXY_LISTENER))
+          .client(settings -> settings.listenerName(PulsarNode.listenerName(network.port())))
           .build();
   private final PulsarMessaging consuming = PulsarMessaging.create(node.serviceUrl());
 

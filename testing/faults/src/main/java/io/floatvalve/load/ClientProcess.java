@@ -116,7 +116,7 @@ final class ClientProcess {
     return address.startsWith("pulsar:")
         ? PulsarMessaging.builder()
             .serviceUrl(address)
-            .client(client -> client.listenerName(PulsarNode.PROXY_LISTENER))
+            .client(client -> client.listenerName(PulsarNode.listenerName(URI.create(address).getPort())))
             .onEvent(listener)
             .build()
         : RabbitMessaging.builder().uri(address).onEvent(listener).build();

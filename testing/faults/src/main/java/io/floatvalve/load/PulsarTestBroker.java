@@ -100,7 +100,7 @@ final class PulsarTestBroker implements TestBroker {
   public Messaging connect(Consumer<Event> listener) {
     return PulsarMessaging.builder()
         .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
-        .client(client -> client.listenerName(PulsarNode.PROXY_LISTENER))
+        .client(client -> client.listenerName(PulsarNode.listenerName(proxy.port())))
         .token(() -> PulsarTokens.issue(ROLE, tokenValidity))
         .onEvent(listener)
         .build();

@@ -20,7 +20,6 @@ final class FaultRunTest {
 
   @Test
   @NeedsRabbit(ownProcess = true)
-  @Tag("slow")
   void nothingIsLost_whenQueuesAreDeletedAndConnectionsReset() throws Exception {
     try (TestBroker broker = new RabbitTestBroker()) {
       expectNoViolation(
@@ -29,7 +28,6 @@ final class FaultRunTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsRabbit(ownProcess = true)
   void nothingIsLost_whenTheDatabaseIsDown() throws Exception {
     try (TestBroker broker = new RabbitTestBroker()) {
@@ -38,7 +36,6 @@ final class FaultRunTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsRabbit(ownProcess = true)
   void nothingIsLost_withRandomSettingsAndFaults() throws Exception {
     try (TestBroker broker = new RabbitTestBroker()) {
@@ -47,7 +44,6 @@ final class FaultRunTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsRabbit(ownProcess = true)
   void nothingIsLost_whenTheProcessIsKilled() throws Exception {
     try (TestBroker broker = new RabbitTestBroker()) {

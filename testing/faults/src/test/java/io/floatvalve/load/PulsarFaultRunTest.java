@@ -7,7 +7,6 @@ import org.junit.jupiter.api.Test;
 final class PulsarFaultRunTest {
   @Test
   @NeedsPulsar(ownProcess = true)
-  @Tag("slow")
   void nothingIsLost_whenTopicsAreDeletedAndConnectionsReset() throws Exception {
     try (TestBroker broker = new PulsarTestBroker()) {
       FaultRunTest.expectNoViolation(
@@ -21,7 +20,6 @@ final class PulsarFaultRunTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsPulsar(ownProcess = true)
   void nothingIsLost_withRandomSettingsAndFaults() throws Exception {
     try (TestBroker broker = new PulsarTestBroker()) {

@@ -27,7 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class AmqpTapTest {
   @Test
-  @Tag("slow")
   @NeedsRabbit
   void framesOfAPublish_areRecordedInTheOrderSent(RabbitNode node) throws Exception {
     try (FaultProxy proxy = FaultProxy.to(node.host(), node.port())) {

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Tag("slow")
 @NeedsPulsar(ownProcess = true)
 @Timeout(300)
 class PulsarNodeTest {

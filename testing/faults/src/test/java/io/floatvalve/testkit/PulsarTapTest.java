@@ -3,7 +3,7 @@ package io.floatvalve.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import java.time.Duration;
 import java.util.List;
@@ -18,11 +18,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Tag("slow")
 @NeedsPulsar(ownProcess = true)
 @Timeout(300)
 class PulsarTapTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @Test
   void defaultConsumer_grantsThousandPermitsAtOnce(PulsarNode node) throws Exception {
@@ -36,7 +34,7 @@ class PulsarTapTest {
                 .subscriptionName("s")
                 .subscriptionType(SubscriptionType.Shared)
                 .subscribe()) {
-      await().atMost(PATIENCE).until(() -> !tap.frames(PulsarFrame.Flow.class).isEmpty());
+      eventually().until(() -> !tap.frames(PulsarFrame.Flow.class).isEmpty());
 
       PulsarFrame.Subscribe subscribe = tap.frames(PulsarFrame.Subscribe.class).get(0);
       assertThat(subscribe.topic()).isEqualTo("tap-permits");
@@ -72,7 +70,7 @@ class PulsarTapTest {
         assertThat(message).isNotNull();
         consumer.acknowledge(message);
       }
-      await().atMost(PATIENCE).until(() -> !tap.frames(PulsarFrame.Ack.class).isEmpty());
+      eventually().until(() -> !tap.frames(PulsarFrame.Ack.class).isEmpty());
 
       assertThat(tap.frames(PulsarFrame.Send.class))
           .extracting(PulsarFrame.Send::messages)
@@ -117,7 +115,7 @@ class PulsarTapTest {
   private static PulsarClient through(FaultProxy proxy) throws Exception {
     return PulsarClient.builder()
         .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
-        .listenerName(PulsarNode.PROXY_LISTENER)
+        .listenerName(PulsarNode.listenerName(proxy.port()))
         .build();
   }
 }

@@ -1,7 +1,7 @@
 package io.floatvalve.outages;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.outages.ShopDatabase.Fault;
 import io.floatvalve.outages.Store.Access;
@@ -22,7 +22,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @NeedsRabbit
 final class DatabaseOutageTest {
   @Test
-  @Tag("slow")
   void stoppedPostgresqlBehindTransactional_isWaitedOut() throws Exception {
     try (var database = new ShopDatabase(DatabaseProduct.POSTGRESQL);
         var messaging = Broker.RABBITMQ.connect();
@@ -102,7 +101,7 @@ final class DatabaseOutageTest {
 
   private static void awaitEach(List<Shop> shops, Consumer<Shop> assertion) {
     for (Shop shop : shops) {
-      await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertion.accept(shop));
+      eventually().untilAsserted(() -> assertion.accept(shop));
     }
   }
 }

@@ -2,7 +2,7 @@ package io.floatvalve.compatibility;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -96,7 +96,7 @@ final class UpgradeTest {
       runRelease(SECOND_RELEASE, BeforeUpgrade.class, storage, node.uri(), Duration.ofSeconds(25));
 
       // Counting leaves the messages as the release has stored them. Receiving would not.
-      await().until(() -> channel.messageCount(source), ready -> ready == 2 * Orders.COUNT);
+      eventually().until(() -> channel.messageCount(source), ready -> ready == 2 * Orders.COUNT);
       assertThat(channel.messageCount(source + ".retry")).isZero();
       assertThat(channel.messageCount(source + ".dead")).isEqualTo(Orders.COUNT);
     }
@@ -115,9 +115,7 @@ final class UpgradeTest {
     try (Connection plain = factory.newConnection()) {
       Channel channel = plain.createChannel();
       GetResponse retry =
-          await()
-              .atMost(1, MINUTES)
-              .until(() -> channel.basicGet(source + ".retry", true), next -> next != null);
+          eventually().until(() -> channel.basicGet(source + ".retry", true), next -> next != null);
 
       assertThat(retry.getProps().getHeaders())
           .containsEntry("x-floatvalve-retry-attempts", 1)

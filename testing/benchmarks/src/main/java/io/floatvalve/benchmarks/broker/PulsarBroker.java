@@ -3,7 +3,7 @@ package io.floatvalve.benchmarks.broker;
 import io.floatvalve.benchmarks.broker.QueueSettings.Batching;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.PulsarRest;
-import io.floatvalve.testkit.PulsarWithProxies;
+import io.floatvalve.testkit.PulsarNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 final class PulsarBroker implements Broker {
   private static final int BATCH_MESSAGES = 100;
 
-  private final PulsarWithProxies pulsar;
+  private final PulsarNode pulsar;
   private final PulsarClient client;
 
   PulsarBroker(int proxies, List<String> configuration) throws IOException {
     List<String> all = new ArrayList<>(configuration);
     all.add("managedLedgerCacheEvictionTimeThresholdMillis=60000");
-    pulsar = PulsarWithProxies.start(proxies, all, List.of("-Xmx1g", "-XX:MaxDirectMemorySize=1g"));
-    client = PulsarClient.builder().serviceUrl(pulsar.node().serviceUrl()).build();
+    pulsar = PulsarNode.startWithProxies(proxies, all, List.of("-Xmx1g", "-XX:MaxDirectMemorySize=1g"));
+    client = PulsarClient.builder().serviceUrl(pulsar.serviceUrl()).build();
   }
 
   @Override
@@ -37,20 +37,20 @@ final class PulsarBroker implements Broker {
 
   @Override
   public Address address() {
-    return new Address(pulsar.node().serviceUrl(), null);
+    return new Address(pulsar.serviceUrl(), null);
   }
 
   @Override
   public Detour openDetour() {
-    FaultProxy proxy = pulsar.borrowProxy();
+    FaultProxy proxy = pulsar.openProxy();
     String url = "pulsar://" + proxy.host() + ":" + proxy.port();
-    Address address = new Address(url, PulsarWithProxies.listenerName(proxy.port()));
-    return new Detour(proxy, address, () -> pulsar.returnProxy(proxy));
+    Address address = new Address(url, PulsarNode.listenerName(proxy.port()));
+    return new Detour(proxy, address, proxy::close);
   }
 
   @Override
   public Queue createQueue(String name, QueueSettings settings) throws IOException {
-    PulsarRest rest = pulsar.node().rest();
+    PulsarRest rest = pulsar.rest();
     if (settings.partitions() > 1) {
       rest.createPartitionedTopic(name, settings.partitions());
     } else {

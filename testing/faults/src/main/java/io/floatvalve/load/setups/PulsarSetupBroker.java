@@ -4,7 +4,7 @@ import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.PulsarRest;
 import io.floatvalve.testkit.PulsarTokens;
-import io.floatvalve.testkit.PulsarWithProxies;
+import io.floatvalve.testkit.PulsarNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,7 +16,7 @@ import org.apache.pulsar.client.api.PulsarClient;
 
 /** A Pulsar broker on which each episode has its own namespace, role and proxies. */
 final class PulsarSetupBroker implements SetupBroker {
-  private final PulsarWithProxies broker;
+  private final PulsarNode broker;
   private final PulsarClient plain;
   private final boolean partial;
 
@@ -34,34 +34,34 @@ final class PulsarSetupBroker implements SetupBroker {
     settings.add("anonymousUserRole=" + PulsarTokens.ROOT); // the operator and the plain clients
     settings.add("backlogQuotaCheckIntervalInSeconds=1");
     settings.add("numHttpServerThreads=" + (8 + 2 * parallel)); // the broker also calls itself
-    broker = PulsarWithProxies.start(parallel * Fleet.MAX_INSTANCES, settings, List.of("-Xmx1g"));
-    plain = PulsarClient.builder().serviceUrl(broker.node().serviceUrl()).build();
-    inspector = PulsarClient.builder().serviceUrl(broker.node().serviceUrl()).build();
+    broker = PulsarNode.startWithProxies(parallel * Fleet.MAX_INSTANCES, settings, List.of("-Xmx1g"));
+    plain = PulsarClient.builder().serviceUrl(broker.serviceUrl()).build();
+    inspector = PulsarClient.builder().serviceUrl(broker.serviceUrl()).build();
   }
 
   @Override
   public void runEpisode(String name, Draw draw, Ledger ledger) throws Exception {
     List<FaultProxy> proxies =
-        Stream.generate(broker::borrowProxy).limit(Fleet.MAX_INSTANCES).toList();
+        Stream.generate(broker::openProxy).limit(Fleet.MAX_INSTANCES).toList();
     try {
-      PulsarRest rest = broker.node().rest();
+      PulsarRest rest = broker.rest();
       if (partial) {
         try (var setup = new PulsarPartialSetup(name, rest, plain, proxies.get(0), draw, ledger)) {
           new PartialEpisode<>(setup, draw, ledger).run();
         }
       } else {
         new PulsarEpisode(name, draw, ledger, rest, plain, inspector, proxies)
-            .run(broker.node().adminUrl());
+            .run(broker.adminUrl());
       }
     } finally {
-      proxies.forEach(broker::returnProxy);
+      proxies.forEach(FaultProxy::close);
     }
   }
 
   static PulsarMessaging.Builder through(FaultProxy proxy, String role) {
     return PulsarMessaging.builder()
         .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
-        .client(client -> client.listenerName(PulsarWithProxies.listenerName(proxy.port())))
+        .client(client -> client.listenerName(PulsarNode.listenerName(proxy.port())))
         .token(() -> PulsarTokens.issue(role, Duration.ofDays(1)));
   }
 

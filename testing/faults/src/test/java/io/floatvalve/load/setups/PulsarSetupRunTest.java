@@ -16,7 +16,6 @@ final class PulsarSetupRunTest {
   private static final List<Integer> EPISODES = List.of(4, 13, 45, 94);
 
   @Test
-  @Tag("slow")
   @Timeout(300)
   @NeedsPulsar(ownProcess = true)
   void nothingIsLostOrChanged_onDrawnPulsarSetups() throws Exception {

@@ -18,7 +18,6 @@ final class SetupRunTest {
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
   @Test
-  @Tag("slow")
   @Timeout(300)
   @NeedsRabbit(ownProcess = true)
   void nothingIsLost_onDrawnRabbitSetups() throws Exception {

@@ -3,7 +3,7 @@ package io.floatvalve.monitoring;
 import static io.floatvalve.testkit.Readings.metric;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.Messaging;
@@ -104,7 +104,7 @@ final class MetricValuesTest {
     messaging.consumer("orders").start(delivery -> delivery.discard("old"));
     publish(messaging, 3);
 
-    await().atMost(LIMIT).until(() -> metric(messaging, "consumer.messages") == 3);
+    eventually().atMost(LIMIT).until(() -> metric(messaging, "consumer.messages") == 3);
     assertThat(metric(messaging, "consumer.messages", "dead_lettered")).isZero();
     assertThat(metric(messaging, "consumer.messages", "discarded")).isEqualTo(3);
   }
@@ -115,7 +115,7 @@ final class MetricValuesTest {
     long start = System.nanoTime();
     messaging.consumer("orders").rateLimit(RateLimit.messagesPerSecond(10)).start(delivery -> {});
 
-    await().atMost(LIMIT).until(() -> metric(messaging, "consumer.rate.limited.seconds") > 0.3);
+    eventually().atMost(LIMIT).until(() -> metric(messaging, "consumer.rate.limited.seconds") > 0.3);
     assertThat(metric(messaging, "consumer.rate.limited.seconds"))
         .as("the wait of 16 handlers counts once")
         .isLessThan(2 * (System.nanoTime() - start) / 1e9);
@@ -140,7 +140,7 @@ final class MetricValuesTest {
 
       other.close();
       publish(messaging, 1);
-      await().atMost(LIMIT).untilAsserted(() -> assertThat(confirmed.count()).isEqualTo(16));
+      eventually().atMost(LIMIT).untilAsserted(() -> assertThat(confirmed.count()).isEqualTo(16));
     }
   }
 
@@ -153,7 +153,7 @@ final class MetricValuesTest {
 
     var publisher = messaging.publisher("orders").rateLimit(RateLimit.messagesPerSecond(1)).open();
     publisher.publish(new byte[1]);
-    await().atMost(LIMIT).until(() -> metric(messaging, "health.status", "degraded") == 1);
+    eventually().atMost(LIMIT).until(() -> metric(messaging, "health.status", "degraded") == 1);
 
     assertThat(metric(messaging, "health.status", "up")).isZero();
     assertThat(messaging.metrics())

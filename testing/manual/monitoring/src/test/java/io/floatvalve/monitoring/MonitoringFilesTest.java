@@ -1,7 +1,7 @@
 package io.floatvalve.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.micrometer.FloatvalveMetrics;
 import io.floatvalve.rabbitmq.RabbitMessaging;
@@ -37,7 +37,7 @@ final class MonitoringFilesTest {
       messaging.consumer("monitored").deadLetter("monitored.dead").start(delivery -> {});
       // The returned message causes a finding.
       messaging.publisher("monitored.missing").open().publishAsync(new byte[1]).join();
-      await().until(() -> !messaging.health().findings().isEmpty());
+      eventually().until(() -> !messaging.health().findings().isEmpty());
       binder.bindTo(registry);
       lines = registry.scrape().lines().toList();
     }

@@ -2,7 +2,7 @@ package io.floatvalve.monitoring;
 
 import static io.opentelemetry.api.common.AttributeKey.longKey;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import brave.Span;
 import brave.handler.MutableSpan;
@@ -149,10 +149,7 @@ final class ObservationTest {
   private static List<MutableSpan> awaitSpans(
       ConfigurableApplicationContext context, Span.Kind kind, int count) {
     List<MutableSpan> ended = context.getBean(BraveSpans.class).ended;
-    return await()
-        .pollInterval(Duration.ofMillis(10))
-        .atMost(LIMIT)
-        .until(
+    return eventually().pollInterval(Duration.ofMillis(10)).atMost(LIMIT).until(
             () -> ended.stream().filter(each -> each.kind() == kind).toList(),
             found -> found.size() == count);
   }
@@ -282,7 +279,7 @@ final class ObservationTest {
 
       String trace = "trace_id=" + awaitSpans(context, Span.Kind.CONSUMER, 1).get(0).traceId();
       List<Event> events = context.getBean(Application.class).events;
-      await().atMost(LIMIT).until(() -> events.stream().anyMatch(e -> e.text().contains(trace)));
+      eventually().atMost(LIMIT).until(() -> events.stream().anyMatch(e -> e.text().contains(trace)));
     }
 
     @Test
@@ -310,7 +307,6 @@ final class ObservationTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsPulsar
   void braveOnPulsar_continuesTheTrace(PulsarNode node) {
     try (var context = start(node.serviceUrl(), List.of(BRIDGE, SDK), BraveSpans.class)) {
@@ -323,7 +319,7 @@ final class ObservationTest {
   private static SpanData assertEachSpanOnce(ConfigurableApplicationContext context) {
     String traceId = publishAndHandle(context, order());
     InMemorySpanExporter ended = context.getBean(OpenTelemetrySpans.class).ended;
-    await().atMost(LIMIT).until(() -> ended.getFinishedSpanItems().size() >= 3);
+    eventually().atMost(LIMIT).until(() -> ended.getFinishedSpanItems().size() >= 3);
     context.getBean(Messaging.class).close();
 
     List<SpanData> spans = ended.getFinishedSpanItems();

@@ -2,7 +2,7 @@ package io.floatvalve.monitoring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
@@ -68,7 +68,7 @@ final class PrometheusTest {
       startPrometheus(fastPort, slowPort);
 
       eventually(this::assertProcessesAreCombined);
-      await().during(Duration.ofSeconds(4)).until(this::activeAlerts, List::isEmpty);
+      eventually().during(Duration.ofSeconds(4)).until(this::activeAlerts, List::isEmpty);
 
       fast.getOutputStream().write(1);
       fast.getOutputStream().flush();
@@ -109,11 +109,7 @@ final class PrometheusTest {
   }
 
   private static void eventually(ThrowingRunnable check) {
-    await()
-        .atMost(Duration.ofSeconds(70))
-        .pollInterval(Duration.ofMillis(500))
-        .ignoreExceptionsInstanceOf(IOException.class)
-        .untilAsserted(check);
+    eventually().atMost(Duration.ofSeconds(70)).pollInterval(Duration.ofMillis(500)).ignoreExceptionsInstanceOf(IOException.class).untilAsserted(check);
   }
 
   /** Includes pending alerts, so that the test need not wait for their minutes. */

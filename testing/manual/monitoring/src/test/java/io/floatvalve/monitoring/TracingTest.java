@@ -3,7 +3,7 @@ package io.floatvalve.monitoring;
 import static io.opentelemetry.api.common.AttributeKey.longKey;
 import static io.opentelemetry.api.common.AttributeKey.stringKey;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
@@ -99,7 +99,6 @@ final class TracingTest {
   }
 
   @Test
-  @Tag("slow")
   @NeedsPulsar
   void handlerOnPulsar_hasBaggageAndSubscription(PulsarNode node) {
     try (var messaging =
@@ -194,9 +193,7 @@ final class TracingTest {
   }
 
   private SpanData span(SpanKind kind) {
-    return await()
-        .atMost(LIMIT)
-        .until(
+    return eventually().atMost(LIMIT).until(
             () ->
                 spans.getFinishedSpanItems().stream()
                     .filter(each -> each.getKind() == kind)
