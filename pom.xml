@@ -41,7 +41,8 @@
     <module>examples</module>
     <module>examples/orders</module>
     <module>testing/spring/orders</module>
-    <module>testing/spring/migration</module>
+    <module>testing/spring/migration/boot-3</module>
+    <module>testing/spring/migration/boot-4</module>
   </modules>
 
   <properties>

@@ -7,10 +7,6 @@
   <packaging>pom</packaging>
   <name>Floatvalve testing/spring/migration</name>
   <description>Services that move one queue to Floatvalve, with the library versions of a Spring Boot release.</description>
-  <modules>
-    <module>boot-3</module>
-    <module>boot-4</module>
-  </modules>
   <properties>
     <!-- -Dboot.version=... runs a module with another release. The starter keeps its own. -->
     <boot.version>4.2.0</boot.version>

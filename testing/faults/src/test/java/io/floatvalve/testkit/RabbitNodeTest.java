@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
+import static io.floatvalve.testkit.Eventually.eventually;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -107,7 +107,7 @@ class RabbitNodeTest {
       CountDownLatch unblocked = new CountDownLatch(1);
       connection.addBlockedListener(reason -> blocked.countDown(), unblocked::countDown);
       Channel channel = connection.createChannel();
-      Awaitility.await()
+      eventually()
           .atMost(Duration.ofSeconds(20))
           .until(
               () -> {

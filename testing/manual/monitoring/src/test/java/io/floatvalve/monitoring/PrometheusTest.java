@@ -67,7 +67,7 @@ final class PrometheusTest {
       startApplication(node, slowPort, 10, 40_000);
       startPrometheus(fastPort, slowPort);
 
-      eventually(this::assertProcessesAreCombined);
+      awaitScraped(this::assertProcessesAreCombined);
       eventually().during(Duration.ofSeconds(4)).until(this::activeAlerts, List::isEmpty);
 
       fast.getOutputStream().write(1);
@@ -80,7 +80,7 @@ final class PrometheusTest {
               "FloatvalveDown");
       List<String> ofApplication = new ArrayList<>(MonitoringFiles.alertNames());
       ofApplication.removeAll(ofBroker);
-      eventually(() -> assertThat(activeAlerts()).hasSameElementsAs(ofApplication));
+      awaitScraped(() -> assertThat(activeAlerts()).hasSameElementsAs(ofApplication));
       for (String each : MonitoringFiles.dashboardQueries()) {
         assertThat(query(each)).as(each).anyMatch(Double::isFinite);
       }
@@ -91,9 +91,9 @@ final class PrometheusTest {
           .containsExactly(1.0);
 
       node.setMemoryAlarm(true);
-      eventually(() -> assertThat(activeAlerts()).contains(ofBroker.get(0)));
+      awaitScraped(() -> assertThat(activeAlerts()).contains(ofBroker.get(0)));
       node.kill();
-      eventually(() -> assertThat(activeAlerts()).containsAll(ofBroker.subList(1, 4)));
+      awaitScraped(() -> assertThat(activeAlerts()).containsAll(ofBroker.subList(1, 4)));
     }
   }
 
@@ -108,7 +108,7 @@ final class PrometheusTest {
     assertThat(query("histogram_quantile(0.91, " + buckets + ")").get(0)).isBetween(30.0, 60.0);
   }
 
-  private static void eventually(ThrowingRunnable check) {
+  private static void awaitScraped(ThrowingRunnable check) {
     eventually().atMost(Duration.ofSeconds(70)).pollInterval(Duration.ofMillis(500)).ignoreExceptionsInstanceOf(IOException.class).untilAsserted(check);
   }
 
