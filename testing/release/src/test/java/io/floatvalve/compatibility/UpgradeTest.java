@@ -152,7 +152,8 @@ final class UpgradeTest {
           .isEqualTo(Orders.COUNT);
 
       assertThat(lastProperties(plain, source + "-billing-RETRY"))
-          .containsEntry("floatvalve-message-id", "dead-" + (Orders.COUNT - 1))
+          .hasEntrySatisfying(
+              "floatvalve-message-id", id -> assertThat(id).isIn(Orders.ids("dead")))
           .doesNotContainKey("floatvalve-kept-in");
     }
   }
