@@ -1,11 +1,11 @@
 package examples;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -36,7 +36,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests common tasks of applications. Checks the contents of the queues with RabbitMQ's client. */
@@ -226,7 +225,9 @@ final class EverydayTasksTest {
                 billed.add(delivery.value());
               });
       orders.publish(new Order(2, ""));
-      eventually().atMost(LIMIT).ignoreExceptions() // the topic does not exist yet
+      eventually()
+          .atMost(LIMIT)
+          .ignoreExceptions() // the topic does not exist yet
           .until(
               () ->
                   node.rest()

@@ -1,7 +1,7 @@
 package examples;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -11,11 +11,9 @@ import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -177,7 +175,8 @@ final class ExamplesTest {
             .redirectOutput(output.toFile())
             .start();
     try {
-      eventually().until(() -> Files.readString(output).contains("Billing Order[id=1, customer=Ada]"));
+      eventually()
+          .until(() -> Files.readString(output).contains("Billing Order[id=1, customer=Ada]"));
       assertThat(process.isAlive()).isTrue();
     } finally {
       process.destroyForcibly();

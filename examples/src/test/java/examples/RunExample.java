@@ -1,7 +1,7 @@
 package examples;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.floatvalve.testkit.PulsarLimits.Rate;
 import io.floatvalve.testkit.PulsarNode;
@@ -65,7 +65,9 @@ final class RunExample {
       if (name.equals("ShutdownOnSigterm") && !process.waitFor(5, SECONDS)) {
         File file = output.file();
         if (file != null) { // a busy machine needs longer to start the first handler
-          eventually().atMost(LIMIT_SECONDS, SECONDS).until(() -> Files.readString(file.toPath()).contains("Begin"));
+          eventually()
+              .atMost(LIMIT_SECONDS, SECONDS)
+              .until(() -> Files.readString(file.toPath()).contains("Begin"));
         }
         process.destroy(); // sends SIGTERM
         return process.waitFor(LIMIT_SECONDS, SECONDS) && process.exitValue() == 128 + 15 ? 0 : -1;

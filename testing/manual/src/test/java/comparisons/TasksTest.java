@@ -1,9 +1,9 @@
 package comparisons;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -23,7 +23,6 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -102,7 +101,9 @@ final class TasksTest {
 
   private String nextMessage(String queue) {
     return new String(
-        eventually().atMost(LIMIT).until(() -> channel.basicGet(queue, true), message -> message != null)
+        eventually()
+            .atMost(LIMIT)
+            .until(() -> channel.basicGet(queue, true), message -> message != null)
             .getBody(),
         UTF_8);
   }
@@ -322,7 +323,9 @@ final class TasksTest {
     var client = PulsarClientTasks.run(pulsar.serviceUrl(), RETRY_MILLIS, ORDER, billed::add);
     eventually().atMost(LIMIT).until(() -> billed.size() == 1);
     // Without its acknowledgement, the first order would be billed again.
-    eventually().atMost(LIMIT).until(
+    eventually()
+        .atMost(LIMIT)
+        .until(
             () ->
                 pulsar.rest().topicStats("orders").number("subscriptions", "billing", "msgBacklog")
                     == 0);

@@ -1,8 +1,8 @@
 package recipes;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -85,7 +84,9 @@ final class OutboxTest {
   }
 
   private void awaitOutput(String text) {
-    eventually().atMost(Duration.ofMinutes(2)).until(
+    eventually()
+        .atMost(Duration.ofMinutes(2))
+        .until(
             () -> {
               String output = new String(Files.readAllBytes(folder.resolve("output")), UTF_8);
               assertThat(shop.isAlive()).as(output).isTrue();

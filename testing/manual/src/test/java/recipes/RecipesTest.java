@@ -1,9 +1,9 @@
 package recipes;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.GetResponse;
 import io.floatvalve.Publisher;
@@ -15,7 +15,6 @@ import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -30,7 +29,8 @@ final class RecipesTest {
   }
 
   private static GetResponse next(RabbitMessaging messaging, String queue) {
-    return eventually().until(() -> messaging.withChannel(c -> c.basicGet(queue, true)), Objects::nonNull);
+    return eventually()
+        .until(() -> messaging.withChannel(c -> c.basicGet(queue, true)), Objects::nonNull);
   }
 
   @Test

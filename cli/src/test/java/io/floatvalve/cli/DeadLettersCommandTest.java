@@ -1,13 +1,12 @@
 package io.floatvalve.cli;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -49,7 +48,8 @@ final class DeadLettersCommandTest {
           .contains("Selected 1 ");
       assertThat(run("replay", node, dead, "--reason=order", "--limit=2").out())
           .contains("Replayed 2 ");
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () ->
                   assertThat(List.of(origin, dead))
                       .map(messaging::readyMessages)

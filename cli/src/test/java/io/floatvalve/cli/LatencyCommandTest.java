@@ -1,9 +1,8 @@
 package io.floatvalve.cli;
 
-import static java.util.concurrent.TimeUnit.MINUTES;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.FaultProxy;

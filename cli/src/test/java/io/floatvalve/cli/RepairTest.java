@@ -1,8 +1,8 @@
 package io.floatvalve.cli;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
@@ -33,7 +33,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.Schema;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -284,7 +283,8 @@ final class RepairTest {
             .redirectOutput(output.toFile())
             .start();
     try {
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () -> assertThat(output).content(UTF_8).containsPattern("s: read \\d+, \\w+ [1-9]"));
     } catch (RuntimeException e) {
       process.destroyForcibly();
@@ -332,7 +332,8 @@ final class RepairTest {
         }
       }
       assertThat(found).isNotEmpty().hasSizeLessThan(2_000);
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () -> {
                 found.addAll(drain(channel, dead));
                 assertThat(found).containsAll(numbers(2_000));

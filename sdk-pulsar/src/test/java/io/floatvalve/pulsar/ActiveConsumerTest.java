@@ -5,10 +5,10 @@ import static io.floatvalve.pulsar.BrokerFixture.backlog;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -169,7 +169,8 @@ final class ActiveConsumerTest {
   private void giveBack(PulsarNode node, Consumer<byte[]> other) throws Exception {
     send(node, partition, 20, 40);
     other.close();
-    eventually().untilAsserted(
+    eventually()
+        .untilAsserted(
             () -> assertThat(backlog(node, partition)).as("backlog after %s", started).isZero());
   }
 

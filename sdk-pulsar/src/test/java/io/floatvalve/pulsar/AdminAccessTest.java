@@ -1,8 +1,8 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Messaging;
 import io.floatvalve.testkit.AdminServer;
@@ -16,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
-import java.time.Duration;
 import org.apache.pulsar.client.api.Authentication;
 import org.apache.pulsar.client.api.AuthenticationFactory;
 import org.apache.pulsar.client.api.PulsarClientException;
@@ -44,7 +43,8 @@ final class AdminAccessTest {
   }
 
   private static void awaitText(Messaging messaging, String... texts) {
-    eventually().untilAsserted(
+    eventually()
+        .untilAsserted(
             () ->
                 assertThat(messaging.explain())
                     .contains(texts)

@@ -1,11 +1,10 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.backlog;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -62,7 +61,9 @@ final class BatchOrderTest {
   }
 
   private static void assertNotReported(PulsarMessaging messaging) {
-    eventually().pollDelay(Duration.ofMillis(1500)).untilAsserted(() -> assertThat(findings(messaging)).doesNotContain(CODE));
+    eventually()
+        .pollDelay(Duration.ofMillis(1500))
+        .untilAsserted(() -> assertThat(findings(messaging)).doesNotContain(CODE));
   }
 
   /** Publishes groups of six messages, in which three keys take turns. */

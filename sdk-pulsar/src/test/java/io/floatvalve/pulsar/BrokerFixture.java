@@ -1,10 +1,9 @@
 package io.floatvalve.pulsar;
 
-import io.floatvalve.testkit.FailureReport;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.internal.spi.Address;
@@ -14,6 +13,7 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.pulsar.internal.client.ClientSettings;
 import io.floatvalve.pulsar.internal.partition.SubscriptionSettings;
+import io.floatvalve.testkit.FailureReport;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarTap;
@@ -277,7 +277,8 @@ public final class BrokerFixture implements AutoCloseable {
 
   /** Waits for a finding that has this code and contains all these texts. */
   static void awaitFinding(PulsarMessaging messaging, String code, String... texts) {
-    eventually().untilAsserted(
+    eventually()
+        .untilAsserted(
             () ->
                 assertThat(messaging.health().findings())
                     .anySatisfy(

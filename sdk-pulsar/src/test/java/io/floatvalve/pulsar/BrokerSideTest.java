@@ -1,8 +1,8 @@
 package io.floatvalve.pulsar;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.metric;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
@@ -10,7 +10,6 @@ import io.floatvalve.testkit.Readings;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pulsar.client.api.Producer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the health and the metrics show of Pulsar's admin API. */
@@ -72,7 +71,9 @@ final class BrokerSideTest {
       publish(node, topic, 100);
 
       Duration pause = Duration.ofSeconds(20); // longer than an answer of the broker is kept
- eventually().pollDelay(pause).pollInterval(pause)
+      eventually()
+          .pollDelay(pause)
+          .pollInterval(pause)
           .until(() -> Readings.findings(messaging).contains("unacknowledged-limit"));
     }
   }

@@ -1,14 +1,14 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.awaitFinding;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
@@ -24,7 +24,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,7 +90,8 @@ final class ChangingAccessTest {
     if (!atTheStart) {
       grant(guarded);
     }
-    try (var messaging = watch(BrokerFixture.builder(node.serviceUrl()).token(this::token).build())) {
+    try (var messaging =
+        watch(BrokerFixture.builder(node.serviceUrl()).token(this::token).build())) {
       messaging
           .consumer(List.of(refunds, orders), Codec.text())
           .subscription("s")
@@ -129,7 +129,8 @@ final class ChangingAccessTest {
       supplierFails = true;
       proxy.cut(FaultProxy.Cut.RESET);
 
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () ->
                   assertThat(messaging.health().findings())
                       .map(Health.Finding::toString)
@@ -146,7 +147,8 @@ final class ChangingAccessTest {
   /** The connection for copies opens with the first failed message. */
   @Test
   void withoutAToken_retriesWaitInTheProcess() throws Exception {
-    try (var messaging = watch(BrokerFixture.builder(node.serviceUrl()).token(this::token).build())) {
+    try (var messaging =
+        watch(BrokerFixture.builder(node.serviceUrl()).token(this::token).build())) {
       var consumer = BrokerFixture.from(messaging, orders).pull();
       send(node, orders, 0, 1);
       var first = requireNonNull(consumer.poll(TIMEOUT));
@@ -165,7 +167,8 @@ final class ChangingAccessTest {
       messaging.publisher(orders, Codec.text()).open().publish("allowed");
 
       BrokerFixture.from(messaging, orders).pull();
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () ->
                   assertThatThrownBy(() -> BrokerFixture.from(messaging, refunds).pull())
                       .hasMessageContainingAll(refunds, "Unauthorized"));

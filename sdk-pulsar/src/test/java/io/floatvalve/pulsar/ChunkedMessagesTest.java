@@ -1,9 +1,9 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
 import io.floatvalve.internal.spi.ReceiveLink;
@@ -20,7 +20,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.impl.TypedMessageBuilderImpl;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -141,7 +140,9 @@ final class ChunkedMessagesTest {
                     }
                   });
 
-      eventually().atMost(Duration.ofMinutes(3)).untilAsserted(() -> assertThat(wholeAttempts).hasSize(delays.length + 1));
+      eventually()
+          .atMost(Duration.ofMinutes(3))
+          .untilAsserted(() -> assertThat(wholeAttempts).hasSize(delays.length + 1));
     }
   }
 }

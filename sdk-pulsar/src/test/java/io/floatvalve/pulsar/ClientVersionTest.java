@@ -1,10 +1,10 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.pulsar.internal.permits.ResizableReceiveQueue;
@@ -67,10 +67,11 @@ final class ClientVersionTest {
     new Random(1).nextBytes(random);
     String text = new String(random, java.nio.charset.StandardCharsets.ISO_8859_1);
     try (PulsarMessaging messaging =
-        watch(PulsarMessaging.builder()
-            .serviceUrl(node.serviceUrl())
-            .closeTimeout(Duration.ofSeconds(1))
-            .build())) {
+        watch(
+            PulsarMessaging.builder()
+                .serviceUrl(node.serviceUrl())
+                .closeTimeout(Duration.ofSeconds(1))
+                .build())) {
       messaging.declareSubscription(topic, "s");
       messaging
           .publisher(topic, Schema.STRING)

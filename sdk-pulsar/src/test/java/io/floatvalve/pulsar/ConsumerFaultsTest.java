@@ -1,12 +1,12 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
@@ -37,7 +37,6 @@ import org.apache.pulsar.client.api.CryptoKeyReader;
 import org.apache.pulsar.client.api.EncryptionKeyInfo;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.SubscriptionType;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -139,7 +138,8 @@ final class ConsumerFaultsTest {
           .containsExactlyInAnyOrder(0, 1, 2, 3, 4, 5, 6, 7, 8, 9);
       first.subList(5, 10).forEach(link::ack); // as if handlers had completed meanwhile
       again.forEach(link::ack);
-      eventually().until(
+      eventually()
+          .until(
               () -> node.rest().topicStats(topic).number("subscriptions", "s", "msgBacklog") == 0);
     }
   }
@@ -223,7 +223,8 @@ final class ConsumerFaultsTest {
       if (Undecryptable.CAN_BE_RECOGNIZED) {
         assertThat(link.observe().broken()).isEqualTo(20);
       }
-      eventually().until(
+      eventually()
+          .until(
               () -> node.rest().topicStats(topic).number("subscriptions", "s", "msgBacklog") == 10);
     }
   }
@@ -334,7 +335,8 @@ final class ConsumerFaultsTest {
       assertThat(fixture.receive(link, 5)).hasSize(5);
       try (PulsarMessaging messaging = watch(PulsarMessaging.create(node.serviceUrl()))) {
         var unused = messaging.consumer(topic).subscription("s").start(delivery -> {});
-        eventually().untilAsserted(
+        eventually()
+            .untilAsserted(
                 () ->
                     assertThat(messaging.health().findings())
                         .anySatisfy(each -> assertThat(each.code()).isEqualTo("restricted")));
@@ -362,7 +364,8 @@ final class ConsumerFaultsTest {
 
     PulsarBroker broker = new PulsarBroker(BrokerFixture.at(node.serviceUrl()));
     try {
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () ->
                   assertThatThrownBy(
                           () ->

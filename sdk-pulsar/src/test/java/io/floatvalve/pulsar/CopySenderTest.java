@@ -1,11 +1,9 @@
 package io.floatvalve.pulsar;
 
-import io.floatvalve.testkit.DisruptsBroker;
-import static io.floatvalve.testkit.FailureReport.watch;
-import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
@@ -13,6 +11,7 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.CopyDetails;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import io.floatvalve.pulsar.internal.message.MessageMapper;
+import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
@@ -26,7 +25,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pulsar.client.api.CompressionType;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.common.schema.SchemaType;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -142,9 +140,9 @@ final class CopySenderTest {
   void killedBroker_losesNoDeadLetter(PulsarNode node) throws Exception {
     int all = 500;
     String topic = topic("dying");
-    try (
-        PulsarMessaging messaging =
-            watch(PulsarMessaging.builder()
+    try (PulsarMessaging messaging =
+        watch(
+            PulsarMessaging.builder()
                 .serviceUrl(node.serviceUrl())
                 .closeTimeout(Duration.ofSeconds(1))
                 .build())) {

@@ -1,9 +1,9 @@
 package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.PullConsumer;
@@ -52,7 +52,9 @@ final class CursorResetTest {
           .send("POST", "persistent/public/default/" + topic + "/subscription/s/resetcursor/0", "");
 
       Set<Integer> handled = new HashSet<>();
-      eventually().pollInSameThread().untilAsserted(
+      eventually()
+          .pollInSameThread()
+          .untilAsserted(
               () -> {
                 handleWaiting(consumer, handled);
                 assertThat(handled).hasSize(MESSAGES);

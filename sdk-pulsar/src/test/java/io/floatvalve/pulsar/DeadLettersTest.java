@@ -1,10 +1,10 @@
 package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.internal.client.TopicNames.full;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.DeadLetters;
 import io.floatvalve.Delivery;
@@ -23,7 +23,6 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.DeadLetterPolicy;
 import org.apache.pulsar.client.api.SubscriptionType;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -146,7 +145,9 @@ final class DeadLettersTest {
     for (int i = 0; i < 10; i++) {
       plain.negativeAcknowledge(plain.receive());
     }
-    eventually().ignoreExceptions().until(() -> backlog(node, dead, "audit") == 5 && backlog(node, topic, "s") == 0);
+    eventually()
+        .ignoreExceptions()
+        .until(() -> backlog(node, dead, "audit") == 5 && backlog(node, topic, "s") == 0);
     return plain;
   }
 

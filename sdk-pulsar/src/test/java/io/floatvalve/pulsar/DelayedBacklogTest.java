@@ -1,19 +1,17 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
 import static io.floatvalve.pulsar.BrokerFixture.messagingWithAdmin;
 import static io.floatvalve.pulsar.BrokerFixture.pulsarClient;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -32,7 +30,9 @@ final class DelayedBacklogTest {
       var unused = BrokerFixture.from(messaging, topic).start(delivery -> {});
       eventually().until(() -> messaging.explain().contains("messages, unacknowledged"));
 
-      eventually().during(Duration.ofSeconds(7)).untilAsserted(() -> assertThat(findings(messaging)).isEmpty());
+      eventually()
+          .during(Duration.ofSeconds(7))
+          .untilAsserted(() -> assertThat(findings(messaging)).isEmpty());
       assertThat(BrokerFixture.backlog(node, topic)).isEqualTo(20);
     }
   }

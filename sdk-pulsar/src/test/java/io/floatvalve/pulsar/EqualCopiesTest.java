@@ -2,10 +2,10 @@ package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.PullConsumer;
@@ -32,7 +32,6 @@ import org.apache.pulsar.client.api.SubscriptionInitialPosition;
 import org.apache.pulsar.client.api.SubscriptionType;
 import org.apache.pulsar.client.api.TypedMessageBuilder;
 import org.apache.pulsar.client.api.schema.GenericRecord;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -338,7 +337,9 @@ public final class EqualCopiesTest {
     String topic = topic("beside");
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       var ours = messaging.consumer(topic, NEW).subscription("s").pull();
-      eventually().ignoreExceptions().until(() -> BrokerFixture.backlog(node, topic + "-s-RETRY") == 0);
+      eventually()
+          .ignoreExceptions()
+          .until(() -> BrokerFixture.backlog(node, topic + "-s-RETRY") == 0);
       try (var theirs =
           plain(node, NEW, topic)
               .subscriptionName("s")

@@ -1,11 +1,11 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
@@ -27,7 +27,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,9 +46,10 @@ final class FailureTopicsTest {
   private final String retries = topic + "-s-RETRY";
   private final String dead = topic + "-dead";
   private final PulsarMessaging messaging =
-      watch(BrokerFixture.builder(node.serviceUrl())
-          .token(() -> PulsarTokens.issue("app", Duration.ofDays(1)))
-          .build());
+      watch(
+          BrokerFixture.builder(node.serviceUrl())
+              .token(() -> PulsarTokens.issue("app", Duration.ofDays(1)))
+              .build());
 
   @BeforeAll
   static void startBroker() throws Exception {
@@ -241,10 +241,13 @@ final class FailureTopicsTest {
 
     sendAndReceive(consumer).ack();
     // The broker can refuse this during a renewal.
-    eventually().ignoreExceptions().untilAsserted(
+    eventually()
+        .ignoreExceptions()
+        .untilAsserted(
             () -> node.rest().send("DELETE", path(dead) + "/subscription/s?force=true", ""));
 
-    eventually().until(() -> node.rest().send("GET", path(dead) + "/subscriptions", "").contains("\"s\""));
+    eventually()
+        .until(() -> node.rest().send("GET", path(dead) + "/subscriptions", "").contains("\"s\""));
   }
 
   /** The request runs the broker's check of the TTL, which is otherwise due every five minutes. */
@@ -258,7 +261,9 @@ final class FailureTopicsTest {
     var consumer = consumer().retryDelays(Duration.ofSeconds(50)).pull();
     sendAndReceive(consumer).retry();
     awaitBacklog(stored, 1);
-    eventually().during(Duration.ofSeconds(2)).until(() -> !Readings.findings(messaging).contains("harmful-policy"));
+    eventually()
+        .during(Duration.ofSeconds(2))
+        .until(() -> !Readings.findings(messaging).contains("harmful-policy"));
 
     node.rest().send("POST", path(stored) + "/subscription/s/expireMessages/1", "");
 
@@ -274,10 +279,11 @@ final class FailureTopicsTest {
     setPolicy("backlogQuota", "{\"limitSize\":100000,\"policy\":\"consumer_backlog_eviction\"}");
     setPolicy("subscriptionExpirationTime", "5");
     try (PulsarMessaging admin =
-        watch(BrokerFixture.builder(node.serviceUrl())
-            .adminUrl(node.adminUrl())
-            .token(() -> ROOT_TOKEN)
-            .build())) {
+        watch(
+            BrokerFixture.builder(node.serviceUrl())
+                .adminUrl(node.adminUrl())
+                .token(() -> ROOT_TOKEN)
+                .build())) {
       var consumer =
           admin
               .consumer(topic, Codec.text())

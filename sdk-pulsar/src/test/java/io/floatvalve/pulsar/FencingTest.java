@@ -1,14 +1,13 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
 import static io.floatvalve.pulsar.BrokerFixture.pulsarClient;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.findings;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
@@ -23,7 +22,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.pulsar.client.api.ProducerAccessMode;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,7 +69,8 @@ final class FencingTest {
               assertThat(outcome.reason()).isEqualTo(Reason.CLOSED);
               assertThat(outcome.detail()).contains("fenced");
             });
-    eventually().untilAsserted(() -> assertThat(messaging.health().status()).isEqualTo(Health.Status.DOWN));
+    eventually()
+        .untilAsserted(() -> assertThat(messaging.health().status()).isEqualTo(Health.Status.DOWN));
     assertThat(messaging.explain()).contains("fenced").doesNotContain("keeps trying");
   }
 
@@ -110,7 +109,9 @@ final class FencingTest {
       proxy.cut(FaultProxy.Cut.RESET);
       takeOverAndLeave(node, lost);
       // An idle producer with shared access is replaced after 5 seconds.
-      eventually().during(Duration.ofSeconds(6)).until(() -> findings(messaging).contains("not-connected"));
+      eventually()
+          .during(Duration.ofSeconds(6))
+          .until(() -> findings(messaging).contains("not-connected"));
 
       proxy.accept();
 

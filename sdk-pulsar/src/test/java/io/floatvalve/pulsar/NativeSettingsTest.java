@@ -1,14 +1,14 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -79,9 +79,10 @@ final class NativeSettingsTest {
         Map.of(
             "consumerName", "clerk", "topicNames", List.of(topic + "-other"), "retryEnable", true);
     try (PulsarMessaging messaging =
-        watch(BrokerFixture.builder(node.serviceUrl())
-            .client(client -> client.loadConf(ofClient))
-            .build())) {
+        watch(
+            BrokerFixture.builder(node.serviceUrl())
+                .client(client -> client.loadConf(ofClient))
+                .build())) {
       var consumer =
           BrokerFixture.from(messaging, topic)
               .configureConsumer(each -> each.loadConf(ofConsumer))

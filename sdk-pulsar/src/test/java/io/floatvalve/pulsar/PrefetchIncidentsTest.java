@@ -6,11 +6,11 @@ import static io.floatvalve.pulsar.BrokerFixture.from;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.Health;
@@ -37,7 +37,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.pulsar.client.api.Producer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -89,7 +88,8 @@ final class PrefetchIncidentsTest {
       tap.clear();
 
       proxy.cut(FaultProxy.Cut.RESET);
-      eventually().until(() -> tap.permitsGranted() >= 10 && count(messaging, "consumer.waiting") == 10);
+      eventually()
+          .until(() -> tap.permitsGranted() >= 10 && count(messaging, "consumer.waiting") == 10);
 
       assertThat(handled).hasSize(15);
       assertThat(tap.permitsGranted()).isLessThanOrEqualTo(11); // 10, and one for the retry topic
@@ -118,7 +118,8 @@ final class PrefetchIncidentsTest {
 
         // Pulsar's client acknowledges batches that it cannot read. Their messages are lost, but
         // Floatvalve counts the batches.
-        eventually().untilAsserted(
+        eventually()
+            .untilAsserted(
                 () ->
                     assertThat(handled.size() + 100 * count(messaging, "consumer.unreadable"))
                         .as("%s; corrupted messages: %s", messaging.explain(), corrupter.corrupted)
@@ -223,7 +224,9 @@ final class PrefetchIncidentsTest {
                 }
               });
 
-      eventually().pollInterval(Duration.ofMillis(10)).until(
+      eventually()
+          .pollInterval(Duration.ofMillis(10))
+          .until(
               () -> {
                 var stats = node.rest().topicStats(topic);
                 if (stats.number("subscriptions", "s", "unackedMessages") >= 50) {
@@ -255,7 +258,8 @@ final class PrefetchIncidentsTest {
   /** Waits until the first finding of a consumer has this code. */
   private static Health.Finding awaitFinding(
       PulsarMessaging messaging, String consumer, String code) {
-    return eventually().until(
+    return eventually()
+        .until(
             () ->
                 messaging.health().findings().stream()
                     .filter(each -> each.source().contains(consumer))
@@ -354,7 +358,9 @@ final class PrefetchIncidentsTest {
       long first = count(messaging, "consumer.prefetch");
       go.countDown();
 
-      eventually().pollInterval(Duration.ofMillis(20)).until(
+      eventually()
+          .pollInterval(Duration.ofMillis(20))
+          .until(
               () -> {
                 highest.accumulateAndGet(count(messaging, "consumer.prefetch"), Math::max);
                 return handled.get() >= 20_000;

@@ -1,12 +1,11 @@
 package io.floatvalve.pulsar;
 
-import io.floatvalve.testkit.DisruptsBroker;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
@@ -15,6 +14,7 @@ import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Unconfirmed;
 import io.floatvalve.Publisher;
+import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.FaultProxy.Cut;
 import io.floatvalve.testkit.FaultProxy.Direction;
@@ -34,7 +34,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.ProducerAccessMode;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -136,7 +135,7 @@ final class PublisherFaultsTest {
               assertThat(distinct.contains(name)).as("unsent message %s is stored", name).isFalse();
             }
           });
-      assertThat(outcomes.keySet()).containsAll(distinct);
+      assertThat(distinct).allMatch(outcomes::containsKey, "was published");
     }
   }
 
@@ -364,7 +363,9 @@ final class PublisherFaultsTest {
 
   /** Publishes empty messages until one is refused with this text in its reason. */
   private static void awaitUnsent(Publisher<byte[]> publisher, String reason) {
-    eventually().pollInterval(Duration.ofMillis(200)).untilAsserted(
+    eventually()
+        .pollInterval(Duration.ofMillis(200))
+        .untilAsserted(
             () ->
                 assertThat(outcome(publisher.publishAsync(Message.of(new byte[0]))))
                     .isInstanceOfSatisfying(
@@ -379,7 +380,8 @@ final class PublisherFaultsTest {
       assertThat(outcome(publisher.publishAsync(text("0"))).kind()).isEqualTo(Kind.CONFIRMED);
 
       node.rest().deleteTopic(topic);
-      eventually().until(() -> count(messaging, "publisher.reconnects") > 0 || !isConnected(messaging));
+      eventually()
+          .until(() -> count(messaging, "publisher.reconnects") > 0 || !isConnected(messaging));
 
       assertThat(outcome(publisher.publishAsync(text("1"))).kind()).isEqualTo(Kind.CONFIRMED);
       assertThat(PublisherIncidentsTest.stored(node, topic)).containsExactly("1");

@@ -3,10 +3,10 @@ package io.floatvalve.pulsar;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.from;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
@@ -40,7 +40,6 @@ import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.MessageIdAdv;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.Reader;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -231,7 +230,8 @@ final class PublisherIncidentsTest {
       Publisher<byte[]> unlimited = unbatched(messaging, topic).open();
       List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
 
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () -> {
                 if (count(messaging, "publisher.queued") < RATE) {
                   futures.addAll(publish(unlimited, "hasty" + futures.size(), RATE));
@@ -431,10 +431,7 @@ final class PublisherIncidentsTest {
         start = System.nanoTime();
         var future = publisher.publishAsync(Message.of(new byte[2_048]));
         // not future.get(), which sends the batch immediately
-        eventually()
-            .atMost(TIMEOUT)
-            .pollInterval(Duration.ofMillis(1))
-            .until(future::isDone);
+        eventually().atMost(TIMEOUT).pollInterval(Duration.ofMillis(1)).until(future::isDone);
         large = shorter(large, Duration.ofNanos(System.nanoTime() - start));
       }
 

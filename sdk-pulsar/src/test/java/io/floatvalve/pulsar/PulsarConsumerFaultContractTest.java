@@ -4,7 +4,6 @@ import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.ConsumerFaultContract;
-import org.junit.jupiter.api.Tag;
 
 @NeedsPulsar(ownProcess = true)
 class PulsarConsumerFaultContractTest extends ConsumerFaultContract {

@@ -1,24 +1,21 @@
 package io.floatvalve.pulsar;
 
-import io.floatvalve.testkit.CapturedLog;
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.google.protobuf.StringValue;
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
 import io.floatvalve.MessagingException;
 import io.floatvalve.PublishOutcome;
+import io.floatvalve.testkit.CapturedLog;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -35,7 +32,6 @@ import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.Schema;
 import org.apache.pulsar.client.api.SubscriptionInitialPosition;
 import org.apache.pulsar.client.api.SubscriptionType;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -144,11 +140,12 @@ final class PulsarMessagingTest {
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging publishing = messaging(node);
         PulsarMessaging consuming =
-            watch(PulsarMessaging.builder()
-                .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
-                .client(client -> client.listenerName(PulsarNode.listenerName(proxy.port())))
-                .closeTimeout(Duration.ofSeconds(1))
-                .build())) {
+            watch(
+                PulsarMessaging.builder()
+                    .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
+                    .client(client -> client.listenerName(PulsarNode.listenerName(proxy.port())))
+                    .closeTimeout(Duration.ofSeconds(1))
+                    .build())) {
       publishing.declareSubscription(topic, "s");
       var publisher = publishing.publisher(topic, Codec.text()).open();
       var consumer =
@@ -285,7 +282,8 @@ final class PulsarMessagingTest {
               .subscription("s")
               .start(delivery -> handled.add(delivery.value()));
       eventually().until(() -> handled.size() == 3);
-      eventually().until(
+      eventually()
+          .until(
               () -> node.rest().topicStats(topic).number("subscriptions", "s", "msgBacklog") == 0);
 
       messaging.seek(topic, "s", start);
@@ -301,11 +299,12 @@ final class PulsarMessagingTest {
     try (FaultProxy proxy = node.openProxy()) {
       proxy.refuse();
       try (PulsarMessaging messaging =
-          watch(PulsarMessaging.builder()
-              .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
-              .client(client -> client.listenerName(PulsarNode.listenerName(proxy.port())))
-              .closeTimeout(Duration.ofSeconds(1))
-              .build())) {
+          watch(
+              PulsarMessaging.builder()
+                  .serviceUrl("pulsar://" + proxy.host() + ":" + proxy.port())
+                  .client(client -> client.listenerName(PulsarNode.listenerName(proxy.port())))
+                  .closeTimeout(Duration.ofSeconds(1))
+                  .build())) {
         messaging.declareSubscription(topic, "early");
         assertThat(messaging.health().status()).isEqualTo(Health.Status.DOWN);
         var publisher = messaging.publisher(topic, Codec.text()).open();
@@ -348,7 +347,8 @@ final class PulsarMessagingTest {
   void declarationAfterClose_isRefused(boolean reachable) {
     String url = reachable ? PulsarNode.shared().serviceUrl() : "pulsar://127.0.0.1:1";
     PulsarMessaging messaging =
-        watch(PulsarMessaging.builder().serviceUrl(url).closeTimeout(Duration.ofSeconds(1)).build());
+        watch(
+            PulsarMessaging.builder().serviceUrl(url).closeTimeout(Duration.ofSeconds(1)).build());
     messaging.declare(topic("open"));
 
     messaging.close();
@@ -364,7 +364,7 @@ final class PulsarMessagingTest {
     String topic = topic("delayed");
     Queue<String> handled = new ConcurrentLinkedQueue<>();
     try (CapturedLog log = CapturedLog.ofAllThreads();
- PulsarMessaging messaging = messaging(node)) {
+        PulsarMessaging messaging = messaging(node)) {
       var unused =
           messaging
               .consumer(topic, Codec.text())
@@ -377,7 +377,13 @@ final class PulsarMessagingTest {
           .publish("later", properties -> properties.deliverAfter(Duration.ofHours(1)));
 
       eventually().until(() -> handled.size() == 1);
-      eventually().untilAsserted(() -> assertThat(log.text().lines()).anyMatch(line -> line.contains(topic) && line.contains("deliverAfter has no effect")));
+      eventually()
+          .untilAsserted(
+              () ->
+                  assertThat(log.text().lines())
+                      .anyMatch(
+                          line ->
+                              line.contains(topic) && line.contains("deliverAfter has no effect")));
     }
   }
 

@@ -5,9 +5,9 @@ import static io.floatvalve.pulsar.BrokerFixture.backlog;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Health;
 import io.floatvalve.Messaging;
@@ -30,7 +30,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.apache.pulsar.client.api.Schema;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -133,7 +132,9 @@ final class QuotaTest {
       Publisher<byte[]> publisher = messaging.publisher(topic).open();
       publisher.publishAll(Collections.nCopies(200_000, new byte[100]));
       node.rest().topicLimits(topic).setPublishRate(Rate.ofMessages(100));
-      eventually().during(Duration.ofSeconds(1)).until(() -> count(messaging, "publisher.queued") == 0);
+      eventually()
+          .during(Duration.ofSeconds(1))
+          .until(() -> count(messaging, "publisher.queued") == 0);
 
       assertThat(publish(publisher, 6_000, 100)).doesNotContain(Kind.UNKNOWN);
     }
@@ -178,7 +179,9 @@ final class QuotaTest {
   }
 
   private void watchUntil(Messaging messaging, BooleanSupplier done) {
-    eventually().atMost(TIMEOUT.multipliedBy(2)).until(
+    eventually()
+        .atMost(TIMEOUT.multipliedBy(2))
+        .until(
             () -> {
               findings.addAll(messaging.health().findings());
               return done.getAsBoolean();

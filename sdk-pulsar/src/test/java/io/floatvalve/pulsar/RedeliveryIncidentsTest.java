@@ -6,9 +6,9 @@ import static io.floatvalve.pulsar.BrokerFixture.from;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.internal.spi.Ordering;
@@ -24,7 +24,6 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -213,7 +212,8 @@ final class RedeliveryIncidentsTest {
 
   private static List<Received> receive(ReceiveLink link, int count) {
     List<Received> received = new ArrayList<>();
-    eventually().until(
+    eventually()
+        .until(
             () -> {
               for (Received next = link.poll(); next != null; next = link.poll()) {
                 received.add(next);

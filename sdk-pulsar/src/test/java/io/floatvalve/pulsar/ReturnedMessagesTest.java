@@ -5,9 +5,9 @@ import static io.floatvalve.pulsar.BrokerFixture.backlog;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.testkit.FaultProxy;
@@ -25,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -76,7 +75,9 @@ final class ReturnedMessagesTest {
       startAndBlockLater(control, keeping, free);
 
       eventually().until(() -> count(control, "consumer.messages", "requeued") > 0);
-      eventually().during(Duration.ofSeconds(2)).untilAsserted(() -> assertThat(count(tested, "consumer.messages", "requeued")).isZero());
+      eventually()
+          .during(Duration.ofSeconds(2))
+          .untilAsserted(() -> assertThat(count(tested, "consumer.messages", "requeued")).isZero());
       assertThat(count(tested, "consumer.waiting")).isGreaterThan(2);
       free.countDown();
     }
@@ -183,7 +184,9 @@ final class ReturnedMessagesTest {
                 var message = delivery.unwrap(org.apache.pulsar.client.api.Message.class);
                 handled.put(numberOf(delivery), message.getRedeliveryCount());
               });
-      eventually().alias("returned").until(() -> count(messaging, "consumer.messages", "requeued") > 0);
+      eventually()
+          .alias("returned")
+          .until(() -> count(messaging, "consumer.messages", "requeued") > 0);
       eventually().during(busy).until(() -> count(messaging, "consumer.waiting") < MESSAGES / 2);
       free.countDown();
       eventually().untilAsserted(() -> assertThat(backlog(node, topic)).isZero());

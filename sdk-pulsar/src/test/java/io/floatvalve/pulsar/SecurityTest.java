@@ -1,13 +1,13 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
@@ -46,7 +46,6 @@ import org.apache.pulsar.client.api.ClientBuilder;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -314,13 +313,15 @@ final class SecurityTest {
         Files.writeString(folder.resolve("token"), PulsarTokens.issue("root", ONE_DAY) + "\n");
     String topic = topic("rotated");
     try (FaultProxy proxy = node.openProxy();
-        PulsarMessaging messaging = watch(BrokerFixture.builder(proxy).token(() -> read(file)).build())) {
+        PulsarMessaging messaging =
+            watch(BrokerFixture.builder(proxy).token(() -> read(file)).build())) {
       Publisher<byte[]> publisher = messaging.publisher(topic).open();
       assertThat(confirmed(publisher)).isTrue();
 
       Files.writeString(file, PulsarTokens.issue("root", Duration.ofHours(-1)));
       proxy.cut(FaultProxy.Cut.RESET);
-      eventually().until(() -> count(messaging, "publisher.reconnects") > 0 || !confirmed(publisher));
+      eventually()
+          .until(() -> count(messaging, "publisher.reconnects") > 0 || !confirmed(publisher));
       Files.writeString(file, PulsarTokens.issue("root", ONE_DAY));
 
       eventually().until(() -> confirmed(publisher));

@@ -1,12 +1,11 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
 import static io.floatvalve.pulsar.BrokerFixture.messagingWithAdmin;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.MessagingException;
@@ -41,7 +40,8 @@ final class SeekTest {
           .hasMessageContainingAll("biling", "does not exist");
 
       String first = partitions > 0 ? topic + "-partition-0" : topic;
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () ->
                   assertThat(node.rest().topicStats(first).names("subscriptions"))
                       .containsExactly("billing"));
@@ -79,7 +79,8 @@ final class SeekTest {
 
       messaging.seek(topic, "s", start);
 
-      eventually().untilAsserted(() -> assertThat(handled).containsExactlyInAnyOrder("0", "1", "0", "1"));
+      eventually()
+          .untilAsserted(() -> assertThat(handled).containsExactlyInAnyOrder("0", "1", "0", "1"));
     }
   }
 }

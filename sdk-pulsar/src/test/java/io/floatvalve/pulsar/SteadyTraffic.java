@@ -1,9 +1,9 @@
 package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
@@ -79,7 +79,9 @@ final class SteadyTraffic implements AutoCloseable {
   }
 
   private void awaitHandled(int count) {
-    eventually().atMost(LIMIT).untilAsserted(
+    eventually()
+        .atMost(LIMIT)
+        .untilAsserted(
             () -> {
               assertThat(
                       outcomes.stream()

@@ -2,10 +2,10 @@ package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.toCollection;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
@@ -29,7 +29,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.pulsar.client.api.ConsumerBuilder;
 import org.apache.pulsar.client.api.SubscriptionType;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -391,7 +390,8 @@ final class SubscriptionConsumerTest {
       eventually().until(() -> fixture.tap.permitsGranted() == 40);
 
       node.rest().updatePartitions(topic, 4);
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () ->
                   assertThat(
                           fixture.tap.frames(PulsarFrame.Subscribe.class).stream()
@@ -445,7 +445,8 @@ final class SubscriptionConsumerTest {
 
       assertThat(link.flush(TIMEOUT)).isZero();
 
-      eventually().until(
+      eventually()
+          .until(
               () ->
                   fixture.tap.frames(PulsarFrame.Ack.class).stream()
                           .mapToInt(ack -> ack.entries().size())
@@ -539,7 +540,8 @@ final class SubscriptionConsumerTest {
       assertThat(fixture.tap.permitsGranted()).isEqualTo(10);
       assertThat(link.flush(TIMEOUT)).isZero();
       link.close(TIMEOUT);
-      eventually().until(
+      eventually()
+          .until(
               () -> node.rest().topicStats(topic).number("subscriptions", "s", "msgBacklog") == 90);
     }
   }

@@ -5,9 +5,9 @@ import static io.floatvalve.pulsar.BrokerFixture.backlog;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -197,7 +197,8 @@ final class TakeoverTest {
   }
 
   private void awaitEmptyBacklog() {
-    eventually().untilAsserted(
+    eventually()
+        .untilAsserted(
             () -> assertThat(backlog(node, partition)).as("backlog after %s", handled).isZero());
   }
 }

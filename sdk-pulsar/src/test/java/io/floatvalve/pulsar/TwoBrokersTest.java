@@ -1,10 +1,10 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -23,7 +23,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
@@ -111,7 +110,8 @@ final class TwoBrokersTest {
 
       cluster.second().kill();
 
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () -> {
                 assertThat(findings(messaging)).contains("not-connected");
                 assertThat(findings(partly))
@@ -126,7 +126,8 @@ final class TwoBrokersTest {
       ofSpread.finish(plain);
       whole.awaitAcknowledged("retrying", "ordered");
       spread.awaitAcknowledged("retrying", "ordered");
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () ->
                   assertThat(findings(partly))
                       .doesNotContain("partition-unavailable", "not-connected"));
@@ -179,7 +180,10 @@ final class TwoBrokersTest {
     /** Moves the bundles until exactly these brokers own the partitions. */
     void moveTo(PulsarNode... brokers) {
       List<String> ids = List.of(brokers).stream().map(TwoBrokersTest::idOf).toList();
-      eventually().atMost(TIMEOUT.multipliedBy(2)).ignoreExceptions().untilAsserted(
+      eventually()
+          .atMost(TIMEOUT.multipliedBy(2))
+          .ignoreExceptions()
+          .untilAsserted(
               () -> {
                 for (int i = 0; i < BUNDLES.size(); i++) {
                   rest.send(
@@ -196,7 +200,8 @@ final class TwoBrokersTest {
 
     void awaitAcknowledged(String... subscriptions) {
       for (String subscription : subscriptions) {
-        eventually().untilAsserted(
+        eventually()
+            .untilAsserted(
                 () ->
                     assertThat(partitions)
                         .extracting(

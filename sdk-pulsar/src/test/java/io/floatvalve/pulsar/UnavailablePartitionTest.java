@@ -1,13 +1,12 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
 import static io.floatvalve.pulsar.BrokerFixture.pulsarClient;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
@@ -21,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,7 +67,8 @@ final class UnavailablePartitionTest {
       }
 
       assertThat(stored(node, topic + "-partition-1")).isEqualTo(texts);
-      eventually().untilAsserted(() -> assertThat(findings(messaging)).contains("partition-unavailable"));
+      eventually()
+          .untilAsserted(() -> assertThat(findings(messaging)).contains("partition-unavailable"));
       assertThat(messaging.explain()).contains("orders-partition-0");
       assertThat(messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
       boolean held = policy.equals("producer_request_hold");

@@ -1,11 +1,11 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.next;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP;
 import io.floatvalve.Delivery;
@@ -30,7 +30,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -83,7 +82,8 @@ class AcknowledgementTest {
   }
 
   private void awaitReady(String queue, long count) {
-    eventually().untilAsserted(
+    eventually()
+        .untilAsserted(
             () ->
                 assertThat(ready(queue)).as("ready messages in queue %s", queue).isEqualTo(count));
   }
@@ -194,7 +194,8 @@ class AcknowledgementTest {
         eventually().until(() -> count.get() == 2);
       }
 
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () ->
                   assertThat(events)
                       .as("events that report the locked queue")

@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.Channel;
 import io.floatvalve.internal.spi.BrokerException;

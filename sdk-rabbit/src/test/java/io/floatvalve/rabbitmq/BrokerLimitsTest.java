@@ -1,7 +1,7 @@
 package io.floatvalve.rabbitmq;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Event;
@@ -18,7 +18,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -49,7 +48,9 @@ class BrokerLimitsTest {
   }
 
   private void awaitEvent(RabbitMessaging messaging, String reason) {
-    eventually().atMost(TIMEOUT).until(() -> events.stream().anyMatch(e -> e.text().contains(reason)));
+    eventually()
+        .atMost(TIMEOUT)
+        .until(() -> events.stream().anyMatch(e -> e.text().contains(reason)));
     assertThat(messaging.health().status()).isNotEqualTo(Health.Status.UP);
   }
 
@@ -81,7 +82,9 @@ class BrokerLimitsTest {
 
       node.ctl("clear_user_limits", "guest", "max-connections");
 
-      eventually().atMost(TIMEOUT).until(() -> publisher.publishAsync("two").join().kind() == Kind.CONFIRMED);
+      eventually()
+          .atMost(TIMEOUT)
+          .until(() -> publisher.publishAsync("two").join().kind() == Kind.CONFIRMED);
     }
   }
 }

@@ -1,16 +1,14 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.metric;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.AdminServer;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.Readings;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the health and the metrics show of RabbitMQ's management API. */
@@ -64,7 +62,8 @@ final class BrokerSideTest {
       assertThat(fixture.receiveAll("dead")).hasSize(3);
 
       repaired.complete(true);
-      eventually().until(
+      eventually()
+          .until(
               () -> {
                 assertThat(Readings.findings(messaging)).doesNotContain("broker-not-delivering");
                 return metric(messaging, "consumer.backlog") == 0

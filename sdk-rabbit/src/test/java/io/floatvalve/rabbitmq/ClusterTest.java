@@ -1,11 +1,11 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Event;
@@ -23,7 +23,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -196,7 +195,10 @@ class ClusterTest {
     }
 
     private static Health.Finding awaitFinding(ConsumerFixture service, String code, String name) {
-      return eventually().alias(code + " for " + name).atMost(SOON).until(
+      return eventually()
+          .alias(code + " for " + name)
+          .atMost(SOON)
+          .until(
               () ->
                   service.messaging.health().findings().stream()
                       .filter(f -> f.code().equals(code) && f.problem().contains("'" + name + "'"))
@@ -251,7 +253,9 @@ class ClusterTest {
     }
 
     private void awaitBroadcast(String key) {
-      eventually().atMost(SOON).until(
+      eventually()
+          .atMost(SOON)
+          .until(
               () ->
                   plain.broker.withChannel(
                       c -> {
@@ -280,7 +284,8 @@ class ClusterTest {
       stopped.restart();
 
       for (ConsumerFixture each : services) {
-        eventually().untilAsserted(
+        eventually()
+            .untilAsserted(
                 () ->
                     assertThat(each.messaging.health().findings())
                         .extracting(Health.Finding::code)

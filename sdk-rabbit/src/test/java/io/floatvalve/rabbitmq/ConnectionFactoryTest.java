@@ -1,21 +1,18 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.CapturedLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.MessagingException;
+import io.floatvalve.testkit.CapturedLog;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.TestAuthority;
 import io.floatvalve.testkit.TlsProxy;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -129,9 +126,9 @@ class ConnectionFactoryTest {
   void settingWithoutEffect_logsOneWarning(String name, Consumer<ConnectionFactory> setting)
       throws Exception {
     try (CapturedLog log = CapturedLog.ofThisThread()) {
- assertPublishes(node.uri(), setting);
- assertThat(log.text()).containsOnlyOnce("ignores " + name);
-}
+      assertPublishes(node.uri(), setting);
+      assertThat(log.text()).containsOnlyOnce("ignores " + name);
+    }
   }
 
   @Test

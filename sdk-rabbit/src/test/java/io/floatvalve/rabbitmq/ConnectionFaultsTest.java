@@ -1,12 +1,12 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.Brokers.connectOnce;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.impl.CredentialsProvider;
@@ -139,10 +139,11 @@ class ConnectionFaultsTest {
             }
           };
       try (RabbitMessaging messaging =
-          watch(RabbitMessaging.builder()
-              .uri(node.uri().replace(":" + node.port(), ":" + proxy.port()))
-              .connectionFactory(factory -> factory.setCredentialsProvider(provider))
-              .build())) {
+          watch(
+              RabbitMessaging.builder()
+                  .uri(node.uri().replace(":" + node.port(), ":" + proxy.port()))
+                  .connectionFactory(factory -> factory.setCredentialsProvider(provider))
+                  .build())) {
         messaging.declare(ConsumerFixture.newName("token"));
 
         eventually().until(() -> updates.get() >= 2);
@@ -157,7 +158,9 @@ class ConnectionFaultsTest {
     try (ConsumerFixture fixture = new ConsumerFixture(node);
         FaultProxy proxy = node.openProxy();
         RabbitMessaging messaging =
-            watch(RabbitMessaging.create(node.uri().replace(":" + node.port(), ":" + proxy.port())))) {
+            watch(
+                RabbitMessaging.create(
+                    node.uri().replace(":" + node.port(), ":" + proxy.port())))) {
       String poisoned = fixture.queue("classic");
       String healthy = fixture.queue("classic");
       AtomicInteger handled = new AtomicInteger();

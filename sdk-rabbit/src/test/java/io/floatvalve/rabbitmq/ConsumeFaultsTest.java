@@ -3,9 +3,9 @@ package io.floatvalve.rabbitmq;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Event;
 import io.floatvalve.MessageConsumer;
@@ -166,7 +166,8 @@ class ConsumeFaultsTest {
                 })) {
       eventually().until(() -> seen.size() == 10);
       fixture.delete(queue);
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () ->
                   assertThat(fixture.reported(Event.Type.CONNECTION_LOST, reason))
                       .as(() -> fixture.events + "\n" + fixture.messaging.explain())

@@ -4,10 +4,10 @@ import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.next;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.AMQP.BasicProperties;
@@ -37,7 +37,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,7 +70,8 @@ class ConsumeTest {
                 delivery -> {
                   seen.merge(number(delivery), 1, Integer::sum);
                 })) {
-      eventually().until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 3_000);
+      eventually()
+          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 3_000);
       assertThat(fixture.messaging.close(TIMEOUT)).isTrue();
     }
 
@@ -129,7 +129,8 @@ class ConsumeTest {
     }
 
     assertThat(fixture.ready(queue)).isZero();
-    eventually().untilAsserted(
+    eventually()
+        .untilAsserted(
             () ->
                 assertThat(fixture.events)
                     .filteredOn(event -> event.type() == Event.Type.DEAD_LETTERED)
@@ -259,7 +260,8 @@ class ConsumeTest {
               new ConsumerFixture(fixture.node, through(fixture.node, proxy));
           MessageConsumer consumer =
               tapped.messaging.consumer(queue).concurrency(4).prefetch(200).start(delivery -> {})) {
-        eventually().until(() -> count(tapped.messaging, "consumer.messages", "acknowledged") == 2_000);
+        eventually()
+            .until(() -> count(tapped.messaging, "consumer.messages", "acknowledged") == 2_000);
         assertThat(tapped.messaging.close(TIMEOUT)).isTrue();
       }
       List<AmqpTap.Event> acks = tap.methods("basic.ack");
@@ -362,7 +364,8 @@ class ConsumeTest {
                   }
                 })) {
       // Waiting messages: 12 of the new consumer, and up to 10 of the old one.
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () -> {
                 assertThat(started).as(fixture.messaging::explain).hasValue(2_008);
                 assertThat(count(fixture.messaging, "consumer.messages", "requeued"))
@@ -374,13 +377,17 @@ class ConsumeTest {
               });
       // The prefetch may still be changing, but then the requeuing must end.
       AtomicLong before = new AtomicLong(-1);
-      eventually().atMost(Duration.ofSeconds(20)).during(Duration.ofSeconds(3)).until(
+      eventually()
+          .atMost(Duration.ofSeconds(20))
+          .during(Duration.ofSeconds(3))
+          .until(
               () -> count(fixture.messaging, "consumer.messages", "requeued"),
               requeued -> before.getAndSet(requeued) == requeued);
 
       assertThat(count(fixture.messaging, "consumer.waiting")).isLessThanOrEqualTo(22);
       handlersMayContinue.countDown();
-      eventually().until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 5_000);
+      eventually()
+          .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 5_000);
     }
   }
 

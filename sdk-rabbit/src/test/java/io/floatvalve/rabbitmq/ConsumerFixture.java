@@ -1,7 +1,7 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.FailureReport;
 import static io.floatvalve.testkit.FailureReport.watch;
+
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -11,6 +11,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.PullConsumer;
+import io.floatvalve.testkit.FailureReport;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
 import java.nio.charset.StandardCharsets;

@@ -1,14 +1,13 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.DisruptsBroker;
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.next;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -21,6 +20,7 @@ import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.Publisher;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.AmqpTap;
+import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -37,7 +37,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -83,13 +82,15 @@ class ConsumerIncidentsTest {
             .declareRetryQueues(false)
             .start(delivery -> {})) {
       // Publishes until the prefetch has changed.
-      eventually().until(
+      eventually()
+          .until(
               () -> {
                 int from = published.getAndAdd(1_000);
                 fixture.publish(queue, from, from + 1_000);
                 return tap.methods("basic.consume").size() > 1;
               });
-      eventually().until(
+      eventually()
+          .until(
               () ->
                   count(fixture.messaging, "consumer.messages", "acknowledged") == published.get());
     }
@@ -114,7 +115,8 @@ class ConsumerIncidentsTest {
       }
       assertThat(consumer.poll(Duration.ofMillis(200))).isNull();
 
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () -> {
                 assertThat(consumer.poll(Duration.ofMillis(10))).isNull();
                 assertThat(fixture.messaging.health().findings())
@@ -198,7 +200,8 @@ class ConsumerIncidentsTest {
   @Test
   @DisruptsBroker
   void consumerTimeout_isReported_andTheConsumerReconnects(RabbitNode node) throws Exception {
-    node.eval("application:set_env(rabbit, consumer_timeout, 3000),"
+    node.eval(
+        "application:set_env(rabbit, consumer_timeout, 3000),"
             + " application:set_env(rabbit, channel_tick_interval, 1000).");
     try (ConsumerFixture slow = new ConsumerFixture(node)) {
       String queue = slow.queue(node.timesOutInQueues() ? "quorum" : "classic");
@@ -217,7 +220,8 @@ class ConsumerIncidentsTest {
                 }
                 done.add(number(delivery));
               })) {
-        eventually().until(
+        eventually()
+            .until(
                 () ->
                     slow.reported(Event.Type.CONNECTION_LOST, "timed out")
                         && slow.reported(
@@ -230,7 +234,8 @@ class ConsumerIncidentsTest {
       }
       assertThat(slow.ready(queue)).isZero();
     } finally {
-      node.eval("application:set_env(rabbit, consumer_timeout, 1800000),"
+      node.eval(
+          "application:set_env(rabbit, consumer_timeout, 1800000),"
               + " application:set_env(rabbit, channel_tick_interval, 60000).");
     }
   }
@@ -257,7 +262,8 @@ class ConsumerIncidentsTest {
               delivery -> {
                 throw new IllegalStateException("always fails");
               });
-      eventually().until(
+      eventually()
+          .until(
               () ->
                   messaging.health().findings().stream()
                       .anyMatch(finding -> finding.code().equals("failed-messages-stuck")));
@@ -298,7 +304,8 @@ class ConsumerIncidentsTest {
                     }
                   })) {
         eventually().until(() -> fixture.ready(dead) == 1);
-        eventually().until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 20);
+        eventually()
+            .until(() -> count(fixture.messaging, "consumer.messages", "acknowledged") == 20);
       }
       assertThat(times).containsEntry(0, 3).hasSize(21);
       assertThat(fixture.ready(queue)).isZero();
@@ -351,7 +358,9 @@ class ConsumerIncidentsTest {
 
     // This connection locks the queue, like a lost connection that the broker still considers open.
     try (Connection lockingConnection = factory.newConnection()) {
-      eventually().ignoreExceptions().until(
+      eventually()
+          .ignoreExceptions()
+          .until(
               () -> {
                 Channel channel = lockingConnection.createChannel();
                 return channel.queueDeclare(exclusiveQueue, false, true, true, null) != null;
@@ -360,7 +369,8 @@ class ConsumerIncidentsTest {
       fixture.publish(shared.get(0), 0, 1);
       fixture.publish(shared.get(1), 1, 2);
       eventually().until(() -> seen.containsAll(numbers(0, 2)));
-      eventually().until(() -> fixture.reported(Event.Type.REFUSED_BY_BROKER, "405 RESOURCE_LOCKED"));
+      eventually()
+          .until(() -> fixture.reported(Event.Type.REFUSED_BY_BROKER, "405 RESOURCE_LOCKED"));
     }
 
     eventually().until(() -> count(fixture.messaging, "consumer.disconnected") == 0);

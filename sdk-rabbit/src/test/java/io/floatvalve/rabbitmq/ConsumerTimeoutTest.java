@@ -2,10 +2,10 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.rabbitmq.client.DefaultConsumer;
@@ -28,7 +28,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -48,7 +47,8 @@ class ConsumerTimeoutTest {
   @BeforeAll
   static void startBroker() {
     node = RabbitNode.startManaged();
-    node.eval("""
+    node.eval(
+        """
         application:set_env(rabbit, consumer_timeout, 1500),
         application:set_env(rabbit, channel_tick_interval, 100),
         B = fun erlang:list_to_binary/1,
@@ -108,7 +108,9 @@ class ConsumerTimeoutTest {
     fixture.publish(queue, 0, 50);
 
     eventually().until(() -> reconnects() > 0);
-    eventually().during(Duration.ofSeconds(2)).untilAsserted(() -> assertThat(fixture.ready(queue)).isEqualTo(50));
+    eventually()
+        .during(Duration.ofSeconds(2))
+        .untilAsserted(() -> assertThat(fixture.ready(queue)).isEqualTo(50));
     assertThat(reconnects()).isOne();
     assertThat(fixture.messaging.health().status()).isNotEqualTo(Health.Status.DOWN);
     consumer.resume();
@@ -134,7 +136,8 @@ class ConsumerTimeoutTest {
         };
     MessageConsumer consumer = configured.start(this::handleUnlessBroken);
 
-    eventually().until(() -> reconnects() > 2 || fixture.reported(Event.Type.STALLED, "delivery limit"));
+    eventually()
+        .until(() -> reconnects() > 2 || fixture.reported(Event.Type.STALLED, "delivery limit"));
     assertThat(findings(fixture.messaging)).contains("delivery-limit-near");
     eventually().until(() -> fixture.ready(queue) == 50);
     broken = false;
@@ -316,7 +319,8 @@ class ConsumerTimeoutTest {
 
     // On 4.3, the timeout of a queue without traffic sometimes does not come. So traffic follows.
     long quietUntil = System.nanoTime() + Duration.ofSeconds(10).toNanos();
-    eventually().until(
+    eventually()
+        .until(
             () -> {
               if (System.nanoTime() - quietUntil > 0) {
                 fixture.publish(queue, 1, 2);
@@ -366,7 +370,9 @@ class ConsumerTimeoutTest {
       eventually().until(() -> reconnects() > 0);
     }
 
-    eventually().pollDelay(Duration.ofMillis(500)).until(() -> fixture.consumers(queue + suffix) > 0);
+    eventually()
+        .pollDelay(Duration.ofMillis(500))
+        .until(() -> fixture.consumers(queue + suffix) > 0);
 
     consumer.resume();
     assertThat(awaitAllHandled()).hasSize(50);

@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.answersWithin;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;

@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
@@ -42,7 +42,8 @@ class CredentialsTest {
    */
   @Test
   void changedPassword_isUsedByTheNextConnection(RabbitNode node) throws Exception {
-    node.eval("rabbit_auth_backend_internal:add_user(<<\"rotated\">>, <<\"first\">>, <<\"t\">>),"
+    node.eval(
+        "rabbit_auth_backend_internal:add_user(<<\"rotated\">>, <<\"first\">>, <<\"t\">>),"
             + " rabbit_auth_backend_internal:set_permissions(<<\"rotated\">>, <<\"/\">>,"
             + " <<\".*\">>, <<\".*\">>, <<\".*\">>, <<\"t\">>).");
     AtomicReference<String> password = new AtomicReference<>("first");

@@ -1,16 +1,15 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.RabbitNode;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
-import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
 import io.floatvalve.MessagingException;
 import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -118,11 +117,16 @@ class DeclarationsTest extends TopologyFixture {
 
   @Test
   void missingPermission_namesTheResourceAndTheRemedy() {
-    node.eval("rabbit_auth_backend_internal:add_user(<<\"declarer\">>, <<\"declarer\">>, <<\"t\">>),"
+    node.eval(
+        "rabbit_auth_backend_internal:add_user(<<\"declarer\">>, <<\"declarer\">>, <<\"t\">>),"
             + " rabbit_auth_backend_internal:set_permissions(<<\"declarer\">>, <<\"/\">>,"
             + " <<\"queue\">>, <<\"queue\">>, <<\"queue\">>, <<\"t\">>).");
     try (var declarer =
-        watch(RabbitMessaging.builder().uri(node.uri()).credentials("declarer", "declarer").build())) {
+        watch(
+            RabbitMessaging.builder()
+                .uri(node.uri())
+                .credentials("declarer", "declarer")
+                .build())) {
       assertThatThrownBy(() -> declarer.declareExchange(exchange, "topic"))
           .hasMessageContainingAll(exchange, "declarer", "configure to declare");
       assertThatThrownBy(() -> declarer.declare(RabbitQueue.classic(queue).bind("amq.topic", "a")))

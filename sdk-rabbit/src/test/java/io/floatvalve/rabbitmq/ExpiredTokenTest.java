@@ -1,10 +1,9 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
-import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
@@ -23,7 +22,6 @@ import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The broker checks OAuth 2 tokens, and the first token of each test expires. */
@@ -43,7 +41,8 @@ class ExpiredTokenTest {
   @BeforeAll
   static void startBroker() {
     node = RabbitNode.start();
-    node.eval("""
+    node.eval(
+        """
         {ok, File} = application:get_env(rabbit, enabled_plugins_file),
         ok = file:write_file(File, "[rabbitmq_auth_backend_oauth2]."),
         {ok, _, _} = rabbit_plugins:ensure(File),
@@ -99,7 +98,9 @@ class ExpiredTokenTest {
   }
 
   private static void awaitConfirm(Publisher<String> publisher) {
-    eventually().atMost(Duration.ofSeconds(30)).until(() -> publisher.publishAsync("m").get().kind() == Kind.CONFIRMED);
+    eventually()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> publisher.publishAsync("m").get().kind() == Kind.CONFIRMED);
   }
 
   @Test
@@ -120,10 +121,11 @@ class ExpiredTokenTest {
   @Test
   void tokenOfTheConnectionFactory_isReplacedAfterARefusal() throws Exception {
     try (RabbitMessaging other =
-        watch(RabbitMessaging.builder()
-            .uri(node.uri())
-            .connectionFactory(factory -> factory.setPassword(token))
-            .build())) {
+        watch(
+            RabbitMessaging.builder()
+                .uri(node.uri())
+                .connectionFactory(factory -> factory.setPassword(token))
+                .build())) {
       Publisher<String> publisher = other.publisher(fixture.queue("classic"), Codec.text()).open();
       renewToken();
       awaitExpiry();
@@ -140,7 +142,9 @@ class ExpiredTokenTest {
 
     var unused = publisher.publishAsync("m");
 
-    eventually().atMost(Duration.ofSeconds(30)).untilAsserted(
+    eventually()
+        .atMost(Duration.ofSeconds(30))
+        .untilAsserted(
             () ->
                 assertThat(messaging.health().findings().toString())
                     .contains("not-connected", "user 'shop'", "token expired")

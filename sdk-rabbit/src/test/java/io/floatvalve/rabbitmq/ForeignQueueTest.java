@@ -1,11 +1,10 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
@@ -21,7 +20,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -76,7 +74,8 @@ class ForeignQueueTest {
   @Test
   void blockedKey_doesNotStopTheOthers_ifTheUserMayOnlyRead() throws Exception {
     RabbitNode node = RabbitNode.sharedProcess();
-    node.eval("rabbit_auth_backend_internal:add_user(<<\"reader\">>, <<\"reader\">>, <<\"t\">>),"
+    node.eval(
+        "rabbit_auth_backend_internal:add_user(<<\"reader\">>, <<\"reader\">>, <<\"t\">>),"
             + " rabbit_auth_backend_internal:set_permissions(<<\"reader\">>, <<\"/\">>,"
             + " <<\"^$\">>, <<\"^$\">>, <<\".*\">>, <<\"t\">>).");
     String uri = "amqp://reader:reader@" + node.host() + ":" + node.port();
@@ -115,7 +114,8 @@ class ForeignQueueTest {
               }
             });
     // A stream delivers only what is published after the consumer has subscribed.
-    eventually().until(
+    eventually()
+        .until(
             () -> {
               on.publish(queue, -1, 0);
               return started.get() > 0;
@@ -123,7 +123,10 @@ class ForeignQueueTest {
 
     on.publish(queue, 0, 800);
 
-    eventually().alias(queue).atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(others.getCount()).isZero());
+    eventually()
+        .alias(queue)
+        .atMost(Duration.ofSeconds(30))
+        .untilAsserted(() -> assertThat(others.getCount()).isZero());
     eventually().until(() -> blocked.size() >= 400);
     assertThat(blocked).isEqualTo(IntStream.range(0, 400).boxed().toList());
     assertThat(redelivered).hasValue(0);

@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Health;
@@ -30,7 +30,8 @@ final class HealthTest {
       PublishOutcome outcome = nowhere.publishAsync("b").join();
 
       assertThat(outcome.kind()).isEqualTo(PublishOutcome.Kind.RETURNED);
-      eventually().until(() -> value(messaging.metrics(), "floatvalve.consumer.handlers.busy") == 1);
+      eventually()
+          .until(() -> value(messaging.metrics(), "floatvalve.consumer.handlers.busy") == 1);
       eventually().until(() -> messaging.health().status() == Health.Status.DEGRADED);
       assertThat(messaging.health().findings())
           .extracting(Health.Finding::code)

@@ -2,11 +2,11 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.answersWithin;
 import static io.floatvalve.rabbitmq.Brokers.connectOnce;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import io.floatvalve.Event;
@@ -98,7 +98,9 @@ class HostileServerTest {
 
       channel.sendBytes(frame(1, 1, announcedSize, new byte[100]));
 
-      eventually().atMost(TIMEOUT).until(() -> !channel.isOpen() || count(messaging, "publisher.reconnects") > 0);
+      eventually()
+          .atMost(TIMEOUT)
+          .until(() -> !channel.isOpen() || count(messaging, "publisher.reconnects") > 0);
       awaitRecovery(messaging, publisher);
     }
   }
@@ -196,7 +198,9 @@ class HostileServerTest {
         // Expected: RabbitMQ's client has closed the connection.
       }
 
-      eventually().atMost(TIMEOUT).until(
+      eventually()
+          .atMost(TIMEOUT)
+          .until(
               () -> events.stream().anyMatch(e -> e.toString().contains("more than the prefetch")));
       assertThat(count(messaging, "consumer.waiting")).isLessThan(many / 10);
     }

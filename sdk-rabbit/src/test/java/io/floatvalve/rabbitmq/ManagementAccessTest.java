@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Messaging;
@@ -11,7 +11,6 @@ import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.TestAuthority;
 import io.floatvalve.testkit.TlsProxy;
-import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -37,7 +36,8 @@ final class ManagementAccessTest {
   }
 
   private static void awaitText(Messaging messaging, String text) {
-    eventually().untilAsserted(
+    eventually()
+        .untilAsserted(
             () ->
                 assertThat(messaging.explain()).contains(text).doesNotContain("set managementUri"));
   }

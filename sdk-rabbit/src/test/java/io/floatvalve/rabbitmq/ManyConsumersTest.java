@@ -1,8 +1,7 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;

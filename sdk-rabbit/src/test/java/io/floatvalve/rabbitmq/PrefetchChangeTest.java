@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
@@ -21,7 +21,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -144,7 +143,8 @@ class PrefetchChangeTest {
       assertThat(ConsumerFixture.text(received.message().payload())).isEqualTo("" + i);
       link.ack(received);
     }
-    eventually().until(
+    eventually()
+        .until(
             () -> {
               Received received = link.poll();
               if (received != null) {
@@ -173,7 +173,8 @@ class PrefetchChangeTest {
 
     link.setPrefetch(2, 0);
 
-    eventually().until(
+    eventually()
+        .until(
             () -> {
               requeued.addAndGet(link.requeueWaiting(0));
               // At most 12 messages remain: 4 of the new consumer, and 8 of the old one.
@@ -270,12 +271,15 @@ class PrefetchChangeTest {
 
     links.forEach(link -> link.setPrefetch(200, 0));
 
-    eventually().pollInterval(Duration.ofMillis(2)).until(
+    eventually()
+        .pollInterval(Duration.ofMillis(2))
+        .until(
             () -> {
               links.forEach(link -> handleNext(link, expected));
               return links.stream().anyMatch(link -> link.waiting() > 200);
             });
-    eventually().until(
+    eventually()
+        .until(
             () -> {
               for (int i = 0; i < 500; i++) {
                 links.forEach(link -> handleNext(link, expected));
@@ -337,7 +341,9 @@ class PrefetchChangeTest {
     link.setPrefetch(1_000, 0);
 
     eventually().until(() -> link.waiting() >= 30);
-    eventually().during(Duration.ofSeconds(2)).until(() -> link.waiting() <= (64 << 20) / body.length);
+    eventually()
+        .during(Duration.ofSeconds(2))
+        .until(() -> link.waiting() <= (64 << 20) / body.length);
     link.close(TIMEOUT);
     fixture.delete(queue);
   }
@@ -421,7 +427,9 @@ class PrefetchChangeTest {
     // The memory limit allows 10 messages, including 4 in handlers and 1 whose acknowledgement is
     // not sent yet.
     int[] handled = {0};
-    eventually().pollInterval(Duration.ofMillis(5)).until(
+    eventually()
+        .pollInterval(Duration.ofMillis(5))
+        .until(
             () -> {
               Received received = link.poll();
               if (received != null) {

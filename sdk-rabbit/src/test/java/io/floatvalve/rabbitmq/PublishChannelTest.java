@@ -1,10 +1,10 @@
 package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.broker;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;

@@ -1,13 +1,11 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.DisruptsBroker;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
-import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
 import static io.floatvalve.testkit.Readings.metric;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.BuiltinExchangeType;
@@ -26,6 +24,7 @@ import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.PublishOutcome.Unknown;
 import io.floatvalve.Publisher;
+import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.FaultProxy.Cut;
 import io.floatvalve.testkit.FaultProxy.Direction;
@@ -46,7 +45,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -86,7 +84,8 @@ class PublisherIncidentsTest {
   }
 
   private RabbitMessaging messaging(String uri) {
-    RabbitMessaging messaging = watch(RabbitMessaging.builder().uri(uri).onEvent(events::add).build());
+    RabbitMessaging messaging =
+        watch(RabbitMessaging.builder().uri(uri).onEvent(events::add).build());
     open.add(0, messaging);
     return messaging;
   }
@@ -428,7 +427,8 @@ class PublisherIncidentsTest {
           .anyMatch(
               each ->
                   each.code().equals("connection-blocked") && each.problem().contains("memory"));
-      eventually().until(
+      eventually()
+          .until(
               () ->
                   events.stream()
                       .anyMatch(
@@ -443,7 +443,10 @@ class PublisherIncidentsTest {
     } finally {
       node.setMemoryAlarm(false);
     }
-    eventually().atMost(30, TimeUnit.SECONDS).pollInterval(Duration.ofMillis(5)).until(() -> count(messaging, "publisher.blocked") == 0);
+    eventually()
+        .atMost(30, TimeUnit.SECONDS)
+        .pollInterval(Duration.ofMillis(5))
+        .until(() -> count(messaging, "publisher.blocked") == 0);
     assertThat(outcome(waiting).kind()).isEqualTo(Kind.CONFIRMED);
     for (var future : futures) {
       assertThat(outcome(future).kind()).isIn(Kind.CONFIRMED, Kind.UNKNOWN, Kind.NOT_SENT);
@@ -516,11 +519,15 @@ class PublisherIncidentsTest {
     proxy.stall(Direction.FROM_BROKER);
     eventually().until(() -> outcome(publisher.publishAsync(text("lost"))).kind() == Kind.UNKNOWN);
 
-    eventually().atMost(30, TimeUnit.SECONDS).until(
+    eventually()
+        .atMost(30, TimeUnit.SECONDS)
+        .until(
             () -> events.stream().anyMatch(e -> e.text().contains("the broker does not answer")));
 
     proxy.unstall();
-    eventually().atMost(30, TimeUnit.SECONDS).until(() -> count(messaging, "publisher.reconnects") > 0);
+    eventually()
+        .atMost(30, TimeUnit.SECONDS)
+        .until(() -> count(messaging, "publisher.reconnects") > 0);
     // on a busy machine, a confirm can take longer than the timeout of half a second
     eventually()
         .atMost(30, TimeUnit.SECONDS)
@@ -550,14 +557,18 @@ class PublisherIncidentsTest {
                 assertThat(u.detail()).contains("blocks the connection");
               });
       assertThat(count(messaging, "publisher.blocked")).isOne();
-      eventually().until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_BLOCKED));
+      eventually()
+          .until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_BLOCKED));
     } finally {
       node.setMemoryAlarm(false);
     }
-    eventually().atMost(30, TimeUnit.SECONDS).until(() -> count(messaging, "publisher.in.flight") == 0);
+    eventually()
+        .atMost(30, TimeUnit.SECONDS)
+        .until(() -> count(messaging, "publisher.in.flight") == 0);
     assertThat(outcome(publisher.publishAsync(text("after"))).kind()).isEqualTo(Kind.CONFIRMED);
     assertThat(count(messaging, "publisher.blocked")).isZero();
-    eventually().until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_UNBLOCKED));
+    eventually()
+        .until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_UNBLOCKED));
     assertThat(depth("blocked-notice")).isEqualTo(2);
   }
 

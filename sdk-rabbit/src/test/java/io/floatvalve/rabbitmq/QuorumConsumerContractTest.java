@@ -4,7 +4,6 @@ import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.ConsumerContract;
-import org.junit.jupiter.api.Tag;
 
 @NeedsRabbit
 class QuorumConsumerContractTest extends ConsumerContract {

@@ -4,7 +4,6 @@ import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.contract.BrokerUnderTest;
 import io.floatvalve.testkit.contract.ConsumerFaultContract;
-import org.junit.jupiter.api.Tag;
 
 @NeedsRabbit(ownProcess = true)
 class QuorumConsumerFaultContractTest extends ConsumerFaultContract {

@@ -1,10 +1,9 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.DisruptsBroker;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Event;
 import io.floatvalve.Message;
@@ -12,6 +11,7 @@ import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.Publisher;
+import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.BufferedReader;
@@ -34,7 +34,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -170,7 +169,8 @@ class RabbitFaultsTest {
     } finally {
       node.setMemoryAlarm(false);
     }
-    eventually().until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_UNBLOCKED));
+    eventually()
+        .until(() -> events.stream().anyMatch(e -> e.type() == Event.Type.CONNECTION_UNBLOCKED));
     load.awaitMoreOutcomes(Kind.CONFIRMED, 300);
     load.stop();
 

@@ -1,9 +1,9 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
@@ -166,7 +166,8 @@ class RabbitMessagingTest {
       messaging.declare(queue);
       MessageConsumer consumer = messaging.consumer(queue).start(delivery -> {});
       messaging.publisher(queue).open().publish(new byte[1]);
-      eventually().until(
+      eventually()
+          .until(
               () ->
                   consumer.latency().histogram(Latency.Stage.TRANSIT).getTotalCount() == 1
                       && consumer.latency().histogram(Latency.Stage.END_TO_END).getTotalCount()
@@ -223,7 +224,9 @@ class RabbitMessagingTest {
               });
       assertThat(begun.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
-      eventually().during(Duration.ofMillis(500)).until(
+      eventually()
+          .during(Duration.ofMillis(500))
+          .until(
               () -> broker.withChannel(channel -> channel.messageCount(queue)) == 200 - prefetch);
       end.countDown();
     }
@@ -305,7 +308,8 @@ class RabbitMessagingTest {
 
       broker.withChannel(channel -> channel.queueDelete(queue));
 
-      eventually().untilAsserted(
+      eventually()
+          .untilAsserted(
               () ->
                   assertThat(messaging.health().findings())
                       .singleElement()
@@ -350,7 +354,9 @@ class RabbitMessagingTest {
 
       proxy.cut(FaultProxy.Cut.RESET);
 
-      eventually().ignoreExceptions().until(
+      eventually()
+          .ignoreExceptions()
+          .until(
               () -> {
                 publisher.publish("after");
                 return handled.contains("after");
@@ -393,7 +399,8 @@ class RabbitMessagingTest {
         messaging.declare(RabbitQueue.quorum(queue));
         proxy.accept();
 
-        eventually().until(
+        eventually()
+            .until(
                 () ->
                     messaging.health().findings().stream()
                         .anyMatch(f -> f.problem().contains("x-queue-type")));

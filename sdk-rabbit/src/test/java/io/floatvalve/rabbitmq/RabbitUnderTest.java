@@ -16,7 +16,6 @@ import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.contract.BrokerUnderTest;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Date;
@@ -96,17 +95,7 @@ final class RabbitUnderTest implements BrokerUnderTest {
 
   @Override
   public List<String> stored(String queue) throws Exception {
-    return withChannel(
-        channel -> {
-          List<String> texts = new ArrayList<>();
-          GetResponse next = channel.basicGet(queue, true);
-          while (next != null) {
-            texts.add(new String(next.getBody(), StandardCharsets.UTF_8));
-            next = channel.basicGet(queue, true);
-          }
-          channel.queueDelete(queue);
-          return texts;
-        });
+    return new PlainClient(node).stored(queue);
   }
 
   @Override

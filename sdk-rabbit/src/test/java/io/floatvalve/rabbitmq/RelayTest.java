@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Publisher;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -31,7 +31,8 @@ final class RelayTest {
           .maxAttempts(1)
           .startNonBlocking(delivery -> out.publishAsync(delivery.value()));
 
-      eventually().until(
+      eventually()
+          .until(
               () ->
                   Readings.count(messaging, "consumer.messages", "acknowledged")
                           + Readings.count(messaging, "consumer.messages", "dead_lettered")

@@ -1,15 +1,15 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.DisruptsBroker;
-import io.floatvalve.testkit.RabbitNode;
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.Readings;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +18,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -91,7 +90,8 @@ class ReplyFaultsTest extends TopologyFixture {
     assertThat(other.request("other")).isEqualTo("other");
     eventually().until(() -> acknowledged() >= 2);
     assertThat(acknowledged()).isEqualTo(2);
-    eventually().untilAsserted(
+    eventually()
+        .untilAsserted(
             () ->
                 assertThat(messaging.health().findings())
                     .anyMatch(
@@ -155,7 +155,8 @@ class ReplyFaultsTest extends TopologyFixture {
     List<String> asked = ask(20, replies);
     node.setMemoryAlarm(true);
     var probe = messaging.publisher(queue + ".none", Codec.text()).open();
-    eventually().until(
+    eventually()
+        .until(
             () -> {
               var unused = probe.publishAsync("probe");
               return Readings.findings(messaging).contains("connection-blocked");

@@ -1,12 +1,11 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.RabbitNode;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.text;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.AMQP;
 import io.floatvalve.Codec;
@@ -18,6 +17,7 @@ import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.NullArguments;
+import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.Readings;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -75,7 +74,8 @@ class RequestReplyContractTest extends TopologyFixture {
   }
 
   private void assertHandledOnce() {
-    eventually().until(
+    eventually()
+        .until(
             () ->
                 calls.get() > 1
                     || Readings.count(messaging, "consumer.messages", "acknowledged") == 1);
@@ -83,7 +83,8 @@ class RequestReplyContractTest extends TopologyFixture {
   }
 
   private AMQP.BasicProperties nextRequest() {
-    return eventually().until(() -> broker.withChannel(c -> c.basicGet(queue, true)), Objects::nonNull)
+    return eventually()
+        .until(() -> broker.withChannel(c -> c.basicGet(queue, true)), Objects::nonNull)
         .getProps();
   }
 
@@ -185,7 +186,8 @@ class RequestReplyContractTest extends TopologyFixture {
     proxy.refuse();
     proxy.cut(FaultProxy.Cut.RESET);
 
-    eventually().untilAsserted(
+    eventually()
+        .untilAsserted(
             () ->
                 assertThat(assertFails(requester.requestAsync("a"), Reason.NOT_SENT, false))
                     .hasMessageContaining("no reply queue"));
@@ -231,7 +233,8 @@ class RequestReplyContractTest extends TopologyFixture {
     answer(request, 'A');
 
     assertThat(reply.get()).isEqualTo("A");
-    eventually().untilAsserted(() -> assertNotFound(c -> c.queueDeclarePassive(request.getReplyTo())));
+    eventually()
+        .untilAsserted(() -> assertNotFound(c -> c.queueDeclarePassive(request.getReplyTo())));
   }
 
   @Test
@@ -320,7 +323,8 @@ class RequestReplyContractTest extends TopologyFixture {
   private void assertReplyArrives(String replyTo, String replies) {
     ask(replyTo);
     var reply =
-        eventually().until(() -> broker.withChannel(c -> c.basicGet(replies, true)), Objects::nonNull);
+        eventually()
+            .until(() -> broker.withChannel(c -> c.basicGet(replies, true)), Objects::nonNull);
     assertThat(text(reply.getBody())).isEqualTo("re a");
     assertThat(reply.getProps().getCorrelationId()).isEqualTo(replyTo);
   }

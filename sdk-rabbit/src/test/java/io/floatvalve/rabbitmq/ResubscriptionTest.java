@@ -1,13 +1,11 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.DisruptsBroker;
-import static io.floatvalve.testkit.FailureReport.watch;
-import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.rabbitmq.client.DefaultConsumer;
@@ -16,6 +14,7 @@ import io.floatvalve.Event;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.AmqpTap;
+import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -27,7 +26,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What happens to the messages of a queue when its consumer or channel is replaced. */
@@ -96,7 +94,9 @@ class ResubscriptionTest {
 
     try {
       eventually().until(() -> calls.get() > 2_000);
-      eventually().during(Duration.ofSeconds(4)).untilAsserted(
+      eventually()
+          .during(Duration.ofSeconds(4))
+          .untilAsserted(
               () -> assertThat(count(fixture.messaging, "consumer.messages", "requeued")).isZero());
     } finally {
       release.countDown();

@@ -1,8 +1,7 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Health;
 import io.floatvalve.testkit.FaultProxy;
@@ -63,7 +62,8 @@ class RetryConnectionTest {
   }
 
   private void awaitFinding(String code, String... parts) {
-    eventually().untilAsserted(
+    eventually()
+        .untilAsserted(
             () ->
                 assertThat(fixture.messaging.health().findings())
                     .filteredOn(each -> each.code().equals(code))
@@ -113,6 +113,7 @@ class RetryConnectionTest {
     awaitFinding("failed-messages-stuck", dead, "user '" + user + "'", "ACCESS_REFUSED");
     password = "second-secret";
     eventually().until(() -> fixture.ready(dead) == 3);
-    eventually().until(() -> !Readings.findings(fixture.messaging).contains("failed-messages-stuck"));
+    eventually()
+        .until(() -> !Readings.findings(fixture.messaging).contains("failed-messages-stuck"));
   }
 }

@@ -21,12 +21,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,7 +41,8 @@ class RetryPoliciesTest {
   @BeforeAll
   static void startBroker() {
     node = RabbitNode.startManaged();
-    node.eval("""
+    node.eval(
+        """
         B = fun erlang:list_to_binary/1,
         [ok = rabbit_policy:set(B("/"), B(K), B(P), [{B(K), V}], 0, B("queues"), B("t"))
           || {P, K, V} <- [{"-limit-", "delivery-limit", 1}, {"-ttl-.*retry", "message-ttl", 5000},
@@ -439,7 +437,8 @@ class RetryPoliciesTest {
 
     consumer.close();
 
-    eventually().until(() -> fixture.ready(queue) + fixture.ready(queue + ".retry"), all -> all == 30);
+    eventually()
+        .until(() -> fixture.ready(queue) + fixture.ready(queue + ".retry"), all -> all == 30);
     assertThat(fixture.ready(queue)).isZero();
     assertThat(fixture.broker.stored(queue + ".retry")).hasSize(30).doesNotHaveDuplicates();
   }

@@ -1,9 +1,9 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import io.floatvalve.Delivery;
@@ -94,7 +94,10 @@ class RetrySharingTest {
       eventually().until(() -> failed.get() == 150);
 
       AtomicLong before = new AtomicLong();
-      eventually().pollDelay(Duration.ofSeconds(3)).pollInterval(Duration.ofSeconds(3)).until(() -> sent.get() - before.getAndSet(sent.get()) < size);
+      eventually()
+          .pollDelay(Duration.ofSeconds(3))
+          .pollInterval(Duration.ofSeconds(3))
+          .until(() -> sent.get() - before.getAndSet(sent.get()) < size);
     }
     eventually().until(() -> fixture.ready(queue + ".retry") == 150);
   }
@@ -117,7 +120,8 @@ class RetrySharingTest {
   }
 
   private void awaitConsumers(String queue, int count) {
-    eventually().until(
+    eventually()
+        .until(
             () ->
                 fixture.consumers(queue) == count && fixture.consumers(queue + ".retry") == count);
   }

@@ -1,28 +1,23 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.CapturedLog;
-import io.floatvalve.testkit.DisruptsBroker;
-import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.PullConsumer;
+import io.floatvalve.testkit.CapturedLog;
+import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @NeedsRabbit(ownProcess = true)
@@ -31,7 +26,8 @@ class RetryTimeoutTest {
   private final RabbitNode node = RabbitNode.disruptable();
 
   private void setTimeout(int millis, int checkMillis) {
-    node.eval("application:set_env(rabbit, consumer_timeout, "
+    node.eval(
+        "application:set_env(rabbit, consumer_timeout, "
             + millis
             + "), application:set_env(rabbit, channel_tick_interval, "
             + checkMillis
@@ -155,12 +151,12 @@ class RetryTimeoutTest {
       awaitTimeout(fixture, retries, 30);
 
       try (CapturedLog log = CapturedLog.ofAllThreads()) {
-      consumer.close();
+        consumer.close();
 
-      assertThat(log.text().contains("Queue '" + retries + "' may have lost"))
-          .as(log.text())
-          .isEqualTo(!node.timesOutInQueues());
-}
+        assertThat(log.text().contains("Queue '" + retries + "' may have lost"))
+            .as(log.text())
+            .isEqualTo(!node.timesOutInQueues());
+      }
     }
   }
 
@@ -189,7 +185,9 @@ class RetryTimeoutTest {
   /** From 4.3 on, the consumer of the retries has a longer timeout than their queue. */
   private void awaitTimeout(ConsumerFixture fixture, String retries, int messages) {
     if (node.timesOutInQueues()) {
-      eventually().during(Duration.ofSeconds(2)).until(() -> fixture.ready(retries) == 0 && fixture.consumers(retries) == 1);
+      eventually()
+          .during(Duration.ofSeconds(2))
+          .until(() -> fixture.ready(retries) == 0 && fixture.consumers(retries) == 1);
     } else {
       eventually().until(() -> fixture.ready(retries + ".dropped") >= messages);
     }
@@ -197,7 +195,9 @@ class RetryTimeoutTest {
 
   private static void awaitDifferentMessages(PullConsumer<byte[]> consumer, int messages) {
     Set<Integer> received = new HashSet<>();
-    eventually().pollInterval(Duration.ofMillis(10)).untilAsserted(
+    eventually()
+        .pollInterval(Duration.ofMillis(10))
+        .untilAsserted(
             () -> {
               Delivery<byte[]> next = consumer.poll(Duration.ofMillis(100));
               if (next != null) {
@@ -219,7 +219,9 @@ class RetryTimeoutTest {
     fixture.publish(retries, 0, 20);
     assertThat(ConsumerFixture.number(ConsumerFixture.next(consumer))).isLessThan(20);
     fixture.publish(queue, 20, 21);
-    eventually().pollInterval(Duration.ofMillis(2)).until(() -> fixture.reported(Event.Type.CONNECTION_LOST, "the channel was lost"));
+    eventually()
+        .pollInterval(Duration.ofMillis(2))
+        .until(() -> fixture.reported(Event.Type.CONNECTION_LOST, "the channel was lost"));
     return consumer;
   }
 }

@@ -1,19 +1,15 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.CapturedLog;
-import io.floatvalve.testkit.RabbitNode;
-import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
 import static io.floatvalve.rabbitmq.ConsumerFixture.next;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
+import io.floatvalve.testkit.CapturedLog;
 import io.floatvalve.testkit.NeedsRabbit;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
+import io.floatvalve.testkit.RabbitNode;
 import org.junit.jupiter.api.Test;
 
 /** The routing key of a received message that is published again. */
@@ -68,8 +64,8 @@ class RoutingKeyTest extends TopologyFixture {
       forward.publish(received);
       forward.publish(received.toBuilder().routingKey(null).build());
 
-    assertThat(log.text()).containsOnlyOnce("own routing key 'new', not with 'checked'");
-}
+      assertThat(log.text()).containsOnlyOnce("own routing key 'new', not with 'checked'");
+    }
     assertThat(broker.stored(queue)).hasSize(2);
     assertThat(broker.stored(checked)).hasSize(1);
   }

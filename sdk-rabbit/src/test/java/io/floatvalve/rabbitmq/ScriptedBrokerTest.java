@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Event;
 import io.floatvalve.Message;
@@ -27,7 +27,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,7 +80,9 @@ class ScriptedBrokerTest {
 
     server.awaitConsumer("q", TIMEOUT).close(code, text);
 
-    eventually().atMost(TIMEOUT).untilAsserted(
+    eventually()
+        .atMost(TIMEOUT)
+        .untilAsserted(
             () -> assertThat(events).anyMatch(e -> e.text().contains("queue 'q' was deleted")));
   }
 
@@ -317,7 +318,9 @@ class ScriptedBrokerTest {
     server.script(Script.CONFIRM);
     server.resumeReading();
 
-    eventually().atMost(TIMEOUT).until(
+    eventually()
+        .atMost(TIMEOUT)
+        .until(
             () ->
                 outcome(publisher.publishAsync(Message.of(new byte[1]))).kind() == Kind.CONFIRMED);
     eventually().atMost(TIMEOUT).until(() -> count(messaging, "publisher.in.flight") == 0);

@@ -9,7 +9,6 @@ import io.floatvalve.testkit.SecretSearch;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,7 +23,8 @@ final class SecretsTest {
 
   @Test
   void passwords_areNeverPrinted(RabbitNode node, @TempDir Path folder) throws Exception {
-    node.eval(("rabbit_auth_backend_internal:add_user(<<\"%s\">>, <<\"%s\">>, <<\"t\">>),"
+    node.eval(
+        ("rabbit_auth_backend_internal:add_user(<<\"%s\">>, <<\"%s\">>, <<\"t\">>),"
                 + " rabbit_auth_backend_internal:set_permissions(<<\"%s\">>, <<\"/\">>,"
                 + " <<\".*\">>, <<\".*\">>, <<\".*\">>, <<\"t\">>).")
             .formatted(USER, CORRECT_PASSWORD, USER));

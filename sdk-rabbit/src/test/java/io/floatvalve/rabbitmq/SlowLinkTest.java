@@ -1,10 +1,9 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FaultProxy.Direction.FROM_BROKER;
 import static io.floatvalve.testkit.FaultProxy.Direction.TO_BROKER;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Event;
 import io.floatvalve.PublishOutcome;
@@ -19,7 +18,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands wait behind large messages for longer than they may wait for a silent broker. */

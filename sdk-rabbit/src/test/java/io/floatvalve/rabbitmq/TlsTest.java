@@ -2,9 +2,9 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.broker;
 import static io.floatvalve.rabbitmq.Brokers.connectOnce;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Address;

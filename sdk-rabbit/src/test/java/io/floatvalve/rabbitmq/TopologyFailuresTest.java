@@ -1,13 +1,13 @@
 package io.floatvalve.rabbitmq;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.floatvalve.Codec;
@@ -29,7 +29,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -89,14 +88,18 @@ class TopologyFailuresTest {
   }
 
   private void awaitFinding(String code, String text) {
-    eventually().atMost(TIMEOUT).untilAsserted(
+    eventually()
+        .atMost(TIMEOUT)
+        .untilAsserted(
             () ->
                 assertThat(messaging.health().findings())
                     .anyMatch(f -> f.code().equals(code) && f.problem().contains(text)));
   }
 
   private void awaitNoFinding(String code) {
-    eventually().atMost(TIMEOUT).untilAsserted(() -> assertThat(findings(messaging)).doesNotContain(code));
+    eventually()
+        .atMost(TIMEOUT)
+        .untilAsserted(() -> assertThat(findings(messaging)).doesNotContain(code));
   }
 
   private static List<String> loggedErrors() throws IOException {
@@ -249,7 +252,9 @@ class TopologyFailuresTest {
                 d -> {
                   throw new IllegalStateException("fails");
                 });
-    eventually().atMost(TIMEOUT).until(() -> count(messaging, "consumer.messages", "retried") >= 30);
+    eventually()
+        .atMost(TIMEOUT)
+        .until(() -> count(messaging, "consumer.messages", "retried") >= 30);
     earlier.close();
 
     (ordered ? consumer().orderedBy(m -> "key") : consumer().declareRetryQueues(false))
@@ -263,7 +268,10 @@ class TopologyFailuresTest {
 
   private void assertConsumesWithoutRetryQueue() throws Exception {
     fixture.publish(queue, 0, 1);
-    eventually().atMost(TIMEOUT).during(Duration.ofSeconds(2)).untilAsserted(
+    eventually()
+        .atMost(TIMEOUT)
+        .during(Duration.ofSeconds(2))
+        .untilAsserted(
             () -> {
               assertThat(handled).contains("first attempt");
               assertThatThrownBy(() -> fixture.ready(queue + ".retry"))

@@ -1,15 +1,14 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.FailureReport;
-import static io.floatvalve.testkit.FailureReport.watch;
-import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.testkit.FailureReport;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
@@ -34,7 +33,8 @@ abstract class TopologyFixture {
     } catch (IOException e) {
       throw new IllegalStateException(e);
     }
-    messaging = watch(ConsumerFixture.through(node, proxy).onEvent(FailureReport.eventListener()).build());
+    messaging =
+        watch(ConsumerFixture.through(node, proxy).onEvent(FailureReport.eventListener()).build());
   }
 
   @AfterEach
@@ -66,7 +66,9 @@ abstract class TopologyFixture {
 
   /** Publishes to the exchange with a plain client until a handler has added the message. */
   void awaitRouted(String key, List<String> handled) {
-    eventually().ignoreExceptions().until(
+    eventually()
+        .ignoreExceptions()
+        .until(
             () ->
                 broker.withChannel(
                     c -> {

@@ -1,16 +1,15 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.RabbitNode;
-import static io.floatvalve.rabbitmq.ConsumerFixture.TIMEOUT;
 import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.MessagingException;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.NullArguments;
+import io.floatvalve.testkit.RabbitNode;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -2,9 +2,9 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.rabbitmq.Brokers.answersWithin;
 import static io.floatvalve.rabbitmq.Brokers.broker;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Address;
@@ -24,7 +24,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The broker stops responding, blocks the connection or closes it. */
@@ -100,7 +99,10 @@ class UnresponsiveBrokerTest {
 
     void awaitBlocked() {
       AtomicLong before = new AtomicLong(-1);
-      eventually().atMost(TIMEOUT).pollInterval(Duration.ofMillis(500)).until(() -> before.getAndSet(sent.get()) == sent.get() && sent.get() > 0);
+      eventually()
+          .atMost(TIMEOUT)
+          .pollInterval(Duration.ofMillis(500))
+          .until(() -> before.getAndSet(sent.get()) == sent.get() && sent.get() > 0);
       assertThat(ended).hasNullValue();
     }
 
@@ -217,7 +219,9 @@ class UnresponsiveBrokerTest {
     try {
       Message message = Message.of(new byte[1]).toBuilder().mandatory(false).build();
       AtomicLong sent = new AtomicLong();
-      eventually().atMost(TIMEOUT).until(
+      eventually()
+          .atMost(TIMEOUT)
+          .until(
               () -> {
                 channel.send(sent.incrementAndGet(), message);
                 channel.flush();

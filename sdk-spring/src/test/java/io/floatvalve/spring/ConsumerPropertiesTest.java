@@ -1,9 +1,8 @@
 package io.floatvalve.spring;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.time.Duration.ofMinutes;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
 import io.floatvalve.rabbitmq.RabbitMessaging;
@@ -102,7 +101,8 @@ final class ConsumerPropertiesTest {
           consume(messaging, attempt -> true);
 
           var letter =
-              eventually().until(
+              eventually()
+                  .until(
                       () -> messaging.withChannel(c -> c.basicGet(dead, true)), Objects::nonNull);
           assertThat(letter.getBody()).asString(UTF_8).isEqualTo("a1");
           assertThat(letter.getEnvelope().getExchange()).isEqualTo("amq.direct");

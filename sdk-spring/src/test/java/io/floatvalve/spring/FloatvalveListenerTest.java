@@ -1,11 +1,10 @@
 package io.floatvalve.spring;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.floatvalve.Codec;

@@ -32,7 +32,7 @@ import org.springframework.validation.Errors;
 import org.springframework.validation.Validator;
 import tools.jackson.databind.json.JsonMapper;
 
-/** {@code testing/spring-migration} compares with spring-rabbit, and has a validator. */
+/** {@code testing/spring/migration} compares with spring-rabbit, and has a validator. */
 @ExtendWith(OutputCaptureExtension.class)
 final class ListenerArgumentTest {
   private static final AtomicBoolean LOADED = new AtomicBoolean();

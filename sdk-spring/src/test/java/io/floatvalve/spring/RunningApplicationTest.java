@@ -1,9 +1,8 @@
 package io.floatvalve.spring;
 
-import static java.time.Duration.ofMinutes;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.floatvalve.Codec;
@@ -121,14 +120,16 @@ final class RunningApplicationTest {
     var application = context.getBean(Application.class);
     application.handlerStarted.await();
     assertThat(application.log).containsExactly("ready", "handle");
-    eventually().until(
+    eventually()
+        .until(
             () ->
                 context.getBean(MeterRegistry.class).find("floatvalve.consumer.messages").meter()
                     != null);
 
     Thread shutdown = new Thread(context::close);
     shutdown.start();
-    eventually().until(() -> !context.getBean(MessagingLifecycle.class).isRunning() || context.isClosed());
+    eventually()
+        .until(() -> !context.getBean(MessagingLifecycle.class).isRunning() || context.isClosed());
     application.handlerMayFinish.countDown();
     shutdown.join();
 

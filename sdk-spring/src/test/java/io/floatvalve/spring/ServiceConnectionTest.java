@@ -1,8 +1,7 @@
 package io.floatvalve.spring;
 
-import static java.time.Duration.ofMinutes;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Messaging;

@@ -1,8 +1,8 @@
 package io.floatvalve.spring;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
@@ -22,7 +22,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -62,7 +61,9 @@ final class StoppedContextTest {
       try (var publisher = messaging.publisher(queue, Codec.text()).open()) {
         values.forEach(each -> publisher.publish(each, message -> message.key(each)));
       }
-      eventually().atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(handled).containsExactlyInAnyOrderElementsOf(values));
+      eventually()
+          .atMost(Duration.ofSeconds(30))
+          .untilAsserted(() -> assertThat(handled).containsExactlyInAnyOrderElementsOf(values));
     }
   }
 
@@ -122,7 +123,9 @@ final class StoppedContextTest {
 
     service.context.stop();
 
-    eventually().atMost(Duration.ofSeconds(30)).until(() -> messaging.readyMessages(queue + ".retry") == 1);
+    eventually()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> messaging.readyMessages(queue + ".retry") == 1);
     service.context.start();
     eventually().until(() -> service.handled.size() == 2);
     assertThat(service.handled).containsExactly("attempt 1", "attempt 2");
@@ -164,7 +167,8 @@ final class StoppedContextTest {
     service.context.stop();
     service.context.start();
 
-    eventually().until(
+    eventually()
+        .until(
             () -> {
               publisher.publish("after");
               return service.handled.contains("after");

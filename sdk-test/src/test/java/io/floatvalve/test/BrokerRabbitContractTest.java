@@ -3,7 +3,6 @@ package io.floatvalve.test;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
-import org.junit.jupiter.api.Tag;
 
 /** Shows that RabbitMQ does what the contract expects of the broker in memory. */
 @NeedsRabbit

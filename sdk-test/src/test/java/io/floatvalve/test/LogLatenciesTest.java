@@ -1,10 +1,10 @@
 package io.floatvalve.test;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.MessagingException;
 import io.floatvalve.Publisher;
@@ -84,7 +84,8 @@ final class LogLatenciesTest {
     for (long count = 1; count <= 3; count++) {
       long expected = count;
       publish(orders, 1);
-      eventually().ignoreExceptions() // a line may be half written
+      eventually()
+          .ignoreExceptions() // a line may be half written
           .untilAsserted(() -> assertThat(countsByTag()).containsEntry("orders.publish", expected));
     }
     messaging.close();

@@ -1,6 +1,5 @@
 package shop;
 
-import static java.time.Duration.ofMinutes;
 import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Messaging;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.pulsar.client.api.Schema;
 import org.apache.pulsar.common.schema.SchemaType;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.BeanFactory;

@@ -1,9 +1,8 @@
 package shop;
 
-import static java.time.Duration.ofMillis;
-import static java.time.Duration.ofMinutes;
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static java.time.Duration.ofMillis;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.spring.FloatvalveListener;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -19,7 +18,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -148,7 +146,9 @@ final class ListenerPropertiesTest {
             context -> {
               try {
                 LIBRARIES.forEach(library -> send(context, library, text));
-                eventually().during(ofMillis(200)).untilAsserted(
+                eventually()
+                    .during(ofMillis(200))
+                    .untilAsserted(
                         () ->
                             assertThat(LIBRARIES.stream().map(each -> result(context, each)))
                                 .containsExactly(result, result));

@@ -1,7 +1,7 @@
 package services;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -16,7 +16,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import services.Service.Kind;
@@ -120,7 +119,10 @@ final class OrdersServiceTest {
    */
   private Set<String> findLostOrders(Kind kind, RabbitNode broker) throws Exception {
     Service service = Service.start(kind, broker.uri());
-    eventually().atMost(Duration.ofMinutes(2)).pollInterval(Duration.ofSeconds(1)).until(() -> broker.ctl("-q", "list_queues", "messages").lines().allMatch(isZero()));
+    eventually()
+        .atMost(Duration.ofMinutes(2))
+        .pollInterval(Duration.ofSeconds(1))
+        .until(() -> broker.ctl("-q", "list_queues", "messages").lines().allMatch(isZero()));
     service.close();
     Set<String> lost = new HashSet<>(answers.keySet());
     lost.removeIf(id -> answers.get(id) != 202);
@@ -173,7 +175,9 @@ final class OrdersServiceTest {
     eventually().pollInterval(Duration.ofMillis(20)).until(() -> service.order("up") == 202);
     System.out.printf(
         "%s: first order accepted %d ms after the broker started%n", kind, millisSince(start));
-    eventually().pollInterval(Duration.ofMillis(20)).until(() -> service.get("/orders/up").startsWith("200"));
+    eventually()
+        .pollInterval(Duration.ofMillis(20))
+        .until(() -> service.get("/orders/up").startsWith("200"));
     System.out.printf(
         "%s: first order stored %d ms after the broker started%n", kind, millisSince(start));
   }

@@ -116,7 +116,9 @@ final class ClientProcess {
     return address.startsWith("pulsar:")
         ? PulsarMessaging.builder()
             .serviceUrl(address)
-            .client(client -> client.listenerName(PulsarNode.listenerName(URI.create(address).getPort())))
+            .client(
+                client ->
+                    client.listenerName(PulsarNode.listenerName(URI.create(address).getPort())))
             .onEvent(listener)
             .build()
         : RabbitMessaging.builder().uri(address).onEvent(listener).build();

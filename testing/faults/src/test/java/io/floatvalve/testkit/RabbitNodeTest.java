@@ -1,5 +1,6 @@
 package io.floatvalve.testkit;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,8 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import static io.floatvalve.testkit.Eventually.eventually;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RabbitNodeTest {

@@ -115,7 +115,8 @@ public final class FaultProxy implements AutoCloseable {
   static FaultProxy onPort(int brokerPort, int proxyPort, Runnable onClose) throws IOException {
     return new FaultProxy(
         new InetSocketAddress(InetAddress.getLoopbackAddress(), brokerPort),
-        FreePorts.listen(proxyPort), onClose);
+        FreePorts.listen(proxyPort),
+        onClose);
   }
 
   /** Returns the host to connect to: 127.0.0.1. */
@@ -699,6 +700,9 @@ public final class FaultProxy implements AutoCloseable {
 
   /** Enforces the rate limit of one direction. */
   private static final class Throttle {
+    /** A write that is late by up to this time does not delay the next one. */
+    private static final long CATCH_UP_NANOS = 500_000_000;
+
     private long lastWriteBytes;
     private long lastWriteNanos;
 
@@ -719,8 +723,10 @@ public final class FaultProxy implements AutoCloseable {
      */
     int nextSlice(long bytesPerSecond, int wanted, long nowNanos) {
       int slice = (int) Math.min(wanted, Math.max(1, bytesPerSecond / SLICES_PER_SECOND));
+      // On a busy machine, this thread wakes up late. That must not lower the rate.
+      long lateNanos = -waitNanos(bytesPerSecond, nowNanos);
+      lastWriteNanos = lateNanos <= CATCH_UP_NANOS ? nowNanos - lateNanos : nowNanos;
       lastWriteBytes = slice;
-      lastWriteNanos = nowNanos;
       return slice;
     }
   }

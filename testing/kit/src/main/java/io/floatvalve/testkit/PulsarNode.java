@@ -1,7 +1,5 @@
 package io.floatvalve.testkit;
 
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.Queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.BufferedReader;
@@ -15,10 +13,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -518,7 +518,12 @@ public final class PulsarNode implements AutoCloseable {
     private boolean paused;
     private int tlsPort;
 
-    Local(PulsarInstall install, Path scratch, int proxies, List<String> configuration, List<String> jvmOptions)
+    Local(
+        PulsarInstall install,
+        Path scratch,
+        int proxies,
+        List<String> configuration,
+        List<String> jvmOptions)
         throws IOException {
       folder = Files.createDirectories(scratch.resolve("pulsar-" + UUID.randomUUID()));
       processes = new OwnedProcesses(scratch, folder);
@@ -548,7 +553,11 @@ public final class PulsarNode implements AutoCloseable {
       StringBuilder listeners = new StringBuilder("advertisedListeners=");
       listeners.append("internal:pulsar://127.0.0.1:").append(port);
       for (int each : freeProxyPorts) {
-        listeners.append(',').append(listenerName(each)).append(":pulsar://127.0.0.1:").append(each);
+        listeners
+            .append(',')
+            .append(listenerName(each))
+            .append(":pulsar://127.0.0.1:")
+            .append(each);
       }
       return listeners.toString();
     }

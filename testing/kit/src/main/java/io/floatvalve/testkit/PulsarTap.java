@@ -1,14 +1,13 @@
 package io.floatvalve.testkit;
 
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.Queue;
 import io.floatvalve.testkit.FaultProxy.Direction;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Records the commands of Pulsar's protocol that pass through a {@link FaultProxy}.

@@ -1,9 +1,9 @@
 package io.floatvalve.testkit;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.FaultProxy.Cut;
 import io.floatvalve.testkit.FaultProxy.Direction;
@@ -144,7 +144,10 @@ class FaultProxyTest {
             },
             threads);
 
-    eventually().during(Duration.ofMillis(500)).atMost(Duration.ofSeconds(20)).until(written::get, count -> count > 0 && count < MEBIBYTE);
+    eventually()
+        .during(Duration.ofMillis(500))
+        .atMost(Duration.ofSeconds(20))
+        .until(written::get, count -> count > 0 && count < MEBIBYTE);
     assertThat(broker.getInputStream().available()).isZero();
     broker.getOutputStream().write(9);
     assertThat(client.getInputStream().read())
@@ -211,7 +214,9 @@ class FaultProxyTest {
     CompletableFuture<Void> down = startWriting(broker, written);
     AtomicLong before = new AtomicLong();
     // Wait until both writers are blocked.
-    eventually().pollInterval(Duration.ofMillis(200)).until(() -> written.get() > 0 && before.getAndSet(written.get()) == written.get());
+    eventually()
+        .pollInterval(Duration.ofMillis(200))
+        .until(() -> written.get() > 0 && before.getAndSet(written.get()) == written.get());
     assertThat(up).isNotDone();
     assertThat(down).isNotDone();
 
@@ -236,7 +241,8 @@ class FaultProxyTest {
     proxy.refuse();
 
     // The operating system may close the port a moment later.
-    eventually().untilAsserted(
+    eventually()
+        .untilAsserted(
             () ->
                 assertThatThrownBy(() -> new Socket(proxy.host(), proxy.port()).close())
                     .isInstanceOf(ConnectException.class));

@@ -1,8 +1,8 @@
 package io.floatvalve.outages;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Outages;
 import io.floatvalve.outages.Store.Access;
@@ -102,7 +102,9 @@ final class DatabaseErrorTest {
     try (var database = new ShopDatabase(DatabaseProduct.MARIADB)) {
       database.administer("set global max_connections = 10");
       List<Connection> used = new ArrayList<>(); // the server closes them when it stops
-      eventually().ignoreExceptions().until(() -> used.add(database.node.connect()) && used.size() > 10);
+      eventually()
+          .ignoreExceptions()
+          .until(() -> used.add(database.node.connect()) && used.size() > 10);
 
       assertConnectingIsAnOutage(database);
     }

@@ -1,14 +1,13 @@
 package io.floatvalve.outages;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.outages.ShopDatabase.Fault;
 import io.floatvalve.outages.Store.Access;
 import io.floatvalve.testkit.DatabaseProduct;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,8 +1,8 @@
 package io.floatvalve.compatibility;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;

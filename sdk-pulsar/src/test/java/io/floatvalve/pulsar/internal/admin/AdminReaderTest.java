@@ -1,8 +1,8 @@
 package io.floatvalve.pulsar.internal.admin;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
@@ -60,7 +60,8 @@ final class AdminReaderTest {
       List<Address> addresses = List.of(Address.topic(topic));
 
       BrokerStatistics view =
-          eventually().until(
+          eventually()
+              .until(
                   () -> reader.of(addresses, "viewers", "mine"),
                   v -> v.isPresent() && v.get().unacked().orElse(0) == 10)
               .orElseThrow();
@@ -82,7 +83,8 @@ final class AdminReaderTest {
               });
       assertThat(view.source()).contains(node.adminUrl());
       BrokerStatistics unknown =
-          eventually().until(() -> reader.of(addresses, "others", ""), v -> !v.orElseThrow().isEmpty())
+          eventually()
+              .until(() -> reader.of(addresses, "others", ""), v -> !v.orElseThrow().isEmpty())
               .get();
       assertThat(unknown.backlog()).isEmpty();
     }

@@ -1,8 +1,8 @@
 package io.floatvalve.pulsar.internal.admin;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.RandomReplies.SECRET;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
@@ -57,7 +57,9 @@ final class RandomRepliesTest {
 
   private static BrokerStatistics poll(
       BrokerStatisticsReader reader, String name, Predicate<BrokerStatistics> answered) {
-    return eventually().pollInterval(Duration.ofMillis(2)).until(
+    return eventually()
+        .pollInterval(Duration.ofMillis(2))
+        .until(
             () -> reader.of(List.of(Address.topic(name)), "billing", "mine").orElseThrow(),
             answered);
   }

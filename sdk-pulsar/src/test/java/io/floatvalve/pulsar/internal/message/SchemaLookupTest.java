@@ -1,10 +1,10 @@
 package io.floatvalve.pulsar.internal.message;
 
-import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Event;
 import io.floatvalve.pulsar.BrokerFixture;
@@ -47,7 +47,8 @@ final class SchemaLookupTest {
     Set<Event.Type> events = ConcurrentHashMap.newKeySet();
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging messaging =
-            watch(BrokerFixture.builder(proxy).onEvent(event -> events.add(event.type())).build())) {
+            watch(
+                BrokerFixture.builder(proxy).onEvent(event -> events.add(event.type())).build())) {
       var consumer =
           messaging
               .consumer(topic, SCHEMA)
@@ -61,7 +62,9 @@ final class SchemaLookupTest {
 
       var price = new FutureTask<>(() -> requireNonNull(consumer.poll(TIMEOUT)).value().price);
       new Thread(price).start();
-      eventually().during(Duration.ofSeconds(1)).until(() -> events.contains(Event.Type.CONNECTION_LOST));
+      eventually()
+          .during(Duration.ofSeconds(1))
+          .until(() -> events.contains(Event.Type.CONNECTION_LOST));
       proxy.accept();
 
       assertThat(price.get()).isEqualTo(200);

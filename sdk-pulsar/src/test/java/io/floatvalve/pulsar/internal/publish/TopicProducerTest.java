@@ -1,7 +1,7 @@
 package io.floatvalve.pulsar.internal.publish;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.PublishLink;

@@ -1,8 +1,8 @@
 package io.floatvalve.rabbitmq.internal.management;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -17,7 +17,6 @@ import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIf;
 
@@ -50,7 +49,8 @@ class ManagementViewsTest {
         List<Address> addresses = List.of(Address.queue(QUEUE));
 
         BrokerStatistics view =
-            eventually().until(
+            eventually()
+                .until(
                     () -> reader.of(addresses, null, "mine-"),
                     v ->
                         v.isPresent()
@@ -71,7 +71,8 @@ class ManagementViewsTest {
                 });
         BrokerStatisticsReader refused =
             management.withCredentials(() -> new Credentials("guest", "s3cret")).statisticsReader();
-        eventually().until(
+        eventually()
+            .until(
                 () -> {
                   BrokerStatistics none = refused.of(addresses, null, "").orElseThrow();
                   assertThat(none.isEmpty()).isTrue();
@@ -92,7 +93,8 @@ class ManagementViewsTest {
            "consumer_details": [{"consumer_tag": "mine-1"}]}""");
       BrokerStatisticsReader reader = Management.at(admin.url()).statisticsReader();
       BrokerStatistics view =
-          eventually().until(
+          eventually()
+              .until(
                   () -> reader.of(List.of(Address.queue("log")), null, "mine-").orElseThrow(),
                   each -> !each.consumers().isEmpty());
       assertThat(view.undelivered()).isEmpty();

@@ -2,8 +2,8 @@ package io.floatvalve.benchmarks.broker;
 
 import io.floatvalve.benchmarks.broker.QueueSettings.Batching;
 import io.floatvalve.testkit.FaultProxy;
-import io.floatvalve.testkit.PulsarRest;
 import io.floatvalve.testkit.PulsarNode;
+import io.floatvalve.testkit.PulsarRest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,8 @@ final class PulsarBroker implements Broker {
   PulsarBroker(int proxies, List<String> configuration) throws IOException {
     List<String> all = new ArrayList<>(configuration);
     all.add("managedLedgerCacheEvictionTimeThresholdMillis=60000");
-    pulsar = PulsarNode.startWithProxies(proxies, all, List.of("-Xmx1g", "-XX:MaxDirectMemorySize=1g"));
+    pulsar =
+        PulsarNode.startWithProxies(proxies, all, List.of("-Xmx1g", "-XX:MaxDirectMemorySize=1g"));
     client = PulsarClient.builder().serviceUrl(pulsar.serviceUrl()).build();
   }
 

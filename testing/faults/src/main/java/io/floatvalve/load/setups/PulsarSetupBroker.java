@@ -2,9 +2,9 @@ package io.floatvalve.load.setups;
 
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarRest;
 import io.floatvalve.testkit.PulsarTokens;
-import io.floatvalve.testkit.PulsarNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,7 +34,8 @@ final class PulsarSetupBroker implements SetupBroker {
     settings.add("anonymousUserRole=" + PulsarTokens.ROOT); // the operator and the plain clients
     settings.add("backlogQuotaCheckIntervalInSeconds=1");
     settings.add("numHttpServerThreads=" + (8 + 2 * parallel)); // the broker also calls itself
-    broker = PulsarNode.startWithProxies(parallel * Fleet.MAX_INSTANCES, settings, List.of("-Xmx1g"));
+    broker =
+        PulsarNode.startWithProxies(parallel * Fleet.MAX_INSTANCES, settings, List.of("-Xmx1g"));
     plain = PulsarClient.builder().serviceUrl(broker.serviceUrl()).build();
     inspector = PulsarClient.builder().serviceUrl(broker.serviceUrl()).build();
   }

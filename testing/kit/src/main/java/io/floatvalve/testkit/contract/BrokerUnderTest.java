@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A real broker for the contracts. Several tests use it at the same time. If a method throws, the test
- * fails.
+ * A real broker for the contracts. Several tests use it at the same time. If a method throws, the
+ * test fails.
  */
 public interface BrokerUnderTest extends AutoCloseable {
   /** The subscription of all consumers. */

@@ -2,18 +2,14 @@ package io.floatvalve.testkit.contract;
 
 import static io.floatvalve.testkit.contract.Waits.GRACE;
 import static io.floatvalve.testkit.contract.Waits.awaitOpen;
-import static io.floatvalve.testkit.contract.Waits.eventually;
 import static io.floatvalve.testkit.contract.Waits.outcome;
 import static io.floatvalve.testkit.contract.Waits.poll;
 import static io.floatvalve.testkit.contract.Waits.timeOf;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
-import io.floatvalve.Messaging;
-import io.floatvalve.MessagingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

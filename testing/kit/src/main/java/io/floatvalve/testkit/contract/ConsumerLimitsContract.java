@@ -11,7 +11,6 @@ import io.floatvalve.PullConsumer;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A consumer uses the whole of the times and amounts that the application allows. */

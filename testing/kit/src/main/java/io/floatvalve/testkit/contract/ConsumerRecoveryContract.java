@@ -1,6 +1,5 @@
 package io.floatvalve.testkit.contract;
 
-import io.floatvalve.testkit.DisruptsBroker;
 import static io.floatvalve.testkit.contract.Waits.LIMIT;
 import static io.floatvalve.testkit.contract.Waits.awaitOpen;
 import static io.floatvalve.testkit.contract.Waits.eventually;
@@ -10,12 +9,12 @@ import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy.Cut;
 import io.floatvalve.testkit.FaultProxy.Direction;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;

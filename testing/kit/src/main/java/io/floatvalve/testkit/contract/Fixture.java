@@ -1,6 +1,5 @@
 package io.floatvalve.testkit.contract;
 
-import io.floatvalve.testkit.FailureReport;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static io.floatvalve.testkit.contract.Waits.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,6 +15,7 @@ import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.testkit.FailureReport;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.Readings;
 import io.floatvalve.testkit.contract.BrokerUnderTest.DeadLetter;
@@ -29,7 +29,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
-import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -134,9 +134,9 @@ final class HandlerRecorder {
    */
   void assertAllHandled(Collection<Message> messages) {
     Set<String> missing = TestMessages.texts(messages);
-    missing.removeAll(texts());
-    assertThat(missing).as("messages that were never handled").isEmpty();
     Set<String> unknown = new HashSet<>(texts());
+    missing.removeAll(unknown);
+    assertThat(missing).as("messages that were never handled").isEmpty();
     unknown.removeAll(TestMessages.texts(messages));
     assertThat(unknown).as("messages handled, but never published").isEmpty();
   }

@@ -1,7 +1,7 @@
 package io.floatvalve.testkit.contract;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
@@ -144,7 +144,8 @@ final class Load {
 
   /** Waits until each published message has an outcome. */
   void awaitOutcomes() {
-    eventually().untilAsserted(
+    eventually()
+        .untilAsserted(
             () -> assertThat(outcomes()).as("number of outcomes").isEqualTo(published()));
   }
 
@@ -179,7 +180,8 @@ final class Load {
     }
     assertThat(lost).as("messages confirmed, but not stored").isEmpty();
     assertThat(storedAnyway).as("messages reported as not sent, but stored").isEmpty();
-    assertThat(texts).as("all published messages").containsAll(distinct);
+    distinct.removeAll(texts);
+    assertThat(distinct).as("messages stored, but never published").isEmpty();
   }
 
   /**

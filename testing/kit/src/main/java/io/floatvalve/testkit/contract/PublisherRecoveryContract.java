@@ -1,6 +1,5 @@
 package io.floatvalve.testkit.contract;
 
-import io.floatvalve.testkit.DisruptsBroker;
 import static io.floatvalve.testkit.contract.Waits.LIMIT;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static io.floatvalve.testkit.contract.Waits.outcome;
@@ -15,13 +14,13 @@ import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.Publisher;
+import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy.Cut;
 import io.floatvalve.testkit.FaultProxy.Direction;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;

@@ -1,34 +1,16 @@
 package io.floatvalve.testkit.contract;
 
-import static io.floatvalve.testkit.contract.Waits.GRACE;
-import static io.floatvalve.testkit.contract.Waits.awaitOpen;
 import static io.floatvalve.testkit.contract.Waits.eventually;
-import static io.floatvalve.testkit.contract.Waits.outcome;
-import static io.floatvalve.testkit.contract.Waits.poll;
-import static io.floatvalve.testkit.contract.Waits.timeOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.floatvalve.Delivery;
-import io.floatvalve.Message;
-import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.MessagingException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Looks at all threads of the JVM, so no other test runs beside it. */
 @Isolated
@@ -78,7 +60,7 @@ public abstract class ThreadsContract extends Contract {
             name ->
                 !name.startsWith("awaitility")
                     && !name.startsWith("junit-")
-&& !name.startsWith("ForkJoinPool.commonPool")
+                    && !name.startsWith("ForkJoinPool.commonPool")
                     && !name.startsWith("CompletableFutureDelayScheduler")
                     && !name.startsWith("globalEventExecutor"))
         .toList();

@@ -1,12 +1,11 @@
 package io.floatvalve.testkit.contract;
 
-import io.floatvalve.testkit.Eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PullConsumer;
+import io.floatvalve.testkit.Eventually;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -1,9 +1,9 @@
 package io.floatvalve.monitoring;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.metric;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Message;
 import io.floatvalve.Messaging;
@@ -115,7 +115,9 @@ final class MetricValuesTest {
     long start = System.nanoTime();
     messaging.consumer("orders").rateLimit(RateLimit.messagesPerSecond(10)).start(delivery -> {});
 
-    eventually().atMost(LIMIT).until(() -> metric(messaging, "consumer.rate.limited.seconds") > 0.3);
+    eventually()
+        .atMost(LIMIT)
+        .until(() -> metric(messaging, "consumer.rate.limited.seconds") > 0.3);
     assertThat(metric(messaging, "consumer.rate.limited.seconds"))
         .as("the wait of 16 handlers counts once")
         .isLessThan(2 * (System.nanoTime() - start) / 1e9);

@@ -1,7 +1,7 @@
 package io.floatvalve.monitoring;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.micrometer.FloatvalveMetrics;
 import io.floatvalve.rabbitmq.RabbitMessaging;

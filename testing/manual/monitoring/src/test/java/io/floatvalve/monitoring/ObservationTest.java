@@ -1,8 +1,8 @@
 package io.floatvalve.monitoring;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.opentelemetry.api.common.AttributeKey.longKey;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import brave.Span;
 import brave.handler.MutableSpan;
@@ -40,7 +40,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.slf4j.MDC;
@@ -149,7 +148,10 @@ final class ObservationTest {
   private static List<MutableSpan> awaitSpans(
       ConfigurableApplicationContext context, Span.Kind kind, int count) {
     List<MutableSpan> ended = context.getBean(BraveSpans.class).ended;
-    return eventually().pollInterval(Duration.ofMillis(10)).atMost(LIMIT).until(
+    return eventually()
+        .pollInterval(Duration.ofMillis(10))
+        .atMost(LIMIT)
+        .until(
             () -> ended.stream().filter(each -> each.kind() == kind).toList(),
             found -> found.size() == count);
   }
@@ -279,7 +281,9 @@ final class ObservationTest {
 
       String trace = "trace_id=" + awaitSpans(context, Span.Kind.CONSUMER, 1).get(0).traceId();
       List<Event> events = context.getBean(Application.class).events;
-      eventually().atMost(LIMIT).until(() -> events.stream().anyMatch(e -> e.text().contains(trace)));
+      eventually()
+          .atMost(LIMIT)
+          .until(() -> events.stream().anyMatch(e -> e.text().contains(trace)));
     }
 
     @Test

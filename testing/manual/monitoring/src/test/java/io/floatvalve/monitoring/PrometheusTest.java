@@ -1,8 +1,8 @@
 package io.floatvalve.monitoring;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
@@ -109,7 +109,11 @@ final class PrometheusTest {
   }
 
   private static void awaitScraped(ThrowingRunnable check) {
-    eventually().atMost(Duration.ofSeconds(70)).pollInterval(Duration.ofMillis(500)).ignoreExceptionsInstanceOf(IOException.class).untilAsserted(check);
+    eventually()
+        .atMost(Duration.ofSeconds(70))
+        .pollInterval(Duration.ofMillis(500))
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .untilAsserted(check);
   }
 
   /** Includes pending alerts, so that the test need not wait for their minutes. */

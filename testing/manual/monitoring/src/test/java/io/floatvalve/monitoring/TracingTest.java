@@ -1,9 +1,9 @@
 package io.floatvalve.monitoring;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static io.opentelemetry.api.common.AttributeKey.longKey;
 import static io.opentelemetry.api.common.AttributeKey.stringKey;
 import static org.assertj.core.api.Assertions.assertThat;
-import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
@@ -36,7 +36,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class TracingTest {
@@ -193,7 +192,9 @@ final class TracingTest {
   }
 
   private SpanData span(SpanKind kind) {
-    return eventually().atMost(LIMIT).until(
+    return eventually()
+        .atMost(LIMIT)
+        .until(
             () ->
                 spans.getFinishedSpanItems().stream()
                     .filter(each -> each.getKind() == kind)
