@@ -1173,7 +1173,7 @@ class PublisherEngineTest {
       while (!Thread.currentThread().isInterrupted()) {
         long last = channel.lastSequence;
         if (last == answered) {
-          Thread.onSpinWait();
+          Thread.yield();
           continue;
         }
         long to = answered + 1 + random.nextInt((int) (last - answered));
