@@ -19,6 +19,7 @@ import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarTap;
 import java.time.Duration;
@@ -37,8 +38,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.pulsar.client.api.Producer;
+import org.apache.pulsar.client.api.SubscriptionType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Reproduces problems that other applications had with prefetched messages. */
 @NeedsPulsar(ownProcess = true)
@@ -67,8 +71,10 @@ final class PrefetchIncidentsTest {
     }
   }
 
-  @Test
-  void pausedConsumer_staysPausedAfterAReconnect(PulsarNode node) throws Exception {
+  @ParameterizedTest
+  @CsvSource({"Exclusive, 0", "Failover, 1"})
+  void pausedConsumer_staysPausedAfterAReconnect(
+      SubscriptionType type, int maxRedeliveries, PulsarNode node) throws Exception {
     String topic = topic("incident");
     Queue<Integer> handled = new ConcurrentLinkedQueue<>();
     PulsarTap tap = new PulsarTap();
@@ -79,6 +85,7 @@ final class PrefetchIncidentsTest {
               .ordered()
               .concurrency(1)
               .prefetch(11)
+              .subscriptionType(type)
               .start(delivery -> handled.add(numberOf(delivery)));
       send(node, topic, 0, 15);
       eventually().until(() -> handled.size() == 15 && backlog(node, topic) == 0);
@@ -92,7 +99,12 @@ final class PrefetchIncidentsTest {
           .until(() -> tap.permitsGranted() >= 10 && count(messaging, "consumer.waiting") == 10);
 
       assertThat(handled).hasSize(15);
-      assertThat(tap.permitsGranted()).isLessThanOrEqualTo(11); // 10, and one for the retry topic
+      // If the broker's report of the active consumer is late, the consumer drops its 10 messages
+      // and requests them again. An Exclusive subscription has no such report.
+      long permits = tap.permitsGranted();
+      int redeliveries = tap.frames(PulsarFrame.RedeliverUnacknowledged.class).size();
+      assertThat(redeliveries).isLessThanOrEqualTo(maxRedeliveries);
+      assertThat(permits).isLessThanOrEqualTo(11 + 10 * redeliveries); // one is for the retry topic
       consumer.resume();
       eventually().until(() -> handled.size() >= 105);
       assertThat(handled)

@@ -363,7 +363,7 @@ final class PulsarMessagingTest {
   void delayOnAnOrderedSubscription_isIgnoredAndLogged(PulsarNode node) throws Exception {
     String topic = topic("delayed");
     Queue<String> handled = new ConcurrentLinkedQueue<>();
-    try (CapturedLog log = CapturedLog.ofAllThreads();
+    try (CapturedLog log = CapturedLog.start();
         PulsarMessaging messaging = messaging(node)) {
       var unused =
           messaging

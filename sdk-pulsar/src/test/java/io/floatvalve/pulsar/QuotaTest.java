@@ -24,11 +24,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.apache.pulsar.client.api.Schema;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,9 +41,10 @@ final class QuotaTest {
 
   @Test
   void retries_areStoredOnce_andSlowTheConsumerDown(PulsarNode node) throws Exception {
-    int messages = 2_000;
+    int first = 2_000;
+    AtomicInteger sent = new AtomicInteger(first);
     String topic = topic("retries");
-    send(node, topic, 0, messages);
+    send(node, topic, 0, first);
     node.rest().createTopic(topic + "-s-RETRY");
     node.rest().topicLimits(topic + "-s-RETRY").setPublishRate(Rate.ofMessages(100));
     Queue<Integer> succeeded = new ConcurrentLinkedQueue<>();
@@ -65,24 +66,27 @@ final class QuotaTest {
           () -> {
             long waiting = failed.get() - count(messaging, "consumer.messages", "retried");
             mostWaiting.accumulateAndGet((int) waiting, Math::max);
-            return Set.copyOf(succeeded).size() == messages;
+            if (!namesTheRateOf("retries") && sent.get() - succeeded.size() < first / 2) {
+              send(node, topic, sent.get(), sent.addAndGet(200));
+            }
+            return Set.copyOf(succeeded).size() == sent.get();
           });
       eventually().until(() -> backlog(node, topic + "-s-RETRY") == 0);
     }
 
-    assertThat(succeeded).hasSize(messages);
+    assertThat(succeeded).hasSize(sent.get());
     assertThat(node.rest().topicStats(topic + "-s-RETRY").number("msgInCounter"))
-        .isEqualTo(messages);
-    assertThat(mostWaiting).hasValueLessThan(messages * 3 / 4);
+        .isEqualTo(sent.get());
+    assertThat(mostWaiting).hasValueLessThan(first * 3 / 4);
     assertThat(findings)
         .anyMatch(each -> isThrottled(each) && each.problem().contains("rate of retries"));
   }
 
   @Test
   void deadLetters_areStoredOnce(PulsarNode node) throws Exception {
-    int messages = 800;
+    AtomicInteger sent = new AtomicInteger(800);
     String topic = topic("letters");
-    send(node, topic, 0, messages);
+    send(node, topic, 0, sent.get());
     node.rest().createTopic(topic + "-dead");
     node.rest().topicLimits(topic + "-dead").setPublishRate(Rate.ofMessages(40));
     try (PulsarMessaging messaging = withDefaultTimeouts(node)) {
@@ -90,10 +94,17 @@ final class QuotaTest {
           .deadLetter(topic + "-dead")
           .start(each -> each.deadLetter("bad"));
 
-      watchUntil(messaging, () -> backlog(node, topic) == 0);
+      watchUntil(
+          messaging,
+          () -> {
+            if (!namesTheRateOf("dead letters") && backlog(node, topic) < 400) {
+              send(node, topic, sent.get(), sent.addAndGet(100));
+            }
+            return backlog(node, topic) == 0;
+          });
     }
 
-    assertThat(backlog(node, topic + "-dead")).isEqualTo(messages);
+    assertThat(backlog(node, topic + "-dead")).isEqualTo(sent.get());
     assertThat(findings)
         .anyMatch(each -> isThrottled(each) && each.problem().contains("rate of dead letters"));
   }
@@ -178,14 +189,20 @@ final class QuotaTest {
     return outcomes.stream().map(each -> each.join().kind()).toList();
   }
 
-  private void watchUntil(Messaging messaging, BooleanSupplier done) {
+  private void watchUntil(Messaging messaging, Callable<Boolean> done) {
     eventually()
         .atMost(TIMEOUT.multipliedBy(2))
         .until(
             () -> {
               findings.addAll(messaging.health().findings());
-              return done.getAsBoolean();
+              return done.call();
             });
+  }
+
+  /** The finding needs some seconds of a steady rate, which can take long on a busy machine. */
+  private boolean namesTheRateOf(String what) {
+    return findings.stream()
+        .anyMatch(each -> isThrottled(each) && each.problem().contains("rate of " + what));
   }
 
   private static boolean isThrottled(Health.Finding finding) {

@@ -125,7 +125,7 @@ class ConnectionFactoryTest {
   @MethodSource("ignoredSettings")
   void settingWithoutEffect_logsOneWarning(String name, Consumer<ConnectionFactory> setting)
       throws Exception {
-    try (CapturedLog log = CapturedLog.ofThisThread()) {
+    try (CapturedLog log = CapturedLog.start()) {
       assertPublishes(node.uri(), setting);
       assertThat(log.text()).containsOnlyOnce("ignores " + name);
     }

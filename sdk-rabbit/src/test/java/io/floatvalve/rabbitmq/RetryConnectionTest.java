@@ -87,7 +87,12 @@ class RetryConnectionTest {
     password = "second-secret";
     fixture.publish(queue, 20, 21);
     eventually().until(() -> succeeded.get() == 21);
-    assertThat(Readings.findings(fixture.messaging)).doesNotContain("retries-in-process");
+    // The finding ends with the confirm of the retry, which can arrive after the retry itself.
+    eventually()
+        .untilAsserted(
+            () ->
+                assertThat(Readings.findings(fixture.messaging))
+                    .doesNotContain("retries-in-process"));
   }
 
   @Test

@@ -150,7 +150,7 @@ class RetryTimeoutTest {
       }
       awaitTimeout(fixture, retries, 30);
 
-      try (CapturedLog log = CapturedLog.ofAllThreads()) {
+      try (CapturedLog log = CapturedLog.start()) {
         consumer.close();
 
         assertThat(log.text().contains("Queue '" + retries + "' may have lost"))

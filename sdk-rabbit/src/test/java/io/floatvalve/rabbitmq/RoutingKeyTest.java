@@ -59,7 +59,7 @@ class RoutingKeyTest extends TopologyFixture {
     }
     var forward = messaging.exchangePublisher(exchange, "checked", Codec.text()).open();
 
-    try (CapturedLog log = CapturedLog.ofThisThread()) {
+    try (CapturedLog log = CapturedLog.start()) {
       forward.publish(received);
       forward.publish(received);
       forward.publish(received.toBuilder().routingKey(null).build());

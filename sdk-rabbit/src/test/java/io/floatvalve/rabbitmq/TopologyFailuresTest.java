@@ -102,6 +102,14 @@ class TopologyFailuresTest {
         .untilAsserted(() -> assertThat(findings(messaging)).doesNotContain(code));
   }
 
+  /** The broker logs in the background. So this causes an error, and waits for its line. */
+  private List<String> loggedErrorsUpToAMarker() {
+    String marker = newName("marker") + "-end";
+    assertThatThrownBy(() -> fixture.ready(marker)).hasStackTraceContaining("NOT_FOUND");
+    return eventually()
+        .until(TopologyFailuresTest::loggedErrors, lines -> lines.toString().contains(marker));
+  }
+
   private static List<String> loggedErrors() throws IOException {
     node.eval("[catch logger_std_h:filesync(H) || H <- logger:get_handler_ids()].");
     try (Stream<Path> files = Files.list(node.folder().resolve("log"))) {
@@ -297,7 +305,7 @@ class TopologyFailuresTest {
 
   @Test
   void startAndRestart_logNoErrorAtTheBroker() throws Exception {
-    int before = loggedErrors().size();
+    int before = loggedErrorsUpToAMarker().size();
     for (int start = 0; start < 2; start++) {
       try (RabbitMessaging service = watch(RabbitMessaging.create(node.uri()))) {
         service.declare(queue);
@@ -308,8 +316,10 @@ class TopologyFailuresTest {
         service.publisher(queue).open().publish(new byte[1]);
       }
     }
-    assertThatThrownBy(() -> fixture.ready("marker")).hasStackTraceContaining("NOT_FOUND");
 
-    assertThat(loggedErrors().stream().skip(before)).singleElement().asString().contains("marker");
+    assertThat(loggedErrorsUpToAMarker().stream().skip(before))
+        .singleElement()
+        .asString()
+        .contains("marker");
   }
 }

@@ -170,7 +170,8 @@ final class StoppedContextTest {
     eventually()
         .until(
             () -> {
-              publisher.publish("after");
+              // The broker nacks a message for the old queue while it deletes that queue.
+              publisher.publishAsync("after").join();
               return service.handled.contains("after");
             });
   }

@@ -7,7 +7,6 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
 
 /**
  * Collects what is written to {@code System.err}, where tests log, until it is closed. Several
@@ -21,21 +20,14 @@ public final class CapturedLog implements AutoCloseable {
   }
 
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-  private final Predicate<Thread> threads;
 
-  private CapturedLog(Predicate<Thread> threads) {
-    this.threads = threads;
-    OPEN.add(this);
-  }
+  private CapturedLog() {}
 
-  /** Collects the lines of the calling thread. */
-  public static CapturedLog ofThisThread() {
-    return new CapturedLog(Thread.currentThread()::equals);
-  }
-
-  /** Collects all lines, also those of other tests. */
-  public static CapturedLog ofAllThreads() {
-    return new CapturedLog(thread -> true);
+  /** Begins to collect. The lines of tests that run at the same time are collected too. */
+  public static CapturedLog start() {
+    CapturedLog log = new CapturedLog();
+    OPEN.add(log);
+    return log;
   }
 
   /** Returns the lines that have been collected so far. */
@@ -63,11 +55,7 @@ public final class CapturedLog implements AutoCloseable {
     @Override
     public void write(byte[] data, int offset, int length) {
       original.write(data, offset, length);
-      for (CapturedLog log : OPEN) {
-        if (log.threads.test(Thread.currentThread())) {
-          log.bytes.write(data, offset, length);
-        }
-      }
+      OPEN.forEach(log -> log.bytes.write(data, offset, length));
     }
   }
 }

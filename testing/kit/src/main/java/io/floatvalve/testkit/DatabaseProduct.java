@@ -67,6 +67,7 @@ public enum DatabaseProduct {
         .findFirst()
         .orElseThrow(
             () ->
-                new IllegalStateException("PostgreSQL is missing: run testing/install-postgresql"));
+                new IllegalStateException(
+                    "PostgreSQL is missing: run testing/bin/install-postgresql"));
   }
 }

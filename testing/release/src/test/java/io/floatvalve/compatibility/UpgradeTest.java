@@ -39,6 +39,8 @@ import org.apache.pulsar.client.api.Reader;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -49,8 +51,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  * test builds them with {@code testing/release/build-releases}.
  */
 @Timeout(value = 10, unit = MINUTES)
+@Execution(ExecutionMode.CONCURRENT)
 final class UpgradeTest {
-  private static final Path RELEASED_JARS = Path.of("../../target/released");
+  private static final Path RELEASED_JARS =
+      Path.of(System.getenv("HOME"), ".cache/floatvalve/released");
   private static final String FIRST_RELEASE = "db3740f1";
   private static final String SECOND_RELEASE = "cc727b10";
   private static final String THIRD_RELEASE = "29669aa0";

@@ -35,6 +35,7 @@ interface BackOffContract {
 
   @ParameterizedTest
   @EnumSource
+  @AllBrokerVersions
   default void outageFromTheStart_costsFewCallsAndNoAttempt(HandlerKind kind, Fixture fixture)
       throws Exception {
     List<Message> messages = TestMessages.alternatingKeys(20, 20);

@@ -31,6 +31,7 @@ interface BatchContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void close_returnsTheOpenBatchToTheBroker(Fixture fixture) throws Exception {
     Queue<List<String>> batches = new ConcurrentLinkedQueue<>();
     openBatchOfThree(fixture, batches);
@@ -72,6 +73,7 @@ interface BatchContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void failureInAnOrderedBatch_leavesTheRestOfItsKeyAtTheBroker(Fixture fixture)
       throws Exception {
     fixture.publish("m", 5);

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 interface ConsumerCloseContract {
 
   @Test
+  @AllBrokerVersions
   default void ackAfterClose_isIgnored_andTheMessageIsRedelivered(Fixture fixture)
       throws Exception {
     fixture.consumerCloseTimeout(Duration.ZERO);
@@ -57,6 +58,7 @@ interface ConsumerCloseContract {
 
   @ParameterizedTest
   @EnumSource(Ordering.class)
+  @AllBrokerVersions
   default void close_waitsForHandlers_andRequeuesWaitingMessages(Ordering ordering, Fixture fixture)
       throws Exception {
     List<Message> messages = TestMessages.alternatingKeys(8, 60);
@@ -173,6 +175,7 @@ interface ConsumerCloseContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void restartedApplication_handlesTheRetriesOfItsLastRun(Fixture fixture)
       throws Exception {
     fixture.publish("m", 1);
@@ -188,6 +191,7 @@ interface ConsumerCloseContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void close_sendsAllAcknowledgements(Fixture fixture) throws Exception {
     fixture.publish("m", 500);
     MessageConsumer consumer = fixture.consumer().start(delivery -> {});

@@ -123,6 +123,7 @@ interface ConsumerRecoveryContract {
 
   @Test
   @DisruptsBroker
+  @AllBrokerVersions
   default void killedBroker_losesNoMessage_andKeepsTheOrderOfEachKey(Fixture fixture)
       throws Exception {
     consumeDuring(
@@ -140,6 +141,7 @@ interface ConsumerRecoveryContract {
 
   @ParameterizedTest
   @EnumSource(Cut.class)
+  @AllBrokerVersions
   default void repeatedConnectionLoss_keepsMessagesAndTheirOrder(Cut how, Fixture fixture)
       throws Exception {
     consumeDuring(
@@ -161,6 +163,7 @@ interface ConsumerRecoveryContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void connectionLoss_losesNoMessage(Fixture fixture) throws Exception {
     consumeDuring(
         fixture,

@@ -45,6 +45,7 @@ interface ContentContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void serialisedJavaObject_isDeliveredAsBytes(Fixture fixture) throws Exception {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
@@ -124,6 +125,7 @@ interface ContentContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void retriesAndDeadLetters_equalThePublishedMessage(Fixture fixture) throws Exception {
     Message published = messageWithAllProperties();
     List<Message> seen = new ArrayList<>();
@@ -174,6 +176,7 @@ interface ContentContract {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 300_000, 1_500_000})
+  @AllBrokerVersions
   default void bodyOfAnySize_arrivesUnchanged(int size, Fixture fixture) throws Exception {
     byte[] body = new byte[size];
     for (int i = 0; i < size; i++) {

@@ -33,6 +33,7 @@ interface FleetContract {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @AllBrokerVersions
   default void pausedConsumer_leavesMessagesAndRetriesToAnother_untilItResumes(
       boolean fixedPrefetch, Fixture fixture) throws Exception {
     HandlerRecorder ofPaused = new HandlerRecorder();
@@ -99,6 +100,7 @@ interface FleetContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void workThatTurnsSlow_goesToAConsumerThatJoinsLater(Fixture fixture) throws Exception {
     fixture.publish("quick", 6_000);
     AtomicInteger slowCalls = new AtomicInteger();
@@ -125,6 +127,7 @@ interface FleetContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void dueRetriesOfABusyConsumer_goToOneThatJoinsLater(Fixture fixture) throws Exception {
     fixture.publish("m", 300);
     AtomicInteger slowCalls = new AtomicInteger();

@@ -13,6 +13,7 @@ interface FleetFaultContract {
 
   @ParameterizedTest
   @EnumSource(names = {"BY_KEY", "TOTAL"})
+  @AllBrokerVersions
   default void messagesOfALostConnection_doNotStartUnderAnOrder(Ordering ordering, Fixture fixture)
       throws Exception {
     fixture.publish(TestMessages.alternatingKeys(2, 100));

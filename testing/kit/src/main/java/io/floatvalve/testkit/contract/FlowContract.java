@@ -70,6 +70,7 @@ interface FlowContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void failingKey_delaysNoOtherKey(Fixture fixture) throws Exception {
     fixture.publish(everyFourthKeyIsGood(2_000));
 
@@ -90,6 +91,7 @@ interface FlowContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void batches_areFullAfterARestart(Fixture fixture) throws Exception {
     fixture.publish("m", 300);
     MessageConsumer first = fixture.consumer().startBatch(301, NEVER, batch -> {});

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 interface HandlerContract {
 
   @Test
+  @AllBrokerVersions
   default void everyMessage_isHandledOnceAndAcknowledged(Fixture fixture) throws Exception {
     List<Message> messages = TestMessages.messages("m", 3_000);
     HandlerRecorder handlers = new HandlerRecorder();
@@ -90,6 +91,7 @@ interface HandlerContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void twoConsumers_shareTheMessages(Fixture fixture) throws Exception {
     List<Message> messages = TestMessages.messages("m", 1_000);
     HandlerRecorder one = new HandlerRecorder();

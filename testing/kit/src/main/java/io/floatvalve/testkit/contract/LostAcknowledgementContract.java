@@ -81,6 +81,7 @@ interface LostAcknowledgementContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void connectionLoss_losesNoRetriesOrDeadLetters(Fixture fixture) throws Exception {
     List<Message> messages = TestMessages.alternatingKeys(10, 40);
     fixture.publish(messages);

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 interface OrderContract {
 
   @Test
+  @AllBrokerVersions
   default void messagesOfOneKey_areHandledInOrder_othersInParallel(Fixture fixture)
       throws Exception {
     List<Message> messages = TestMessages.alternatingKeys(16, 100);
@@ -179,6 +180,7 @@ interface OrderContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void orderedConsumer_keepsTheOrderAcrossRetries(Fixture fixture) throws Exception {
     List<Message> messages = TestMessages.alternatingKeys(4, 50);
     fixture.publish(messages);

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 interface PauseContract {
 
   @Test
+  @AllBrokerVersions
   default void pausedConsumer_startsNoHandlers_andPrefetchesLittle(Fixture fixture)
       throws Exception {
     HandlerRecorder handlers = new HandlerRecorder();

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 interface PrefetchContract {
 
   @Test
+  @AllBrokerVersions
   default void prefetch_isLimited_andOtherConsumersReceiveTheRest(Fixture fixture)
       throws Exception {
     int concurrency = 4;
@@ -91,6 +92,7 @@ interface PrefetchContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void messagesInHandlers_stayWithinTheMemoryLimit(Fixture fixture) throws Exception {
     int size = 100_000;
     Set<String> handled = ConcurrentHashMap.newKeySet();

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 interface PublishOutcomeContract {
 
   @Test
+  @AllBrokerVersions
   default void messagesOfOneThread_areStoredOnceAndInOrder(Fixture fixture) throws Exception {
     Load load = new Load();
     Publisher<byte[]> publisher = fixture.publisher().open();
@@ -85,6 +86,7 @@ interface PublishOutcomeContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void deliveryDelayOfZero_isIgnored(Fixture fixture) throws Exception {
     Message message = Load.message("m-0").toBuilder().deliverAfter(Duration.ZERO).build();
 
@@ -150,6 +152,7 @@ interface PublishOutcomeContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void invalidMessage_isRefused_andOthersAreConfirmed(Fixture fixture) throws Exception {
     Publisher<byte[]> publisher = fixture.publisher().open();
     int limit = fixture.broker.maxMessageBytes();
@@ -192,6 +195,7 @@ interface PublishOutcomeContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void emptyPayload_canBePublished(Fixture fixture) throws Exception {
     assertThat(outcome(fixture.publisher().open().publishAsync(Message.of(new byte[0]))).kind())
         .isEqualTo(Kind.CONFIRMED);

@@ -117,6 +117,7 @@ interface PublisherRecoveryContract {
 
   @ParameterizedTest
   @EnumSource(Cut.class)
+  @AllBrokerVersions
   default void publisher_reconnectsAfterRepeatedConnectionLoss(Cut how, Fixture fixture)
       throws Exception {
     Publisher<byte[]> publisher = fixture.publisher().timeout(TIMEOUT).open();
@@ -192,6 +193,7 @@ interface PublisherRecoveryContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void resending_confirmsEveryMessage_andMayStoreDuplicates(Fixture fixture)
       throws Exception {
     Publisher<byte[]> publisher = fixture.publisher().timeout(LIMIT).resendUnconfirmed(true).open();

@@ -81,6 +81,7 @@ interface PullContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void receivedMessage_canBeRetriedAndRejected(Fixture fixture) throws Exception {
     fixture.publish("m", 2);
     PullConsumer<String> consumer = fixture.consumer().retryDelays(Duration.ofMillis(300)).pull();

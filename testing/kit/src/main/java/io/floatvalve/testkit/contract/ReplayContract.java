@@ -29,6 +29,7 @@ interface ReplayContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void replay_returnsOnlyTheSelectedDeadLetters(Fixture f) throws Exception {
     DeadLetters dead = failAll(f, 6);
 
@@ -75,6 +76,7 @@ interface ReplayContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void delete_removesOnlyWhatWasSaved(Fixture f) throws Exception {
     DeadLetters all = failAll(f, 5);
     DeadLetters dead = all.filter(each -> !each.reason().contains("a-0"));

@@ -58,6 +58,7 @@ interface RetryContract {
 
   @ParameterizedTest
   @EnumSource(Ordering.class)
+  @AllBrokerVersions
   default void retry_isHandledAfterItsDelay(Ordering ordering, Fixture fixture) throws Exception {
     Duration delay = Duration.ofMillis(1_200);
     fixture.publish("m", 1);
@@ -138,6 +139,7 @@ interface RetryContract {
 
   @ParameterizedTest
   @EnumSource(Ordering.class)
+  @AllBrokerVersions
   default void failingMessage_isRetriedAndThenDeadLettered(Ordering ordering, Fixture fixture)
       throws Exception {
     List<Message> messages = TestMessages.messages("body", 20);
@@ -231,6 +233,7 @@ interface RetryContract {
   }
 
   @Test
+  @AllBrokerVersions
   default void longReason_doesNotPreventTheDeadLetter(Fixture fixture) throws Exception {
     fixture.publish("m", 1);
     MessageConsumer consumer =
