@@ -200,9 +200,7 @@ class ConsumerIncidentsTest {
   @Test
   @DisruptsBroker
   void consumerTimeout_isReported_andTheConsumerReconnects(RabbitNode node) throws Exception {
-    node.eval(
-        "application:set_env(rabbit, consumer_timeout, 3000),"
-            + " application:set_env(rabbit, channel_tick_interval, 1000).");
+    node.setConsumerTimeout(3_000, 1_000);
     try (ConsumerFixture slow = new ConsumerFixture(node)) {
       String queue = slow.queue(node.timesOutInQueues() ? "quorum" : "classic");
       slow.publish(queue, 0, 3);
@@ -234,9 +232,7 @@ class ConsumerIncidentsTest {
       }
       assertThat(slow.ready(queue)).isZero();
     } finally {
-      node.eval(
-          "application:set_env(rabbit, consumer_timeout, 1800000),"
-              + " application:set_env(rabbit, channel_tick_interval, 60000).");
+      node.setConsumerTimeout(1_800_000, 60_000);
     }
   }
 

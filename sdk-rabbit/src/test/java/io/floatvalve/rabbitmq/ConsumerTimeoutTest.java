@@ -47,10 +47,9 @@ class ConsumerTimeoutTest {
   @BeforeAll
   static void startBroker() {
     node = RabbitNode.startManaged();
+    node.setConsumerTimeout(1_500, 100);
     node.eval(
         """
-        application:set_env(rabbit, consumer_timeout, 1500),
-        application:set_env(rabbit, channel_tick_interval, 100),
         B = fun erlang:list_to_binary/1,
         ok = rabbit_policy:set(
           B("/"), B("limit"), B("-policy-"), [{B("delivery-limit"), 9}], 0, B("queues"), B("t")),
@@ -317,16 +316,7 @@ class ConsumerTimeoutTest {
 
     fixture.messaging.consumer(queue).ordered().retryDelays(LONG).start(this::handleUnlessBroken);
 
-    // On 4.3, the timeout of a queue without traffic sometimes does not come. So traffic follows.
-    long quietUntil = System.nanoTime() + Duration.ofSeconds(10).toNanos();
-    eventually()
-        .until(
-            () -> {
-              if (System.nanoTime() - quietUntil > 0) {
-                fixture.publish(queue, 1, 2);
-              }
-              return reconnects() > 0;
-            });
+    eventually().until(() -> reconnects() > 0);
     assertThat(findings(fixture.messaging).contains("delivery-limit-near")).isEqualTo(limited);
   }
 

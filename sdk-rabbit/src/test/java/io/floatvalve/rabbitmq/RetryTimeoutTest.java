@@ -25,23 +25,14 @@ import org.junit.jupiter.api.Test;
 class RetryTimeoutTest {
   private final RabbitNode node = RabbitNode.disruptable();
 
-  private void setTimeout(int millis, int checkMillis) {
-    node.eval(
-        "application:set_env(rabbit, consumer_timeout, "
-            + millis
-            + "), application:set_env(rabbit, channel_tick_interval, "
-            + checkMillis
-            + ").");
-  }
-
   @AfterEach
   void restoreTimeout() {
-    setTimeout(1_800_000, 60_000);
+    node.setConsumerTimeout(1_800_000, 60_000);
   }
 
   @Test
   void retryBeyondTheConsumerTimeout_keepsTheSourceChannel() throws Exception {
-    setTimeout(4_000, 200);
+    node.setConsumerTimeout(4_000, 200);
     try (ConsumerFixture fixture = new ConsumerFixture(node)) {
       String queue = fixture.queue("classic");
       // A second timeout would delete the messages.
@@ -121,7 +112,7 @@ class RetryTimeoutTest {
 
   @Test
   void timedOutRetries_thatDoNotFitAtClose_areReported() throws Exception {
-    setTimeout(1_000, 200);
+    node.setConsumerTimeout(1_000, 200);
     try (ConsumerFixture fixture = new ConsumerFixture(node)) {
       String retries = ConsumerFixture.newName("retries");
       fixture.declare(retries + ".dropped", "classic", Map.of());
@@ -162,7 +153,7 @@ class RetryTimeoutTest {
 
   private String retryQueueThatDropsAtATimeout(ConsumerFixture fixture) throws Exception {
     assumeFalse(node.version().startsWith("3."), "needs a timeout for a single queue");
-    setTimeout(1_800_000, 200);
+    node.setConsumerTimeout(1_800_000, 200);
     String retries = ConsumerFixture.newName("retries");
     fixture.declare(retries + ".dropped", "classic", Map.of());
     fixture.declare(
@@ -212,7 +203,7 @@ class RetryTimeoutTest {
   private PullConsumer<byte[]> timeOutWithTwentyRetries(ConsumerFixture fixture, String retries)
       throws Exception {
     assumeFalse(node.version().startsWith("3."), "needs a timeout for a single queue");
-    setTimeout(1_800_000, 200);
+    node.setConsumerTimeout(1_800_000, 200);
     String queue = fixture.queue("quorum", Map.of("x-consumer-timeout", 1_000));
     PullConsumer<byte[]> consumer = fixture.messaging.consumer(queue).retryQueue(retries).pull();
     eventually().until(() -> fixture.consumers(retries) == 1);

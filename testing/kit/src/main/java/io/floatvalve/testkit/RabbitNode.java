@@ -69,6 +69,21 @@ public final class RabbitNode implements AutoCloseable {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
   private static final Duration CTL_LIMIT = Duration.ofMinutes(5);
 
+  /**
+   * A quorum queue of 4.3 can lose the timer of its consumer timeout until its next command
+   * (docs/internals/rabbitmq.md). This starts one process that lets all queues check their timers.
+   */
+  private static final String RESTART_LOST_TIMERS =
+      """
+      whereis(restart_lost_timers) =/= undefined orelse register(restart_lost_timers, spawn(
+        fun Loop() ->
+          catch [ra:cast_aux_command(amqqueue:get_pid(Q), eval)
+                 || Q <- rabbit_amqqueue:list_by_type(quorum)],
+          timer:sleep(500),
+          Loop()
+        end)).
+      """;
+
   private static final Set<RabbitNode> OPEN = ConcurrentHashMap.newKeySet();
   private static final Reused SHARED = new Reused();
   private static final Reused DISRUPTABLE = new Reused();
@@ -511,6 +526,20 @@ public final class RabbitNode implements AutoCloseable {
             .map(each -> "<<\"" + each.replace("\"", "\\\"") + "\">>")
             .collect(Collectors.joining(","));
     local().callErlang(module, function, terms);
+  }
+
+  /**
+   * Sets the consumer timeout of new channels.
+   *
+   * @param checkMillis how often a channel looks for overdue messages, before 4.3
+   */
+  public void setConsumerTimeout(int millis, int checkMillis) {
+    eval(
+        "application:set_env(rabbit, consumer_timeout, %d), application:set_env(rabbit, channel_tick_interval, %d)."
+            .formatted(millis, checkMillis));
+    if (timesOutInQueues()) {
+      eval(RESTART_LOST_TIMERS);
+    }
   }
 
   /**

@@ -83,10 +83,7 @@ final class OutagesCommand implements Callable<Integer> {
     try (RabbitNode rabbit = RabbitNode.start();
         RabbitNode impatient = RabbitNode.start();
         PulsarNode pulsar = PulsarNode.start()) {
-      impatient.ctl(
-          "eval",
-          "application:set_env(rabbit, consumer_timeout, 1500),"
-              + " application:set_env(rabbit, channel_tick_interval, 100).");
+      impatient.setConsumerTimeout(1_500, 100);
       List<List<Callable<Outcome>>> cases = new ArrayList<>();
       for (OutageCase each : plans) {
         RabbitNode node = each.fault() == OutageCase.Fault.DOWN_LONG ? impatient : rabbit;
