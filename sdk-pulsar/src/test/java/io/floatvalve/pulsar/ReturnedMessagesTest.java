@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
@@ -106,6 +107,36 @@ final class ReturnedMessagesTest {
     }
     assertThat(handled).hasSize(MESSAGES);
     assertThat(backlog(node, topic) + backlog(node, topic + "-s-RETRY")).isZero();
+  }
+
+  /** Without batch index acknowledgement, the other instance would repeat the handled start. */
+  @Test
+  void pausedInstance_keepsTheRestOfABatchThatItHasBegun(PulsarNode node) throws Exception {
+    String topic = topic("begun");
+    send(node, topic, 0, MESSAGES, 100);
+    Queue<Integer> handled = new ConcurrentLinkedQueue<>();
+    CompletableFuture<MessageConsumer> first = new CompletableFuture<>();
+    try (PulsarMessaging paused = BrokerFixture.messaging(node);
+        PulsarMessaging other = BrokerFixture.messaging(node)) {
+      first.complete(
+          BrokerFixture.from(paused, topic)
+              .concurrency(1)
+              .start(
+                  delivery -> {
+                    handled.add(numberOf(delivery));
+                    if (handled.size() == 10) {
+                      boolean unused = first.get().pause(Duration.ZERO);
+                    }
+                  }));
+      eventually().until(() -> count(paused, "consumer.messages", "acknowledged") == 10);
+
+      BrokerFixture.from(other, topic).start(delivery -> handled.add(numberOf(delivery)));
+      eventually().during(Duration.ofSeconds(3)).until(() -> handled.size() >= MESSAGES - 90);
+      first.get().resume();
+
+      eventually().until(() -> backlog(node, topic) == 0);
+    }
+    assertThat(handled).hasSize(MESSAGES).doesNotHaveDuplicates();
   }
 
   /** A subscription that has had no consumer can repeat messages, or keep them back. */

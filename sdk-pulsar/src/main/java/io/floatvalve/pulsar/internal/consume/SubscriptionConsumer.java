@@ -434,6 +434,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
         buffer.stream()
             .filter(
                 each -> each.partition().depth() == 0 && !wasReturnedBefore(each.nativeMessage()))
+            .filter(each -> !isOfPartlyAckedBatch(each))
             .map(Received.class::cast)
             .toList());
     buffer.stream()
@@ -447,12 +448,25 @@ public final class SubscriptionConsumer implements ReceiveLink {
   private boolean renewIfUnused(PartitionConsumer partition) {
     List<ReceivedMessage> buffered =
         buffer.stream().filter(message -> message.partition() == partition).toList();
-    boolean renewed = partition.unacknowledged() == buffered.size() && partition.renew();
+    boolean renewed =
+        partition.unacknowledged() == buffered.size()
+            && !partition.isWithinPartlyAckedBatch()
+            && buffered.stream().noneMatch(SubscriptionConsumer::isOfPartlyAckedBatch)
+            && partition.renew();
     if (renewed) {
       buffer.removeIf(message -> message.partition() == partition);
       buffered.forEach(this::forget);
     }
     return renewed;
+  }
+
+  /**
+   * Such a message stays with this consumer. A broker without batch index acknowledgement would
+   * redeliver its whole batch, and another consumer would handle the acknowledged part again.
+   */
+  private static boolean isOfPartlyAckedBatch(ReceivedMessage message) {
+    BatchTracker.Batch batch = message.batch();
+    return batch != null && batch.isPartlyAcked();
   }
 
   private int redeliver(int keep) {

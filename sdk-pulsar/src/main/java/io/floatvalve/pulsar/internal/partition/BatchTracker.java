@@ -50,6 +50,11 @@ public final class BatchTracker {
     return now;
   }
 
+  /** Called by the thread that receives messages. */
+  boolean isRecentBatchPartlyAcked() {
+    return recent != null && recent.isPartlyAcked();
+  }
+
   private synchronized Batch find(BatchId id, int size) {
     Batch known = batches.get(id);
     if (known == null) {
@@ -205,6 +210,11 @@ public final class BatchTracker {
         // The broker sends the whole batch again, so the old state is not needed.
         tracker.remove(this);
       }
+    }
+
+    /** Returns whether some, but not all, of its messages were acknowledged. */
+    public synchronized boolean isPartlyAcked() {
+      return ackedCount > 0 && ackedCount < size;
     }
 
     /** Returns how many received messages were neither acknowledged nor returned to the broker. */

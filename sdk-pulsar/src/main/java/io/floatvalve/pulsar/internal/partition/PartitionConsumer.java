@@ -380,6 +380,11 @@ public final class PartitionConsumer {
     return withinBatch;
   }
 
+  /** Returns whether the next message belongs to a batch of which some are acknowledged. */
+  public boolean isWithinPartlyAckedBatch() {
+    return withinBatch && batches.current(consumer).isRecentBatchPartlyAcked();
+  }
+
   @SuppressWarnings("GuardedBy") // if the value is outdated, the next call resizes the queue
   private int prefetch() {
     return prefetch;
