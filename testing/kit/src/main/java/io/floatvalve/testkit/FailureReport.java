@@ -8,32 +8,20 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.extension.AfterEachCallback;
-import org.junit.jupiter.api.extension.BeforeEachCallback;
-import org.junit.jupiter.api.extension.ExtensionContext;
-import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
-import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
-import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 
 /**
  * Adds to the failure of a test what is needed to find its cause: {@code explain()} of each {@link
  * Messaging} that it watches, the latest events, and the latest frames of its proxies. It also
  * fails a test if one of the test's threads has ended with an exception.
  *
- * <p>{@link NeedsRabbit} and {@link NeedsPulsar} register this extension. Tests run side by side,
- * so a report belongs to the thread of its test, and to all threads that this thread starts.
+ * <p>{@code FailureReportExtension} begins a report for each test on a broker. Tests run side by
+ * side, so a report belongs to the thread of its test, and to all threads that this thread starts.
  */
-public final class FailureReport
-    implements TestInstancePreConstructCallback,
-        BeforeEachCallback,
-        TestExecutionExceptionHandler,
-        AfterEachCallback {
+public final class FailureReport {
   private static final InheritableThreadLocal<@Nullable Report> CURRENT =
       new InheritableThreadLocal<>();
 
-  static {
-    Thread.setDefaultUncaughtExceptionHandler(FailureReport::threadFailed);
-  }
+  private FailureReport() {}
 
   /** Adds {@code explain()} of this object to the report of the running test. */
   public static <M extends Messaging> M watch(M messaging) {
@@ -56,10 +44,6 @@ public final class FailureReport
     }
   }
 
-  static boolean isCollecting() {
-    return CURRENT.get() != null;
-  }
-
   /** Writes the report of the running test, before the test closes what the report describes. */
   static void writeNow() {
     Report report = CURRENT.get();
@@ -77,38 +61,25 @@ public final class FailureReport
     }
   }
 
-  @Override
-  public ExtensionContextScope getTestInstantiationExtensionContextScope(ExtensionContext root) {
-    return ExtensionContextScope.TEST_METHOD;
-  }
-
-  @Override
-  public void preConstructTestInstance(TestInstanceFactoryContext type, ExtensionContext test) {
-    beforeEach(test); // the fields of a test may already connect
-  }
-
-  @Override
-  public void beforeEach(ExtensionContext test) {
+  /** Gives the calling thread a report for this test, unless it has one. */
+  static void begin(String test) {
     Report report = CURRENT.get();
-    if (report == null || !report.test.equals(test.getUniqueId())) {
-      CURRENT.set(new Report(test.getUniqueId()));
+    if (report == null || !report.test.equals(test)) {
+      Thread.setDefaultUncaughtExceptionHandler(FailureReport::threadFailed);
+      CURRENT.set(new Report(test));
     }
   }
 
-  @Override
-  public void handleTestExecutionException(ExtensionContext test, Throwable failure)
-      throws Throwable {
+  static void attachTo(Throwable failure) {
     Report report = CURRENT.get();
     if (report != null && !report.sections.isEmpty()) {
       AssertionError details = new AssertionError("the state at the failure\n" + report.text());
       details.setStackTrace(new StackTraceElement[0]);
       failure.addSuppressed(details);
     }
-    throw failure;
   }
 
-  @Override
-  public void afterEach(ExtensionContext test) {
+  static void end() {
     Report report = CURRENT.get();
     CURRENT.remove();
     if (report != null) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("pulsar")
-@ExtendWith({NeedsPulsarExtension.class, FailureReport.class})
+@ExtendWith({NeedsPulsarExtension.class, FailureReportExtension.class})
 public @interface NeedsPulsar {
   /**
    * Whether the test starts, stops or suspends brokers, or uses a node's proxy. Such a test needs a

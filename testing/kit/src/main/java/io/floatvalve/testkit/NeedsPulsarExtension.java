@@ -12,6 +12,16 @@ import org.junit.platform.commons.support.AnnotationSupport;
  * broker to test methods.
  */
 final class NeedsPulsarExtension implements ExecutionCondition, ParameterResolver {
+  static {
+    PulsarNode.onNewProxy = NeedsPulsarExtension::reportFrames;
+  }
+
+  private static void reportFrames(FaultProxy proxy) {
+    PulsarTap tap = new PulsarTap();
+    FailureReport.add("frames at port " + proxy.port(), tap::frames);
+    proxy.tap(tap);
+  }
+
   @Override
   public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
     boolean ownProcess =

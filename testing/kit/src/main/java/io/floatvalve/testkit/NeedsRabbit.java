@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("rabbit")
-@ExtendWith({NeedsRabbitExtension.class, FailureReport.class})
+@ExtendWith({NeedsRabbitExtension.class, FailureReportExtension.class})
 public @interface NeedsRabbit {
   /**
    * Whether the test starts, stops or suspends brokers. Such a test needs a private broker, and is

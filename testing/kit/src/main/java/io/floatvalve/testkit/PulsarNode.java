@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +70,10 @@ public final class PulsarNode implements AutoCloseable {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
 
   private static final Set<PulsarNode> OPEN = ConcurrentHashMap.newKeySet();
+
+  /** Set by the tests, so that other programs can use this class without Pulsar's client. */
+  static volatile Consumer<FaultProxy> onNewProxy = proxy -> {};
+
   private static final Reused SHARED = new Reused();
   private static final Reused DISRUPTABLE = new Reused();
 
@@ -345,11 +350,7 @@ public final class PulsarNode implements AutoCloseable {
     }
     try {
       FaultProxy proxy = FaultProxy.onPort(port(), port, () -> free.add(port));
-      if (FailureReport.isCollecting()) {
-        PulsarTap tap = new PulsarTap();
-        FailureReport.add("frames at port " + port, tap::frames);
-        proxy.tap(tap);
-      }
+      onNewProxy.accept(proxy);
       return proxy;
     } catch (IOException e) {
       throw new IllegalStateException("cannot listen on port " + port, e);

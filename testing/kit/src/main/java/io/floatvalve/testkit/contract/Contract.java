@@ -1,7 +1,7 @@
 package io.floatvalve.testkit.contract;
 
 import io.floatvalve.testkit.DisruptsBroker;
-import io.floatvalve.testkit.FailureReport;
+import io.floatvalve.testkit.FailureReportExtension;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("contract")
 @Timeout(300)
 @Execution(ExecutionMode.CONCURRENT)
-@ExtendWith(FailureReport.class)
+@ExtendWith(FailureReportExtension.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class Contract {
   private @Nullable BrokerUnderTest shared;
