@@ -12,6 +12,7 @@ import io.floatvalve.MessageConsumer;
 import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy.Cut;
 import io.floatvalve.testkit.FaultProxy.Direction;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -235,7 +236,17 @@ interface ConsumerRecoveryContract {
     int begun = handlers.started();
     fixture.publish(messages.subList(400, 500)); // the others may all be handled already
 
-    fixture.proxy.cut(Cut.RESET);
+    // A pause replaces Pulsar's consumer, which may then subscribe only after the first cut.
+    Waits.polling()
+        .pollInterval(Duration.ofSeconds(2))
+        .until(
+            () -> {
+              boolean noticed = !fixture.events(Event.Type.CONNECTION_LOST).isEmpty();
+              if (!noticed) {
+                fixture.proxy.cut(Cut.RESET);
+              }
+              return noticed;
+            });
     fixture.waitUntil(
         () ->
             fixture.events(Event.Type.CONNECTED).size() >= 2
