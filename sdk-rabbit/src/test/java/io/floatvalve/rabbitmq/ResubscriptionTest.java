@@ -86,6 +86,34 @@ class ResubscriptionTest {
     }
   }
 
+  /** A quorum queue counts a cancelled consumer until it has stored the last acknowledgement. */
+  @Test
+  @DisruptsBroker
+  void onlyConsumer_doesNotTakeItsCancelledTagForAnotherConsumer(RabbitNode node) throws Exception {
+    try (FaultProxy proxy = node.openProxy()) {
+      AmqpTap tap = AmqpTap.on(proxy);
+      try (ConsumerFixture tapped = new ConsumerFixture(node, through(node, proxy))) {
+        String queue = tapped.queue("quorum");
+        tapped.publish(queue, 0, 2);
+        CountDownLatch release = new CountDownLatch(1);
+        MessageConsumer consumer =
+            tapped.messaging.consumer(queue).declareRetryQueues(false).start(d -> release.await());
+        eventually().until(() -> tap.methods("basic.cancel-ok").size() == 1);
+
+        node.eval(
+            "sys:suspend(ra_log_wal), spawn(fun() -> timer:sleep(400), sys:resume(ra_log_wal) end).");
+        tap.clear();
+        release.countDown();
+        eventually().until(() -> !tap.methods("basic.ack").isEmpty());
+        consumer.pause(ConsumerFixture.TIMEOUT);
+
+        // A paused consumer unsubscribes only if it finds another one.
+        eventually().until(() -> tap.methods("queue.declare-ok").size() >= 3);
+        assertThat(tap.methods("basic.cancel")).isEmpty();
+      }
+    }
+  }
+
   @Test
   void oftenRequeuedMessages_areReceivedOnDemand_andNewOnesInAdvance() throws Exception {
     String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 20));

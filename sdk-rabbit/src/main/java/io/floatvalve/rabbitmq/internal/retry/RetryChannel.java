@@ -11,6 +11,7 @@ import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker.ConsumerDeliveries;
 import io.floatvalve.rabbitmq.internal.subscription.AckSender;
+import io.floatvalve.rabbitmq.internal.subscription.OtherConsumers;
 import io.floatvalve.rabbitmq.internal.subscription.Subscriber;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.io.IOException;
@@ -66,7 +67,7 @@ final class RetryChannel implements AckSender.Subscription {
   private final DeliveryTracker deliveries = new DeliveryTracker();
   private final AckSender acks;
   private ConsumerDeliveries current = new ConsumerDeliveries();
-  private long drainedNanos = System.nanoTime() - MAX_QUIET_WAIT_NANOS;
+  private long drainedNanos = System.nanoTime() - OtherConsumers.COUNT_LAG_NANOS;
 
   private boolean closed;
 
@@ -140,7 +141,7 @@ final class RetryChannel implements AckSender.Subscription {
   synchronized boolean mayCountCancelledConsumer() {
     return type != QueueType.CLASSIC
         && (deliveries.outstanding() > current.outstanding()
-            || System.nanoTime() - drainedNanos < MAX_QUIET_WAIT_NANOS);
+            || System.nanoTime() - drainedNanos < OtherConsumers.COUNT_LAG_NANOS);
   }
 
   /** Returns the time by which the messages of this channel are due. */

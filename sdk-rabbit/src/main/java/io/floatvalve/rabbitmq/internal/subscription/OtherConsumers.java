@@ -24,6 +24,9 @@ public final class OtherConsumers {
   /** The number of the own consumers while it is in doubt. */
   public static final int UNSURE = Integer.MAX_VALUE;
 
+  /** How long a quorum queue may still count a cancelled consumer whose messages are settled. */
+  public static final long COUNT_LAG_NANOS = 1_000_000_000L;
+
   private static final long INTERVAL_NANOS = 500_000_000L;
   private static final long VALID_NANOS = 3_000_000_000L;
 

@@ -116,6 +116,8 @@ final class PrefetchSwitcher {
   private @Nullable ChannelConsumer old;
   // Consumers that were cancelled, but still have unacknowledged messages.
   private final List<ChannelConsumer> draining = new ArrayList<>(1);
+  // When the last message of such a consumer was settled, as a value of System.nanoTime().
+  private long drainedNanos = System.nanoTime() - OtherConsumers.COUNT_LAG_NANOS;
   private int consumersCreated;
   private ConsumerReplacement replacement;
   private boolean shared; // whether two consumers are known to receive messages side by side
@@ -204,10 +206,18 @@ final class PrefetchSwitcher {
     return unsubscribed && current == null;
   }
 
-  /** A quorum queue counts a cancelled consumer until its messages are settled. */
+  /**
+   * Returns how many consumers of this channel the broker counts, or {@link OtherConsumers#UNSURE}.
+   * A quorum queue counts a cancelled consumer until it has stored the last acknowledgement.
+   */
   int consumersAtBroker() {
     synchronized (lock) {
-      return subscribed().size() + (queue.classic() ? 0 : draining.size());
+      if (queue.classic()) {
+        return subscribed().size();
+      }
+      return System.nanoTime() - drainedNanos < OtherConsumers.COUNT_LAG_NANOS
+          ? OtherConsumers.UNSURE
+          : subscribed().size() + draining.size();
     }
   }
 
@@ -312,7 +322,9 @@ final class PrefetchSwitcher {
    * @param now the current value of {@link ConnectionTimer#now}
    */
   void continuePrefetchChange(long now) {
-    draining.removeIf(each -> each.deliveries().outstanding() == 0);
+    if (draining.removeIf(each -> each.deliveries().outstanding() == 0)) {
+      drainedNanos = System.nanoTime();
+    }
     if (waitingForBroker || stopped || subscription.isClosed()) {
       return;
     }
