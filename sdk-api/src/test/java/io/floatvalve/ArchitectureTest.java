@@ -92,6 +92,7 @@ final class ArchitectureTest {
               "OpenBatch",
               "PrefetchUpdater",
               "RecentFailure",
+              "ReplyConfirms",
               "SlowHandlers"),
           // The state of messages.
           Set.of(

@@ -12,6 +12,7 @@ import io.floatvalve.internal.spi.ReplyingDelivery;
 import io.floatvalve.rabbitmq.internal.request.ReplyExchanges;
 import io.floatvalve.rabbitmq.internal.request.ReplyFailure;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,8 +27,8 @@ final class Replier<T, R> implements MessageConsumer {
   private final Codec<R> codec;
   private final ReplyHandler<T, R> handler;
   private final MessageConsumer consumer;
-  // A handler that closes its consumer still needs the publisher.
-  private final AtomicInteger running = new AtomicInteger();
+  // Running handlers and unconfirmed replies, which need the publishers even after close().
+  private final AtomicInteger users = new AtomicInteger();
   private volatile boolean closed;
 
   /** Starts the consumer. {@code replies} publishes to the default exchange. */
@@ -50,7 +51,7 @@ final class Replier<T, R> implements MessageConsumer {
   }
 
   private void answer(Delivery<T> request) throws Exception {
-    running.incrementAndGet();
+    users.incrementAndGet();
     try {
       R reply = handler.handle(request);
       String replyTo = request.message().replyTo();
@@ -58,9 +59,7 @@ final class Replier<T, R> implements MessageConsumer {
         send(reply, replyTo, request);
       }
     } finally {
-      if (running.decrementAndGet() == 0 && closed) {
-        closePublishers();
-      }
+      release();
     }
   }
 
@@ -98,8 +97,21 @@ final class Replier<T, R> implements MessageConsumer {
     }
 
     @Override
-    public @Nullable String send() {
-      ReplyFailure failure = publish();
+    public CompletableFuture<@Nullable String> send() {
+      CompletableFuture<@Nullable ReplyFailure> published =
+          ReplyExchanges.mayNameExchange(replyTo)
+              ? exchanges.send(message, replyTo)
+              : ReplyFailure.ofPublishing(replies, message);
+      users.incrementAndGet();
+      return published.handle(
+          (failure, error) -> {
+            release();
+            return reasonToRepeat(
+                error == null ? failure : new ReplyFailure(Printable.describe(error), true));
+          });
+    }
+
+    private @Nullable String reasonToRepeat(@Nullable ReplyFailure failure) {
       if (failure != null && failure.retryable()) {
         return "reply to '" + replyTo + "': " + failure.reason();
       }
@@ -108,11 +120,11 @@ final class Replier<T, R> implements MessageConsumer {
       }
       return null;
     }
+  }
 
-    private @Nullable ReplyFailure publish() {
-      return ReplyExchanges.mayNameExchange(replyTo)
-          ? exchanges.send(message, replyTo)
-          : ReplyFailure.ofPublishing(replies, message);
+  private void release() {
+    if (users.decrementAndGet() == 0 && closed) {
+      closePublishers();
     }
   }
 
@@ -140,7 +152,7 @@ final class Replier<T, R> implements MessageConsumer {
   public void close() {
     consumer.close();
     closed = true;
-    if (running.get() == 0) {
+    if (users.get() == 0) {
       closePublishers();
     }
   }

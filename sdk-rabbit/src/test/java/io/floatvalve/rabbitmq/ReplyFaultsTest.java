@@ -108,6 +108,61 @@ class ReplyFaultsTest extends TopologyFixture {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @DisruptsBroker
+  void lateConfirms_occupyNoHandler(boolean throughExchange) throws Exception {
+    messaging.declare(RabbitQueue.quorum(replies));
+    messaging.bind(replies, "amq.direct", replies);
+    MessageConsumer consumer = echo(requests().declareRetryQueues(false));
+    consumer.pause(TIMEOUT);
+    List<String> asked = ask(200, throughExchange ? "amq.direct/" + replies : replies);
+
+    node.eval("sys:suspend(ra_log_wal)."); // quorum queues now confirm nothing
+    try {
+      consumer.resume();
+      eventually().until(() -> calls.get() == asked.size());
+      assertThat(acknowledged()).isZero();
+    } finally {
+      node.eval("sys:resume(ra_log_wal).");
+    }
+    consumer.close();
+
+    assertThat(broker.stored(replies)).containsExactlyInAnyOrderElementsOf(asked);
+    assertThat(broker.stored(queue)).isEmpty();
+  }
+
+  @Test
+  @DisruptsBroker
+  void discardedRequest_staysUnacknowledgedUntilItsReplyIsConfirmed() throws Exception {
+    messaging.declare(RabbitQueue.quorum(replies));
+    ask(1, replies);
+
+    node.eval("sys:suspend(ra_log_wal).");
+    try {
+      requests()
+          .declareRetryQueues(false)
+          .startReplying(
+              Codec.text(),
+              request -> {
+                request.discard("unknown product");
+                calls.incrementAndGet();
+                return "error";
+              });
+      eventually().until(() -> calls.get() == 1);
+      eventually().during(Duration.ofMillis(500)).until(() -> discarded() == 0);
+    } finally {
+      node.eval("sys:resume(ra_log_wal).");
+    }
+
+    eventually().until(() -> discarded() == 1);
+    assertThat(broker.stored(replies)).containsExactly("error");
+  }
+
+  private long discarded() {
+    return Readings.count(messaging, "consumer.messages", "discarded");
+  }
+
   @Test
   void refusedReplies_keepTheOrderOfTheirRequests() {
     declareSmallReplyQueue();

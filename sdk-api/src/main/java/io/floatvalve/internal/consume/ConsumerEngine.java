@@ -101,6 +101,7 @@ final class ConsumerEngine {
   final HandlerWaits handlers;
   final DeliverySettler settler;
   final FailureHandler failures;
+  final ReplyConfirms replies;
   final ConsumerStatistics statistics;
   final ConsumerStatusReader statusReader;
   private final IdleHandlers idleHandlers;
@@ -140,6 +141,12 @@ final class ConsumerEngine {
     this.handlers = new HandlerWaits(this, unsettled);
     this.settler = new DeliverySettler(this, unsettled, keys);
     this.failures = new FailureHandler(this, timer, log);
+    this.replies =
+        new ReplyConfirms(
+            unsettled,
+            timer,
+            d -> settler.acknowledgeAfterHandler(d, UnsettledDeliveries.Outcome.ACKNOWLEDGED),
+            failures::retryLocally);
     this.statistics = new ConsumerStatistics(this, broker.hasQuotas(), now);
     this.idleHandlers = new IdleHandlers(settings, selector, keys);
     this.slowHandlers = new SlowHandlers(unsettled, settings.timeouts().handlerWarning());
@@ -430,6 +437,7 @@ final class ConsumerEngine {
     List<Finding> all = new ArrayList<>();
     recovery.finding().ifPresent(all::add);
     all.addAll(failures.findings(now));
+    replies.finding(now).ifPresent(all::add);
     handlerTimeout.finding().ifPresent(all::add);
     ConsumerChannel channel = channel();
     if (channel != null && !channel.isLost()) {

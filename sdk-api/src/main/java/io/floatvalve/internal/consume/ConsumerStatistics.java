@@ -165,7 +165,7 @@ final class ConsumerStatistics {
     long generation = channel == null ? 0 : channel.generation;
     UnsettledDeliveries all = engine.unsettled();
     Handlers handlers = handlers(now);
-    int failed = all.failed() + all.count(Stage.HANDLING) - handlers.messages();
+    int pending = all.pending() + all.count(Stage.HANDLING) - handlers.messages();
     Outcomes outcomes = outcomes(all);
     long unexpected = Math.max(0, repeated - outcomes.requeued());
     return new ConsumerStatus(
@@ -175,7 +175,7 @@ final class ConsumerStatistics {
         buffer,
         unsettled(observation == null ? 0 : observation.waiting(), now),
         handlers,
-        new Failures(failed, all.count(Stage.DELAYED), all.retriedLocally(), notRepublished.get()),
+        new Failures(pending, all.count(Stage.DELAYED), all.retriedLocally(), notRepublished.get()),
         new Totals(all.received(), all.settled(), redelivered, unexpected, unreadable),
         outcomes);
   }
@@ -188,7 +188,7 @@ final class ConsumerStatistics {
     }
     Duration age = Duration.ofNanos(oldest == null ? 0 : Math.max(0, now - oldest.receivedNanos));
     int polled = engine.waiting();
-    return new Unsettled(polled + buffered, polled, all.bytes() + all.failedBytes(), age);
+    return new Unsettled(polled + buffered, polled, all.bytes() + all.pendingBytes(), age);
   }
 
   private Handlers handlers(long now) {

@@ -4,6 +4,7 @@ import io.floatvalve.internal.consume.UnsettledDeliveries.Outcome;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Lets the in-memory brokers of {@code floatvalve-test} ask whether a consumer has finished its
@@ -29,7 +30,8 @@ public final class ConsumerTestControl {
   public boolean isQuiet() {
     return isDoneOr(
         link ->
-            engine.unsettled().count(Stage.HANDLING) + engine.unsettled().count(Stage.FAILED) == 0
+            Stream.of(Stage.HANDLING, Stage.REPLYING, Stage.FAILED)
+                    .allMatch(stage -> engine.unsettled().count(stage) == 0)
                 && engine.selector.waitsOnlyForTime(link, System.nanoTime()));
   }
 

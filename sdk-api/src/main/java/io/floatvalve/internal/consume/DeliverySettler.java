@@ -147,8 +147,8 @@ final class DeliverySettler implements InboundDelivery.Settler {
   }
 
   /**
-   * Acknowledges the messages of a call that has ended, except those that have a decision. A
-   * message is postponed if an earlier one with its key comes again.
+   * Acknowledges the messages of a call that has ended, except those that have a decision or a
+   * reply. A message is postponed if an earlier one with its key comes again.
    */
   void acknowledgeUndecided(List<InboundDelivery> messages) {
     Set<KeyOrder.Key> stopped = null;
@@ -159,7 +159,7 @@ final class DeliverySettler implements InboundDelivery.Settler {
           d.decision = FailureDecision.POSTPONED;
         }
       } else if (d.tryDecideByReturn()) {
-        d.outcome = sendAck(d);
+        d.outcome = d.awaitedReply() == null ? sendAck(d) : null;
       } else if (d.key != null && d.comesAgain()) {
         stopped = stopped == null ? new HashSet<>() : stopped;
         stopped.add(d.key);
@@ -190,10 +190,13 @@ final class DeliverySettler implements InboundDelivery.Settler {
     unsettled.leaveHandler(d);
     recordHandled(d, now);
     Outcome outcome = d.outcome;
+    InboundDelivery.SentReply reply = d.awaitedReply();
     if (outcome != null) {
       remove(d, outcome);
     } else if (d.stage() == Stage.SETTLED_IN_HANDLER) {
       remove(d, Outcome.LOST); // does not count LOST, because the real outcome was already counted
+    } else if (reply != null) {
+      engine.replies.await(d, reply);
     }
     if (engine.isStopped()) {
       engine.handlers.wakeWaitingThreads();
@@ -231,10 +234,10 @@ final class DeliverySettler implements InboundDelivery.Settler {
   }
 
   /**
-   * Acknowledges a failed message that was published as a retry or dead letter, or that is
-   * discarded.
+   * Acknowledges a message after its handler has ended: one whose retry, dead letter or reply is
+   * confirmed, or one that is discarded.
    */
-  void acknowledgeFailed(InboundDelivery d, Outcome outcome) {
+  void acknowledgeAfterHandler(InboundDelivery d, Outcome outcome) {
     Outcome actual = sendAck(d) == Outcome.LOST ? Outcome.LOST : outcome;
     engine.lock.lock();
     try {
@@ -257,11 +260,13 @@ final class DeliverySettler implements InboundDelivery.Settler {
         return null;
       }
       if (!engine.isClosing()) {
-        InboundDelivery next = new InboundDelivery(d, why == FailureDecision.Kind.RETRY);
+        // If only the reply has failed, the handler has used no attempt.
+        InboundDelivery next =
+            new InboundDelivery(d, why == FailureDecision.Kind.RETRY && d.unsentReply == null);
         unsettled.replace(d, next, Stage.DELAYED);
         if (why == FailureDecision.Kind.BACK_OFF) {
           engine.backOff().add(next);
-        } else if (why == FailureDecision.Kind.RETRY || why == FailureDecision.Kind.REPLY_LATER) {
+        } else if (why == FailureDecision.Kind.RETRY) {
           keys.markKeyAsFailing(next, unsettled);
         } else if (next.key == null || keys.putBack(next) != null) {
           unsettled.addReady(next);
@@ -323,6 +328,7 @@ final class DeliverySettler implements InboundDelivery.Settler {
     assert engine.lock.isHeldByCurrentThread();
     engine.selector.clear();
     engine.failures.clear();
+    engine.replies.clear();
     InboundDelivery next;
     for (InboundDelivery d = unsettled.oldest(); d != null; d = next) {
       next = d.next();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>It does so with workers. A worker is a task on a thread pool that takes a message from the
  * {@link MessageSelector}, calls the handler, has the message settled, and repeats that until no
  * message can start. Workers are started when messages are available, so an idle consumer occupies
- * * no thread.
+ * no thread.
  *
  * <p>A non-blocking handler frees its worker when it returns. Its call counts against {@code
  * concurrency} until the returned stage completes, and the message is settled then. If a worker

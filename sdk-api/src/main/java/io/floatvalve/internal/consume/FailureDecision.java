@@ -36,8 +36,6 @@ record FailureDecision(
      * Let the message wait, because the handler's dependency is down. The attempt does not count.
      */
     BACK_OFF,
-    /** Let the message wait, and then send its reply again. The attempt does not count. */
-    REPLY_LATER,
     /** Dead-letter or discard the message, as after its last attempt. */
     GIVE_UP
   }
@@ -74,10 +72,6 @@ record FailureDecision(
 
   static FailureDecision retry(@Nullable Duration delay) {
     return new FailureDecision(Kind.RETRY, delay, "the handler requested a retry", null);
-  }
-
-  static FailureDecision replyLater(Duration delay, String failure) {
-    return new FailureDecision(Kind.REPLY_LATER, delay, failure, null);
   }
 
   static FailureDecision deadLetter(String reason) {

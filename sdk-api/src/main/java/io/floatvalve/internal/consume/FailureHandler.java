@@ -48,8 +48,8 @@ import org.jspecify.annotations.Nullable;
  *       still too large, the handler gets the message again.
  * </ol>
  *
- * <p>A {@link RepublishWindow} limits the unconfirmed retries and dead letters. While retries, dead
- * letters or replies cannot be stored, this class provides the findings for {@code health()}.
+ * <p>A {@link RepublishWindow} limits the unconfirmed retries and dead letters. While they cannot
+ * be stored, this class provides the findings for {@code health()}.
  */
 final class FailureHandler {
   private static final int LASTING_FAILURE_TRIES = 5;
@@ -79,7 +79,6 @@ final class FailureHandler {
   private volatile long reportedNanos = System.nanoTime() - REPORT_EVERY_NANOS;
   private final RecentFailure ofRetries = new RecentFailure();
   private final RecentFailure ofDeadLetters = new RecentFailure();
-  private final RecentFailure ofReplies = new RecentFailure();
 
   FailureHandler(ConsumerEngine engine, ConsumerTimer timer, LimitChangeLog log) {
     this.engine = engine;
@@ -113,7 +112,6 @@ final class FailureHandler {
         reportFailure(d, decision, "backOffOn applies, so it does not count towards maxAttempts");
         retryUncounted(d, Objects.requireNonNullElse(decision.delay(), Duration.ZERO));
       }
-      case REPLY_LATER -> replyLater(d, decision);
       case GIVE_UP -> giveUp(d, decision, "not retried: " + decision.reason());
       case DISCARD -> discard(d, decision, decision.reason());
     }
@@ -139,12 +137,6 @@ final class FailureHandler {
 
   void executeLater(InboundDelivery d, FailureDecision decision) {
     timer.runAfter(() -> execute(d, decision), RETRY_NANOS);
-  }
-
-  private void replyLater(InboundDelivery d, FailureDecision decision) {
-    Duration delay = Objects.requireNonNull(decision.delay());
-    ofReplies.record(decision.reason(), Duration.ZERO);
-    waitLocally(d, decision.kind(), delay.toNanos());
   }
 
   private void retryOrGiveUp(InboundDelivery d, FailureDecision decision) {
@@ -238,7 +230,7 @@ final class FailureHandler {
   private void discard(InboundDelivery d, FailureDecision decision, String reason) {
     engine.report(
         Event.Type.DISCARDED, d.describe() + " is discarded (" + reason + ")", decision.cause());
-    engine.settler.acknowledgeFailed(d, Outcome.DISCARDED);
+    engine.settler.acknowledgeAfterHandler(d, Outcome.DISCARDED);
   }
 
   private void republish(InboundDelivery d, RepublishDetails copy, int tries) {
@@ -303,7 +295,7 @@ final class FailureHandler {
                 ofRetries.clear();
               }
 
-              engine.settler.acknowledgeFailed(delivery, outcome());
+              engine.settler.acknowledgeAfterHandler(delivery, outcome());
             } else {
               republishLater(delivery, copy, tries, failure);
             }
@@ -397,12 +389,9 @@ final class FailureHandler {
     }
   }
 
-  private void retryLocally(InboundDelivery d, long delayNanos) {
-    waitLocally(d, FailureDecision.Kind.RETRY, delayNanos);
-  }
-
-  private void waitLocally(InboundDelivery d, FailureDecision.Kind why, long delayNanos) {
-    InboundDelivery next = engine.settler.prepareRetry(d, why);
+  /** Lets a message wait in memory. It is requeued instead if the consumer closes. */
+  void retryLocally(InboundDelivery d, long delayNanos) {
+    InboundDelivery next = engine.settler.prepareRetry(d, FailureDecision.Kind.RETRY);
     if (next != null) {
       addWaiting(new Waiting(System.nanoTime() + delayNanos, next, null, 1));
     }
@@ -445,7 +434,8 @@ final class FailureHandler {
     assert engine.lock.isHeldByCurrentThread();
     waiting.clear();
     anyWaiting = false;
-    List.of(ofRetries, ofDeadLetters, ofReplies).forEach(RecentFailure::clear);
+    ofRetries.clear();
+    ofDeadLetters.clear();
   }
 
   /** Retries all waiting messages immediately, instead of after their delays. */
@@ -496,8 +486,7 @@ final class FailureHandler {
     return Stream.of(
             engine.locked(() -> throttledRepublishing(now)),
             ofRetries.reason(now).map(FailureHandler::retriesInProcess),
-            ofDeadLetters.reason(now).map(FailureHandler::deadLettersStuck),
-            ofReplies.reason(now).map(FailureHandler::repliesWaiting))
+            ofDeadLetters.reason(now).map(FailureHandler::deadLettersStuck))
         .flatMap(Optional::stream)
         .toList();
   }
@@ -522,13 +511,5 @@ final class FailureHandler {
         "failed messages cannot be moved to the dead letters",
         List.of(reason),
         "remove the cause. Until then they stay unacknowledged, and Floatvalve keeps trying");
-  }
-
-  private static Finding repliesWaiting(String reason) {
-    return new Finding(
-        "replies-waiting",
-        "requests stay unacknowledged, because the broker has not confirmed their replies",
-        List.of(reason),
-        "remove the cause, or delete the reply queue if nobody reads it. Floatvalve keeps trying");
   }
 }

@@ -8,15 +8,15 @@ import io.floatvalve.internal.flow.BackOffRule.Result;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import io.floatvalve.internal.spi.ReplyingDelivery;
 import io.floatvalve.internal.spi.TracedDelivery;
-import io.floatvalve.internal.util.Backoff;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,15 +46,15 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     void reportLateCall(InboundDelivery d, String method);
   }
 
+  /** {@code failure} is the result of {@link Reply#send}. */
+  record SentReply(Reply reply, CompletableFuture<@Nullable String> failure) {}
+
   private static final int OPEN = 0;
   private static final int DECIDED = 1;
   private static final int ACKNOWLEDGED_BY_RETURN = 2;
 
   /** Limits the attempt count from a header, to prevent an integer overflow. */
   private static final int MAX_ATTEMPTS = 1_000_000_000;
-
-  private static final long FIRST_REPLY_DELAY_NANOS = 100_000_000L;
-  private static final long MAX_REPLY_DELAY_NANOS = 10_000_000_000L;
 
   private static final VarHandle STATE;
 
@@ -80,9 +80,11 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
 
   private @Nullable String traceId; // set before the handler is called
 
-  // Written by the thread of the handler.
+  private @Nullable SentReply sentReply; // written by the thread of the handler
+
+  // Written by ReplyConfirms.
   @Nullable Reply unsentReply;
-  private int failedReplies;
+  int failedReplies;
 
   // Written by KeyOrder, under the engine's lock.
   KeyOrder.@Nullable Key key;
@@ -135,7 +137,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     this.channel = last.channel;
     this.received = last.received;
     this.unsentReply = last.unsentReply;
-    this.failedReplies = unsentReply == null ? 0 : last.failedReplies;
+    this.failedReplies = last.failedReplies;
     // From its first failure on, a reply counts against the memory limit.
     this.size = last.size + (unsentReply != null && failedReplies == 1 ? unsentReply.size() : 0);
     this.receivedNanos = last.receivedNanos;
@@ -201,7 +203,8 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   public Result result() {
     FailureDecision made = decision;
     if (made == null) {
-      return abandoned || channel.isLost() ? Result.OTHER : Result.SUCCEEDED;
+      // A reply that is sent again says nothing about the handler's dependency.
+      return abandoned || channel.isLost() || unsentReply != null ? Result.OTHER : Result.SUCCEEDED;
     }
     if (made.kind() != FailureDecision.Kind.BACK_OFF) {
       return Result.OTHER;
@@ -324,15 +327,24 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
 
   @Override
   public boolean reply(Reply reply) {
-    String failure = reply.send();
-    if (failure == null) {
+    CompletableFuture<@Nullable String> failure = reply.send();
+    if (isUndecided()) {
+      sentReply = new SentReply(reply, failure);
       return true;
     }
-    double jitter = ThreadLocalRandom.current().nextDouble();
-    long nanos =
-        Backoff.nanos(FIRST_REPLY_DELAY_NANOS, MAX_REPLY_DELAY_NANOS, ++failedReplies, jitter);
-    unsentReply = isUndecided() ? reply : null;
-    return decide(FailureDecision.replyLater(Duration.ofNanos(nanos), failure));
+    try {
+      return failure.get() == null;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    } catch (ExecutionException e) {
+      return false;
+    }
+  }
+
+  /** Returns the reply that must be confirmed before the message is acknowledged, or null. */
+  @Nullable SentReply awaitedReply() {
+    return state == ACKNOWLEDGED_BY_RETURN ? sentReply : null;
   }
 
   @Override

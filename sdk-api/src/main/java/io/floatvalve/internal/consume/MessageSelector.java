@@ -82,10 +82,10 @@ final class MessageSelector {
     return batch.messages().size();
   }
 
-  /** Returns how many polled messages may not start, because they wait for their key or a retry. */
+  /** Returns how many polled messages wait for their key, a retry or a confirm. */
   int blocked() {
     return Math.max(0, unsettled.count(Stage.WAITING) - unsettled.ready() - inOpenBatch())
-        + unsettled.failed();
+        + unsettled.pending();
   }
 
   /** Returns whether a limit of this consumer has kept the last free handler from a message. */

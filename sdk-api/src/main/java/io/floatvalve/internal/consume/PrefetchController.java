@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PrefetchController {
   private static final int MIN_FIXED_BLOCKED = 16;
-  private static final int MAX_FIXED_FAILED = 10_000;
+  private static final int MAX_FIXED_PENDING = 10_000;
   private static final long REQUEUE_EVERY_NANOS = 100_000_000L;
   private static final String PROBING = "one message is enough to test for the end of the outage";
   private static final String FIXED = "it follows the settings and the waiting retries";
@@ -115,7 +115,7 @@ final class PrefetchController {
   private int wanted() {
     int allowed = isProbing() ? 1 : allowedInHalfASecond();
     return isFixed()
-        ? rule.fitting(settings.memoryLimit(), allowed) + unsettled.failed()
+        ? rule.fitting(settings.memoryLimit(), allowed) + unsettled.pending()
         : rule.wanted(allowed);
   }
 
@@ -147,7 +147,7 @@ final class PrefetchController {
       changed = false;
       lastWanted = wanted();
       ConsumerChannel channel = engine.receivingChannel();
-      int polled = engine.waiting() + unsettled.failed() - engine.selector.inOpenBatch();
+      int polled = engine.waiting() + unsettled.pending() - engine.selector.inOpenBatch();
       return channel == null
           ? null
           : new PrefetchUpdater.Wanted(
@@ -188,7 +188,7 @@ final class PrefetchController {
     }
     return isFixed()
         ? settings.prefetch() + unsettled.count(Stage.DELAYED)
-        : redeliveries.unacknowledged(unsettled.failed());
+        : redeliveries.unacknowledged(unsettled.pending());
   }
 
   /** Records a partition that has a rate limit of its own. */
@@ -208,9 +208,9 @@ final class PrefetchController {
     if (!isFixed()) {
       return rule.mayPoll(blocked, unsettled.waitingBytes());
     }
-    return blocked - unsettled.failed() < Math.max(MIN_FIXED_BLOCKED, settings.prefetch())
-        && unsettled.failed() < MAX_FIXED_FAILED
-        && unsettled.failedBytes() < settings.memoryLimit();
+    return blocked - unsettled.pending() < Math.max(MIN_FIXED_BLOCKED, settings.prefetch())
+        && unsettled.pending() < MAX_FIXED_PENDING
+        && unsettled.pendingBytes() < settings.memoryLimit();
   }
 
   void received(Received message, int size, int buffered, long now) {

@@ -110,7 +110,9 @@ final class Suspension {
       engine.handlers.awaitWhile(() -> awaits(channel, Stage.HANDLING));
       long deadline = System.nanoTime() + timeout().toNanos();
       engine.handlers.awaitWhile(
-          () -> awaits(channel, Stage.FAILED) && System.nanoTime() - deadline < 0);
+          () ->
+              (awaits(channel, Stage.FAILED) || awaits(channel, Stage.REPLYING))
+                  && System.nanoTime() - deadline < 0);
       int unused = channel.link().flush(channel.isLost() ? Duration.ZERO : timeout());
     } finally {
       if (!engine.isClosing()) {

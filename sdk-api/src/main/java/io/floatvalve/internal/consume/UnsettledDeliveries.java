@@ -20,6 +20,8 @@ final class UnsettledDeliveries {
     WAITING,
     /** Is in a handler, or was returned to the caller of a pull consumer. */
     HANDLING,
+    /** Was handled, and waits until the broker has confirmed its reply. */
+    REPLYING,
     /** Has failed, and waits until it is published to the retry queue or as a dead letter. */
     FAILED,
     /**
@@ -240,7 +242,7 @@ final class UnsettledDeliveries {
   }
 
   int unacknowledged() {
-    return count(Stage.WAITING) + count(Stage.HANDLING) + failed();
+    return count(Stage.WAITING) + count(Stage.HANDLING) + pending();
   }
 
   /** Returns how many messages have failed, or wait for a failed message with the same key. */
@@ -248,19 +250,26 @@ final class UnsettledDeliveries {
     return count(Stage.FAILED) + count(Stage.DELAYED);
   }
 
+  /** Returns how many messages need no handler now: the failed ones, and those with a reply. */
+  int pending() {
+    return failed() + count(Stage.REPLYING);
+  }
+
   /** Returns the payload bytes of the messages that are waiting or in a handler. */
   long bytes() {
     return bytes[Stage.WAITING.ordinal()] + bytes[Stage.HANDLING.ordinal()];
   }
 
-  /** Returns the payload bytes of the messages that {@link #failed} counts. */
-  long failedBytes() {
-    return bytes[Stage.FAILED.ordinal()] + bytes[Stage.DELAYED.ordinal()];
+  /** Returns the payload bytes of the messages that {@link #pending} counts. */
+  long pendingBytes() {
+    return bytes[Stage.FAILED.ordinal()]
+        + bytes[Stage.DELAYED.ordinal()]
+        + bytes[Stage.REPLYING.ordinal()];
   }
 
   /** Returns the payload bytes of the unacknowledged messages that are not in a handler. */
   long waitingBytes() {
-    return bytes[Stage.WAITING.ordinal()] + failedBytes();
+    return bytes[Stage.WAITING.ordinal()] + pendingBytes();
   }
 
   long received() {

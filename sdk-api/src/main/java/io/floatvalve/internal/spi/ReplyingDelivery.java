@@ -1,5 +1,6 @@
 package io.floatvalve.internal.spi;
 
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,17 +14,18 @@ public interface ReplyingDelivery {
     int size();
 
     /**
-     * Makes one attempt, and waits for its outcome. Never throws.
+     * Starts one attempt. Neither this method nor its future fails.
      *
      * @return why another attempt is needed; null if the broker has accepted the reply, or it can
      *     never be delivered
      */
-    @Nullable String send();
+    CompletableFuture<@Nullable String> send();
   }
 
   /**
-   * Sends a reply. If that needs further attempts, the delivery waits for them in memory. It then
-   * occupies no handler, and passes neither the interceptors nor the handler again.
+   * Sends a reply. After its handler has returned, the delivery waits in memory for the confirm,
+   * and for further attempts. It occupies no handler meanwhile, and passes neither the interceptors
+   * nor the handler again. If the delivery is already settled, this call waits for the confirm.
    *
    * @return false if further attempts are needed, but the delivery was already settled
    */

@@ -76,7 +76,7 @@ final class UnsettledDeliveriesTest {
       assertThat(listed(deliveries)).isEqualTo(model);
       assertThat(deliveries.unacknowledged() + deliveries.count(Stage.SETTLED_IN_HANDLER))
           .isEqualTo(model.size());
-      assertThat(deliveries.bytes() + deliveries.failedBytes())
+      assertThat(deliveries.bytes() + deliveries.pendingBytes())
           .isEqualTo(
               model.stream()
                   .filter(t -> t.stage() != Stage.SETTLED_IN_HANDLER)

@@ -40,16 +40,26 @@ public final class ReplyExchanges {
   }
 
   /**
-   * Tries the exchange, and then a queue, because its name may have a slash. Returns null if the
-   * reply is confirmed.
+   * Tries the exchange, and then a queue, because its name may have a slash. The result is null if
+   * the reply is confirmed.
    */
-  public @Nullable ReplyFailure send(Message reply, String replyTo) {
+  public CompletableFuture<@Nullable ReplyFailure> send(Message reply, String replyTo) {
     int slash = replyTo.indexOf('/');
     SharedPublisher exchange = acquire(replyTo.substring(0, slash));
-    ReplyFailure ofExchange = exchange.publishAndRelease(reply, replyTo.substring(slash + 1));
-    ReplyFailure ofQueue =
-        ofExchange == null ? null : acquire("").publishAndRelease(reply, replyTo);
-    if (ofExchange == null || ofQueue == null) {
+    return exchange
+        .publishAndRelease(reply, replyTo.substring(slash + 1))
+        .thenCompose(
+            ofExchange ->
+                ofExchange == null
+                    ? CompletableFuture.completedFuture(null)
+                    : acquire("")
+                        .publishAndRelease(reply, replyTo)
+                        .thenApply(ofQueue -> combine(exchange, ofExchange, ofQueue)));
+  }
+
+  private @Nullable ReplyFailure combine(
+      SharedPublisher exchange, ReplyFailure ofExchange, @Nullable ReplyFailure ofQueue) {
+    if (ofQueue == null) {
       return null;
     }
     evict(exchange); // the next publisher finds out whether the exchange exists
@@ -112,16 +122,18 @@ public final class ReplyExchanges {
       this.exchange = exchange;
     }
 
-    @Nullable ReplyFailure publishAndRelease(Message reply, String routingKey) {
+    CompletableFuture<@Nullable ReplyFailure> publishAndRelease(Message reply, String routingKey) {
+      return publish(reply, routingKey).whenComplete((failure, none) -> release());
+    }
+
+    private CompletableFuture<@Nullable ReplyFailure> publish(Message reply, String routingKey) {
       try {
         return ReplyFailure.ofPublishing(open(), reply.toBuilder().routingKey(routingKey).build());
       } catch (MessagingException e) {
         // The default exchange always exists, so its error concerns the whole connection.
-        return new ReplyFailure(String.valueOf(e.getMessage()), exchange.isEmpty());
+        return ReplyFailure.completed(String.valueOf(e.getMessage()), exchange.isEmpty());
       } catch (RuntimeException e) { // such as a name that AMQP does not allow
-        return new ReplyFailure(Printable.describe(e), false);
-      } finally {
-        release();
+        return ReplyFailure.completed(Printable.describe(e), false);
       }
     }
 

@@ -2,10 +2,13 @@ package io.floatvalve.rabbitmq.internal.request;
 
 import io.floatvalve.Message;
 import io.floatvalve.PublishException;
+import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Unconfirmed;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,19 +17,27 @@ import org.jspecify.annotations.Nullable;
  * @param retryable whether a later attempt can succeed
  */
 public record ReplyFailure(String reason, boolean retryable) {
-  /** Publishes a reply and waits for its outcome. Returns null if it is confirmed. */
-  public static @Nullable ReplyFailure ofPublishing(Publisher<byte[]> publisher, Message reply) {
+  /** Publishes a reply. The future never fails, and its value is null if the reply is confirmed. */
+  public static CompletableFuture<@Nullable ReplyFailure> ofPublishing(
+      Publisher<byte[]> publisher, Message reply) {
     try {
-      publisher.publish(reply);
-      return null;
-    } catch (PublishException e) {
-      Unconfirmed outcome = e.unconfirmed().get(0);
-      return new ReplyFailure(
-          String.valueOf(e.getMessage()),
-          outcome.isRetryable()
-              && !BrokerErrors.isTooLarge(outcome.detail(), outcome.message().payload().length));
+      return publisher.publishAsync(reply).thenApply(ReplyFailure::of);
     } catch (Throwable e) { // from an interceptor
-      return new ReplyFailure(Printable.describe(e), false);
+      return completed(Printable.describe(e), false);
     }
+  }
+
+  static CompletableFuture<@Nullable ReplyFailure> completed(String reason, boolean retryable) {
+    return CompletableFuture.completedFuture(new ReplyFailure(reason, retryable));
+  }
+
+  private static @Nullable ReplyFailure of(PublishOutcome outcome) {
+    if (!(outcome instanceof Unconfirmed failed)) {
+      return null;
+    }
+    return new ReplyFailure(
+        String.valueOf(new PublishException(List.of(failed)).getMessage()),
+        failed.isRetryable()
+            && !BrokerErrors.isTooLarge(failed.detail(), failed.message().payload().length));
   }
 }

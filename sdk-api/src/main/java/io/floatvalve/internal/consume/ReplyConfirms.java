@@ -1,0 +1,81 @@
+package io.floatvalve.internal.consume;
+
+import io.floatvalve.internal.consume.InboundDelivery.SentReply;
+import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
+import io.floatvalve.internal.health.Finding;
+import io.floatvalve.internal.util.Backoff;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Acknowledges a request when the broker has confirmed its reply. The request occupies no handler
+ * meanwhile, so late confirms do not limit the rate of replies. For example, at 200 requests a
+ * second and confirms that take a second, 200 requests wait here, and the prefetch grows by that.
+ *
+ * <p>If the broker does not store the reply, the request waits in memory, and only the reply is
+ * sent again. The delay grows from 100 ms to 10 seconds.
+ */
+final class ReplyConfirms {
+  private static final long FIRST_DELAY_NANOS = 100_000_000L;
+  private static final long MAX_DELAY_NANOS = 10_000_000_000L;
+
+  private final UnsettledDeliveries unsettled;
+  private final ConsumerTimer timer;
+  private final Consumer<InboundDelivery> acknowledge;
+  private final ObjLongConsumer<InboundDelivery> retryAfterNanos;
+  private final RecentFailure recent = new RecentFailure();
+
+  /** The two functions are called on the timer's thread, without a lock. */
+  ReplyConfirms(
+      UnsettledDeliveries unsettled,
+      ConsumerTimer timer,
+      Consumer<InboundDelivery> acknowledge,
+      ObjLongConsumer<InboundDelivery> retryAfterNanos) {
+    this.unsettled = unsettled;
+    this.timer = timer;
+    this.acknowledge = acknowledge;
+    this.retryAfterNanos = retryAfterNanos;
+  }
+
+  /** Must be called when the handler of a request has returned. Caller must hold the lock. */
+  void await(InboundDelivery request, SentReply sent) {
+    unsettled.changeStage(request, Stage.REPLYING);
+    var unused =
+        sent.failure().thenAccept(failure -> timer.runSoon(() -> ended(request, sent, failure)));
+  }
+
+  private void ended(InboundDelivery request, SentReply sent, @Nullable String failure) {
+    if (failure == null) {
+      acknowledge.accept(request);
+    } else if (!request.channel.isLost()) {
+      recent.record(failure, Duration.ZERO);
+      request.unsentReply = sent.reply();
+      double jitter = ThreadLocalRandom.current().nextDouble();
+      long delay =
+          Backoff.nanos(FIRST_DELAY_NANOS, MAX_DELAY_NANOS, ++request.failedReplies, jitter);
+      retryAfterNanos.accept(request, delay);
+    }
+  }
+
+  /** Must be called when the channel was lost, because the broker redelivers the requests. */
+  void clear() {
+    recent.clear();
+  }
+
+  Optional<Finding> finding(long now) {
+    return recent.reason(now).map(ReplyConfirms::repliesWaiting);
+  }
+
+  private static Finding repliesWaiting(String reason) {
+    return new Finding(
+        "replies-waiting",
+        "requests stay unacknowledged, because the broker has not confirmed their replies",
+        List.of(reason),
+        "remove the cause, or delete the reply queue if nobody reads it. Floatvalve keeps trying");
+  }
+}
