@@ -183,7 +183,7 @@ public final class TopicProducer implements PublishLink {
       }
       if (failure != null || id == null) {
         handleFailure(sequence, mayHaveArrived(partition, sentMillis), Failures.cause(failure));
-      } else if (sentMillis < partition.getLastDisconnectedTimestamp()) {
+      } else if (mayHaveArrived(partition, sentMillis)) {
         listener.confirmed(sequence, false, id);
       } else {
         listener.outcomeUnknown(
@@ -241,7 +241,7 @@ public final class TopicProducer implements PublishLink {
 
   /**
    * Returns whether the connection was lost after the message was sent. Then the broker may have
-   * stored the message.
+   * stored the message. That is also possible if both happened in the same millisecond.
    *
    * @param sentMillis when the message was first sent, in milliseconds since 1970
    */

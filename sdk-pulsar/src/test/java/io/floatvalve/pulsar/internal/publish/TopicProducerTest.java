@@ -50,6 +50,7 @@ final class TopicProducerTest {
   private static final class FakeProducer {
     final Queue<CompletableFuture<MessageId>> sent = new ConcurrentLinkedQueue<>();
     volatile boolean connected = true;
+    volatile long lastSentMillis;
     volatile long lostAtMillis;
     volatile boolean closed;
 
@@ -88,6 +89,7 @@ final class TopicProducerTest {
               return self;
             }
             CompletableFuture<MessageId> answer = new CompletableFuture<>();
+            lastSentMillis = System.currentTimeMillis();
             sent.add(answer);
             return answer;
           });
@@ -315,6 +317,18 @@ final class TopicProducerTest {
             "message 1: outcome unknown",
             "message 1 confirmed",
             "message 1: outcome unknown");
+  }
+
+  @Test
+  void duplicate_isConfirmed_ifTheConnectionWasLostInTheMillisecondOfItsSending() {
+    TopicProducer link = link();
+    for (int i = 0; i < 100; i++) {
+      CompletableFuture<MessageId> answer = sendMessage(link);
+      producer.lostAtMillis = producer.lastSentMillis;
+      answer.complete(messageId(-1));
+    }
+
+    assertThat(reports).filteredOn("message 1 confirmed"::equals).hasSize(100);
   }
 
   @Test
