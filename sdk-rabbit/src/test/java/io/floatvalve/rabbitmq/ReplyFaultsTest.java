@@ -6,6 +6,8 @@ import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
+import io.floatvalve.Delivery;
+import io.floatvalve.Interceptor;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -13,6 +15,8 @@ import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.Readings;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -122,10 +126,13 @@ class ReplyFaultsTest extends TopologyFixture {
     try {
       consumer.resume();
       eventually().until(() -> calls.get() == asked.size());
+      assertThat(consumer.pause(Duration.ofMillis(500))).isFalse();
       assertThat(acknowledged()).isZero();
     } finally {
       node.eval("sys:resume(ra_log_wal).");
     }
+    assertThat(consumer.pause(TIMEOUT)).isTrue();
+    assertThat(acknowledged()).isEqualTo(asked.size());
     consumer.close();
 
     assertThat(broker.stored(replies)).containsExactlyInAnyOrderElementsOf(asked);
@@ -157,6 +164,41 @@ class ReplyFaultsTest extends TopologyFixture {
 
     eventually().until(() -> discarded() == 1);
     assertThat(broker.stored(replies)).containsExactly("error");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ack", "discard", "throw"})
+  void refusedReply_isSentAgain_whateverAnInterceptorDoesAfterTheHandler(String action)
+      throws Exception {
+    declareSmallReplyQueue();
+    List<String> asked = ask(3, replies);
+    Interceptor settling =
+        new Interceptor() {
+          @Override
+          public CompletionStage<?> handle(
+              String source, Delivery<?> request, Callable<CompletionStage<?>> next)
+              throws Exception {
+            CompletionStage<?> handled = next.call();
+            switch (action) {
+              case "ack" -> request.ack();
+              case "discard" -> request.discard("answered");
+              default -> throw new IllegalStateException("after the handler");
+            }
+            return handled;
+          }
+        };
+    try (var service =
+        watch(RabbitMessaging.builder().uri(node.uri()).interceptor(settling).build())) {
+      echo(service.consumer(queue, Codec.text()));
+      eventually().until(() -> Readings.count(service, "publisher.messages", "nacked") >= 2);
+
+      List<String> received = consume(replies);
+
+      eventually()
+          .untilAsserted(() -> assertThat(received).containsExactlyInAnyOrderElementsOf(asked));
+    }
+    assertThat(calls).hasValue(3);
+    assertThat(broker.stored(queue)).isEmpty();
   }
 
   private long discarded() {

@@ -36,9 +36,9 @@ final class HandlerWaits {
   }
 
   /**
-   * Waits until all handlers have finished, except those that are pausing or closing the consumer.
-   * An interrupt does not end the wait, because unacknowledged messages would be redelivered and
-   * handled twice.
+   * Waits until all handlers have finished, except those that are pausing or closing the consumer,
+   * and until the broker has confirmed or rejected their replies. An interrupt does not end the
+   * wait, because unacknowledged messages would be redelivered and handled twice.
    *
    * @param deadline the {@link System#nanoTime} at which the wait ends
    * @param untilAcknowledged whether to also wait until all messages are settled
@@ -51,7 +51,9 @@ final class HandlerWaits {
     try {
       while (true) {
         ConsumerEngine.Receiver current = engine.receiver();
-        boolean done = current == null || current.inHandlers() <= ignored.size();
+        boolean done =
+            (current == null || current.inHandlers() <= ignored.size())
+                && unsettled.count(Stage.REPLYING) == 0;
         if (done && (!untilAcknowledged || unsettled.unacknowledged() <= ignoredUnacknowledged())) {
           return true;
         }

@@ -47,11 +47,24 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   }
 
   /** {@code failure} is the result of {@link Reply#send}. */
-  record SentReply(Reply reply, CompletableFuture<@Nullable String> failure) {}
+  record SentReply(Reply reply, CompletableFuture<@Nullable String> failure) {
+    /** Waits for the broker. Returns false if the reply has failed, or after an interrupt. */
+    boolean awaitConfirm() {
+      try {
+        return failure.get() == null;
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return false;
+      } catch (ExecutionException e) {
+        return false;
+      }
+    }
+  }
 
   private static final int OPEN = 0;
   private static final int DECIDED = 1;
   private static final int ACKNOWLEDGED_BY_RETURN = 2;
+  private static final int KEPT_FOR_REPLY = 3;
 
   /** Limits the attempt count from a header, to prevent an integer overflow. */
   private static final int MAX_ATTEMPTS = 1_000_000_000;
@@ -80,7 +93,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
 
   private @Nullable String traceId; // set before the handler is called
 
-  private @Nullable SentReply sentReply; // written by the thread of the handler
+  private volatile @Nullable SentReply sentReply; // written by the thread of the handler
 
   // Written by ReplyConfirms.
   @Nullable Reply unsentReply;
@@ -164,6 +177,19 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   /** Like {@link #tryDecide}, for a message that is acknowledged because its handler has ended. */
   boolean tryDecideByReturn() {
     return STATE.compareAndSet(this, OPEN, ACKNOWLEDGED_BY_RETURN);
+  }
+
+  /**
+   * Like {@link #tryDecide}, but first waits for the confirm of a reply. An interceptor can settle
+   * a request after its handler has replied. If that reply fails, it must still be sent again, so
+   * this method keeps the request and returns false.
+   */
+  private boolean tryDecideAfterReply() {
+    SentReply sent = sentReply;
+    if (sent != null && isUndecided() && !sent.awaitConfirm()) {
+      boolean unused = STATE.compareAndSet(this, OPEN, KEPT_FOR_REPLY);
+    }
+    return tryDecide();
   }
 
   /** Returns whether {@link #tryDecide} would return true. */
@@ -274,7 +300,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   }
 
   boolean acknowledge() {
-    return tryDecide() && settler.acknowledge(this);
+    return tryDecideAfterReply() && settler.acknowledge(this);
   }
 
   /** Returns false, as the result of a call of the application that did not settle the message. */
@@ -322,29 +348,19 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
    */
   boolean decide(FailureDecision decision) {
     FailureDecision ruled = settler.settings().exceptions().apply(decision);
-    return tryDecide() && settler.decide(this, ruled);
+    return tryDecideAfterReply() && settler.decide(this, ruled);
   }
 
   @Override
   public boolean reply(Reply reply) {
-    CompletableFuture<@Nullable String> failure = reply.send();
-    if (isUndecided()) {
-      sentReply = new SentReply(reply, failure);
-      return true;
-    }
-    try {
-      return failure.get() == null;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    } catch (ExecutionException e) {
-      return false;
-    }
+    SentReply sent = new SentReply(reply, reply.send());
+    sentReply = sent;
+    return isUndecided() || sent.awaitConfirm();
   }
 
   /** Returns the reply that must be confirmed before the message is acknowledged, or null. */
   @Nullable SentReply awaitedReply() {
-    return state == ACKNOWLEDGED_BY_RETURN ? sentReply : null;
+    return state == ACKNOWLEDGED_BY_RETURN || state == KEPT_FOR_REPLY ? sentReply : null;
   }
 
   @Override

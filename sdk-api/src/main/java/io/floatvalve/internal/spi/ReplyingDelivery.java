@@ -25,7 +25,8 @@ public interface ReplyingDelivery {
   /**
    * Sends a reply. After its handler has returned, the delivery waits in memory for the confirm,
    * and for further attempts. It occupies no handler meanwhile, and passes neither the interceptors
-   * nor the handler again. If the delivery is already settled, this call waits for the confirm.
+   * nor the handler again. If the delivery is already settled, this call waits for the confirm. So
+   * does a later call that settles the delivery, and it has no effect if the reply fails.
    *
    * @return false if further attempts are needed, but the delivery was already settled
    */
