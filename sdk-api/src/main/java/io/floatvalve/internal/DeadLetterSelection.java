@@ -206,6 +206,7 @@ final class DeadLetterSelection implements DeadLetters {
       DeadLetterReader reader,
       Supplier<@Nullable DeadLetter> letters,
       Consumer<? super DeadLetter> action) {
+    Flushes flushes = new Flushes(reader);
     long count = 0;
     while (count < settings.max) {
       DeadLetter letter = next(letters);
@@ -213,7 +214,7 @@ final class DeadLetterSelection implements DeadLetters {
         break;
       }
       if (settings.wanted.test(letter)) {
-        awaitRate(reader, letter.message().payload().length);
+        awaitRate(flushes, letter.message().payload().length);
         action.accept(letter);
         count++;
       }
@@ -237,16 +238,36 @@ final class DeadLetterSelection implements DeadLetters {
   }
 
   /**
-   * Flushes before it waits, because a reader buffers replayed messages, and would otherwise send
-   * them in bursts.
+   * Flushes a reader under a rate limit, because it buffers replayed messages, and would otherwise
+   * send them in bursts. A flush waits for confirms, so one for each message would collapse the
+   * rate on a slow broker. After a flush, messages therefore collect for as long as it took, but at
+   * most for a second.
    */
-  private void awaitRate(DeadLetterReader reader, int bytes) {
+  private static final class Flushes {
+    private final DeadLetterReader reader;
+    private long nextNanos = System.nanoTime();
+
+    Flushes(DeadLetterReader reader) {
+      this.reader = reader;
+    }
+
+    void beforeWaitingUntil(long dueNanos) {
+      if (dueNanos - nextNanos >= 0) {
+        long start = System.nanoTime();
+        reader.flush();
+        long end = System.nanoTime();
+        nextNanos = end + Math.min(end - start, TimeUnit.SECONDS.toNanos(1));
+      }
+    }
+  }
+
+  private void awaitRate(Flushes flushes, int bytes) {
     EvenRateLimit rate = settings.rate;
     for (long wait = -1; rate != null && wait < 0; ) {
       wait = rate.reserve(bytes, "");
       if (wait != 0) {
         long due = System.nanoTime() + (wait < 0 ? RESERVE_AGAIN_NANOS : wait);
-        reader.flush();
+        flushes.beforeWaitingUntil(due);
         sleep(due - System.nanoTime());
       }
     }

@@ -11,9 +11,12 @@ import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarLimits;
 import io.floatvalve.testkit.PulsarNode;
+import io.floatvalve.testkit.ReplayProgress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -272,6 +275,26 @@ final class DeadLettersTest {
     }
 
     assertThat(backlog(node, dead, "archive")).isEqualTo(1);
+  }
+
+  @Test
+  void lateConfirms_areAwaitedForManyMessagesAtOnce(PulsarNode node) throws Exception {
+    for (String name : List.of(topic, dead)) {
+      SubscriptionKeeper.create(BrokerFixture.pulsarClient(node), name, "s").get();
+    }
+    BrokerFixture.send(node, dead, 0, 200);
+    ReplayProgress progress = new ReplayProgress();
+
+    try (FaultProxy proxy = node.openProxy();
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      proxy.delay(FaultProxy.Direction.FROM_BROKER, Duration.ofMillis(300));
+      DeadLetters letters = messaging.deadLetters(dead).subscription("s").defaultOrigin(topic);
+      assertThat(progress.watch(letters).replay()).isEqualTo(200);
+    }
+
+    assertThat(progress.mostPending()).isGreaterThan(30);
+    assertThat(BrokerFixture.backlog(node, topic + "-s-RETRY")).isEqualTo(200);
+    assertThat(BrokerFixture.backlog(node, dead)).isZero();
   }
 
   @ParameterizedTest

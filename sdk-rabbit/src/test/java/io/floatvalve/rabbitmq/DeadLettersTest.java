@@ -11,15 +11,20 @@ import com.rabbitmq.client.Envelope;
 import io.floatvalve.Codec;
 import io.floatvalve.DeadLetters;
 import io.floatvalve.Message;
+import io.floatvalve.RateLimit;
 import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.FaultProxy.Direction;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
+import io.floatvalve.testkit.ReplayProgress;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -463,12 +468,43 @@ final class DeadLettersTest {
 
     try (FaultProxy proxy = f.node.openProxy();
         RabbitMessaging slow = watch(ConsumerFixture.through(f.node, proxy).build())) {
-      proxy.rate(FaultProxy.Direction.TO_BROKER, 55_000);
+      proxy.rate(Direction.TO_BROKER, 55_000);
       assertThat(slow.deadLetters(dead).defaultOrigin(origin).replay()).isEqualTo(20);
     }
 
     assertThat(f.broker.stored(origin)).hasSize(20);
     assertThat(f.broker.stored(dead)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1000000,400,100", "50,60,6"})
+  void lateConfirms_areAwaitedForManyMessagesAtOnce(int perSecond, int count, int atOnce)
+      throws Exception {
+    String origin = f.queue("classic");
+    String dead = f.queue("classic");
+    f.publish(dead, 0, count);
+    ReplayProgress progress = new ReplayProgress();
+
+    try (FaultProxy proxy = f.node.openProxy().tap(DeadLettersTest::delayConfirms);
+        RabbitMessaging slow = watch(ConsumerFixture.through(f.node, proxy).build())) {
+      DeadLetters letters = progress.watch(slow.deadLetters(dead).defaultOrigin(origin));
+      assertThat(letters.rateLimit(RateLimit.messagesPerSecond(perSecond)).replay())
+          .isEqualTo(count);
+    }
+
+    assertThat(progress.mostPending()).isGreaterThanOrEqualTo(atOnce);
+    assertThat(f.broker.stored(origin)).isEqualTo(numbers(count));
+    assertThat(f.broker.stored(dead)).isEmpty();
+  }
+
+  /** Holds back the data that begin with a frame of {@code basic.ack}: class 60, method 80. */
+  private static void delayConfirms(int connection, Direction direction, ByteBuffer bytes) {
+    if (direction == Direction.FROM_BROKER
+        && bytes.remaining() >= 11
+        && bytes.getShort(7) == 60
+        && bytes.getShort(9) == 80) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(300));
+    }
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.floatvalve.DeadLetter;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.DeadLetterReader;
+import io.floatvalve.internal.util.ReplayBatchSize;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.message.EncodedSchema;
@@ -19,7 +20,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.apache.pulsar.client.api.CryptoKeyReader;
@@ -38,9 +38,8 @@ import org.jspecify.annotations.Nullable;
  * failure in between can repeat it, but not lose it. Used by one thread.
  */
 public final class DeadLetterTopicReader implements DeadLetterReader {
-  private static final int MAX_WINDOW = 25;
-  private static final int MAX_WINDOW_BYTES = 8 << 20;
-  private static final long QUICK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int ACKS_AT_ONCE = 25;
+  private static final int BATCH_BYTES = 8 << 20;
 
   /**
    * A message that awaits its confirm. {@code letter} is null if it comes from a saved dead letter.
@@ -58,7 +57,8 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
   private final BacklogReader backlog;
   private final List<Replay> batch = new ArrayList<>();
   private final List<CompletableFuture<Void>> deletions = new ArrayList<>();
-  private int window = 1;
+  // It starts with one message, because the topic may have a low quota.
+  private final ReplayBatchSize batchSize = new ReplayBatchSize(1);
   private long batchBytes;
   private @Nullable Producer<byte[]> batchProducer;
   private @Nullable Message<byte[]> current;
@@ -199,8 +199,8 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
     Producer<byte[]> producer = opening.join();
     // The messages of two producers could overtake each other.
     if (!producer.equals(batchProducer)
-        || batch.size() >= window
-        || batchBytes >= MAX_WINDOW_BYTES) {
+        || batch.size() >= batchSize.get()
+        || batchBytes >= BATCH_BYTES) {
       flush();
     }
     batchProducer = producer;
@@ -215,7 +215,7 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
       return;
     }
     deletions.add(backlog.acknowledge(letter.getMessageId()));
-    if (deletions.size() >= MAX_WINDOW) {
+    if (deletions.size() >= ACKS_AT_ONCE) {
       flush();
     }
   }
@@ -231,10 +231,6 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
     }
   }
 
-  /**
-   * Under a rate limit, the broker confirms a whole window, and then stops reading until the quota
-   * recovers. So the window grows only while the confirms are quick.
-   */
   private void settleBatch() {
     List<Replay> sent = List.copyOf(batch);
     batch.clear();
@@ -249,18 +245,14 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
         listener.replayed(replay.topic());
       }
     }
-    if (System.nanoTime() - start > QUICK_NANOS) {
-      window = Math.max(1, window / 2);
-    } else if (sent.size() >= window) {
-      window = Math.min(MAX_WINDOW, window + 1);
-    }
+    batchSize.record(sent.size(), System.nanoTime() - start);
     receipts.forEach(this::await);
   }
 
   private void acknowledgeRedundant() {
     List<MessageId> redundant = others.redundant();
-    for (int from = 0; from < redundant.size(); from += MAX_WINDOW) {
-      redundant.subList(from, Math.min(redundant.size(), from + MAX_WINDOW)).stream()
+    for (int from = 0; from < redundant.size(); from += ACKS_AT_ONCE) {
+      redundant.subList(from, Math.min(redundant.size(), from + ACKS_AT_ONCE)).stream()
           .map(backlog::acknowledge)
           .toList()
           .forEach(this::await);

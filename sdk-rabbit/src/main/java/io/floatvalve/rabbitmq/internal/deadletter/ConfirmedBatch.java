@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Publishes a few replayed or moved dead letters, and waits for their confirms. Each batch has a
- * new channel, because a quorum queue that was full nacks the messages of an old channel until a
+ * Publishes a batch of replayed or moved dead letters, and waits for their confirms. Each batch has
+ * a new channel, because a quorum queue that was full nacks the messages of an old channel until a
  * fifth of the queue is free.
  */
 final class ConfirmedBatch {

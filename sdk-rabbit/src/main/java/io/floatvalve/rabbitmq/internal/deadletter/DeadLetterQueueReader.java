@@ -9,6 +9,7 @@ import io.floatvalve.Message;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.DeadLetterReader;
+import io.floatvalve.internal.util.ReplayBatchSize;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerCommands;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
@@ -32,13 +33,16 @@ import org.jspecify.annotations.Nullable;
  * queue would count that against its delivery limit, which a policy can set invisibly. So there
  * they are republished to the end of the queue and acknowledged. Once one has moved, all must, to
  * restore their order.
+ *
+ * <p>It reads one message at a time, with {@code basic.get}. A consumer would be faster on a slow
+ * broker, but its end would delete an auto-delete queue, with all messages that were to stay.
  */
 public final class DeadLetterQueueReader implements DeadLetterReader {
   /**
    * With 32 open commands, a channel buffers acknowledgements for a quorum queue, and can lose them
    * when it closes.
    */
-  private static final int BATCH_SIZE = 25;
+  private static final int MAX_QUORUM_BATCH = 25;
 
   private static final int BATCH_BYTES = 8 << 20;
 
@@ -53,6 +57,7 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   private final Channel channel;
   private final List<StoredDeadLetter> batch = new ArrayList<>();
   private final List<Copy> replays = new ArrayList<>();
+  private final ReplayBatchSize batchSize = new ReplayBatchSize(ReplayBatchSize.USUAL);
   private long remaining = Long.MAX_VALUE; // until the first message tells the number
   private int received; // since the last batch was settled
   private long receivedBytes;
@@ -132,7 +137,9 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   }
 
   private @Nullable StoredDeadLetter receive() throws IOException {
-    if (received >= BATCH_SIZE || receivedBytes >= BATCH_BYTES) {
+    if (replays.size() >= batchSize.get()
+        || received >= (countsDeliveries ? MAX_QUORUM_BATCH : ReplayBatchSize.MAX)
+        || receivedBytes >= BATCH_BYTES) {
       settleBatch();
     }
     while (remaining > 0) {
@@ -192,7 +199,9 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   }
 
   private void settleReplays() throws IOException {
+    long start = System.nanoTime();
     Map<Long, String> failures = move(replays);
+    batchSize.record(replays.size(), System.nanoTime() - start);
     for (Copy copy : replays) {
       String reason = failures.get(copy.deliveryTag());
       if (reason == null) {
