@@ -19,6 +19,7 @@ import com.rabbitmq.client.RpcServer;
 import io.github.resilience4j.ratelimiter.RateLimiter;
 import io.github.resilience4j.ratelimiter.RateLimiterConfig;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -208,7 +209,7 @@ final class AmqpClientTasks implements Tasks {
   }
 
   @Override
-  public void measureLatency(Order order) throws Exception {
+  public void measureLatency(Order order, PrintStream out) throws Exception {
     // Task 8 of docs/comparison.md
     var sent = new ConcurrentSkipListMap<Long, Long>();
     var latency = new ConcurrentHistogram(2);
@@ -223,7 +224,7 @@ final class AmqpClientTasks implements Tasks {
     sent.put(channel.getNextPublishSeqNo(), System.nanoTime());
     channel.basicPublish("", "orders", props, json.writeValueAsBytes(order));
     channel.waitForConfirms(5_000);
-    latency.outputPercentileDistribution(System.out, 1e6);
+    latency.outputPercentileDistribution(out, 1e6);
     // End of task 8 of docs/comparison.md
   }
 

@@ -6,6 +6,7 @@ import io.floatvalve.Publisher;
 import io.floatvalve.RateLimit;
 import io.floatvalve.jackson.JsonCodec;
 import io.floatvalve.rabbitmq.RabbitMessaging;
+import java.io.PrintStream;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Consumer;
@@ -92,11 +93,11 @@ final class FloatvalveTasks implements Tasks {
   }
 
   @Override
-  public void measureLatency(Order order) {
+  public void measureLatency(Order order, PrintStream out) {
     // Task 8 of docs/comparison.md
     Publisher<Order> orders = messaging.publisher("orders", JsonCodec.of(Order.class)).open();
     orders.publish(order);
-    System.out.println(orders.latency()); // a table: count, p50, p99, p99.9, max of each stage
+    out.println(orders.latency()); // a table: count, p50, p99, p99.9, max of each stage
     // End of task 8 of docs/comparison.md
   }
 

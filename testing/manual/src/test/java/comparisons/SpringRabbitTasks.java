@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.github.resilience4j.ratelimiter.RateLimiter;
 import io.github.resilience4j.ratelimiter.RateLimiterConfig;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -181,15 +182,15 @@ final class SpringRabbitTasks implements Tasks {
   }
 
   @Override
-  public void measureLatency(Order order) throws Exception {
+  public void measureLatency(Order order, PrintStream out) throws Exception {
     // Task 8 of docs/comparison.md
     var latency = new ConcurrentHistogram(2);
     var sent = new CorrelationData();
     long start = System.nanoTime();
-    sent.getFuture().thenRun(() -> latency.recordValue(System.nanoTime() - start));
+    var recorded = sent.getFuture().thenRun(() -> latency.recordValue(System.nanoTime() - start));
     template.convertAndSend("", "orders", order, sent);
-    sent.getFuture().get(5, SECONDS);
-    latency.outputPercentileDistribution(System.out, 1e6);
+    recorded.get(5, SECONDS);
+    latency.outputPercentileDistribution(out, 1e6);
     // End of task 8 of docs/comparison.md
   }
 

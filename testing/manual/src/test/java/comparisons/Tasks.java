@@ -1,5 +1,6 @@
 package comparisons;
 
+import java.io.PrintStream;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Consumer;
@@ -24,7 +25,7 @@ interface Tasks {
   void publishWithRateLimit(Order order) throws Exception;
 
   /** Publishes and prints how long the confirm took. */
-  void measureLatency(Order order) throws Exception;
+  void measureLatency(Order order, PrintStream out) throws Exception;
 
   /** Waits for running handlers, and then closes the consumer and the connection. */
   void shutDown(ExecutorService handlers) throws Exception;

@@ -3,7 +3,6 @@ package comparisons;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -13,7 +12,9 @@ import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -245,9 +246,13 @@ final class TasksTest {
   @EnumSource
   void latency_isPrinted(Library library) throws Exception {
     declareOrders();
+    ByteArrayOutputStream printed = new ByteArrayOutputStream();
 
-    assertThatCode(() -> start(library, 2, SpringRabbitTasks.Json.class).measureLatency(ORDER))
-        .doesNotThrowAnyException();
+    start(library, 2, SpringRabbitTasks.Json.class)
+        .measureLatency(ORDER, new PrintStream(printed, true, UTF_8));
+
+    String countOfOne = library == Library.FLOATVALVE ? "confirm +1 " : "Total count += +1]";
+    assertThat(printed.toString(UTF_8)).containsPattern(countOfOne);
     assertThat(nextMessage("orders")).contains("Ada");
   }
 
