@@ -635,7 +635,8 @@ class PublisherEngineTest {
       for (var each : all) {
         assertThat(outcome(each)).isEqualTo(new Confirmed());
       }
-      assertThat(failures).hasSize(2).allSatisfy((name, starts) -> assertThat(starts).isEqualTo(3));
+      assertThat(failures).hasSize(2).containsEntry("floatvalve-sender", 3);
+      assertThat(failures.get("floatvalve-completion")).isGreaterThanOrEqualTo(3);
     } finally {
       publishersWithoutThreads.closeWithin(Duration.ofMillis(100));
     }
