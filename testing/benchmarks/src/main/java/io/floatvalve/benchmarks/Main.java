@@ -2,6 +2,7 @@ package io.floatvalve.benchmarks;
 
 import static picocli.CommandLine.ScopeType.INHERIT;
 
+import io.floatvalve.benchmarks.compare.CompareCommand;
 import io.floatvalve.benchmarks.fleet.FleetCommand;
 import io.floatvalve.benchmarks.flow.FlowCommand;
 import io.floatvalve.benchmarks.idle.IdleCommand;
@@ -24,6 +25,7 @@ import picocli.CommandLine.Option;
     name = "testing/benchmarks/run",
     description = "Compares Floatvalve with other libraries on private brokers.",
     subcommands = {
+      CompareCommand.class,
       FlowCommand.class,
       FleetCommand.class,
       QuotaCommand.class,

@@ -5,6 +5,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A private broker. */
@@ -36,6 +37,12 @@ public interface Broker extends Closeable {
     void publish(@Nullable String key, byte[] payload) throws IOException;
 
     void awaitConfirms() throws Exception;
+
+    /** Sets a quota for all publishers. Only Pulsar has quotas. */
+    void limitPublishRate(int messagesPerSecond);
+
+    /** Reads all messages that are left, including the retries. No consumer may be running. */
+    void drain(Consumer<byte[]> reader) throws Exception;
   }
 
   /** A proxy, and the address that leads through it. */

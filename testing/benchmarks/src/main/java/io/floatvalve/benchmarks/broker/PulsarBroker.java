@@ -2,6 +2,7 @@ package io.floatvalve.benchmarks.broker;
 
 import io.floatvalve.benchmarks.broker.QueueSettings.Batching;
 import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.PulsarLimits;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarRest;
 import java.io.IOException;
@@ -62,7 +63,7 @@ final class PulsarBroker implements Broker {
     // queue at the bookie, which serves each in proportion to its prefetch.
     Consumer<byte[]> cacheKeeper =
         client.newConsumer().topic(name).subscriptionName("cache").startPaused(true).subscribe();
-    return new Topic(createProducer(name, settings.batching()), cacheKeeper);
+    return new Topic(name, createProducer(name, settings.batching()), cacheKeeper);
   }
 
   /** Only sizes and flushes end a batch, so that all runs of a case receive the same batches. */
@@ -86,12 +87,14 @@ final class PulsarBroker implements Broker {
     }
   }
 
-  private static final class Topic implements Queue {
+  private final class Topic implements Queue {
+    private final String name;
     private final Producer<byte[]> producer;
     private final Consumer<byte[]> cacheKeeper;
     private final List<CompletableFuture<?>> sent = new ArrayList<>();
 
-    Topic(Producer<byte[]> producer, Consumer<byte[]> cacheKeeper) {
+    Topic(String name, Producer<byte[]> producer, Consumer<byte[]> cacheKeeper) {
+      this.name = name;
       this.producer = producer;
       this.cacheKeeper = cacheKeeper;
     }
@@ -110,6 +113,19 @@ final class PulsarBroker implements Broker {
       producer.flush();
       sent.forEach(CompletableFuture::join);
       sent.clear();
+    }
+
+    @Override
+    public void limitPublishRate(int messagesPerSecond) {
+      pulsar
+          .rest()
+          .topicLimits(name)
+          .setPublishRate(PulsarLimits.Rate.ofMessages(messagesPerSecond));
+    }
+
+    @Override
+    public void drain(java.util.function.Consumer<byte[]> reader) throws IOException {
+      new PulsarBacklog(pulsar.rest(), client).drain(name, reader);
     }
 
     @Override

@@ -1,13 +1,15 @@
 package io.floatvalve.benchmarks.broker;
 
-import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.Messaging;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
-import java.util.Map;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** RabbitMQ, whose queues amqp-client fills. */
@@ -57,16 +59,56 @@ final class RabbitBroker implements Broker {
   private record AmqpQueue(String name, Channel channel) implements Queue {
     @Override
     public void publish(@Nullable String key, byte[] payload) throws IOException {
-      var properties = new AMQP.BasicProperties.Builder().deliveryMode(2);
-      if (key != null) {
-        properties.headers(Map.of("x-floatvalve-key", key));
-      }
-      channel.basicPublish("", name, properties.build(), payload);
+      channel.basicPublish("", name, ConfirmingChannel.persistent(key), payload);
     }
 
     @Override
     public void awaitConfirms() throws Exception {
       channel.waitForConfirmsOrDie(CONFIRM_MILLIS);
+    }
+
+    @Override
+    public void limitPublishRate(int messagesPerSecond) {
+      throw new UnsupportedOperationException("RabbitMQ has no quota for publishers");
+    }
+
+    @Override
+    public void drain(Consumer<byte[]> reader) throws Exception {
+      for (String queue : List.of(name, name + ".retry")) {
+        if (exists(queue)) {
+          drainQueue(queue, reader);
+        }
+      }
+    }
+
+    private boolean exists(String queue) throws IOException {
+      Channel probe = channel.getConnection().createChannel();
+      try {
+        probe.queueDeclarePassive(queue);
+        return true;
+      } catch (IOException e) {
+        return false; // The broker has closed the channel.
+      } finally {
+        probe.abort();
+      }
+    }
+
+    /** An empty message marks the end, because the broker's count of messages can be late. */
+    private void drainQueue(String queue, Consumer<byte[]> reader) throws Exception {
+      CompletableFuture<Boolean> end = new CompletableFuture<>();
+      channel.basicPublish("", queue, ConfirmingChannel.persistent(null), new byte[0]);
+      channel.basicConsume(
+          queue,
+          true,
+          (tag, delivery) -> {
+            if (delivery.getBody().length == 0) {
+              end.complete(true);
+            } else {
+              reader.accept(delivery.getBody());
+            }
+          },
+          tag -> {});
+      end.get(2, TimeUnit.MINUTES);
     }
 
     @Override

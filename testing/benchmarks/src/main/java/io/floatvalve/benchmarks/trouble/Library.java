@@ -1,19 +1,14 @@
 package io.floatvalve.benchmarks.trouble;
 
-import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.ConfirmCallback;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
-import com.rabbitmq.client.MessageProperties;
 import io.floatvalve.Messaging;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
 import io.floatvalve.benchmarks.SpringPulsar;
 import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.broker.ConfirmingChannel;
 import java.net.URI;
-import java.util.NavigableMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.Schema;
@@ -77,28 +72,9 @@ enum Library {
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(address.url());
     try (Connection connection = factory.newConnection()) {
-      Channel channel = connection.createChannel();
-      channel.confirmSelect();
-      NavigableMap<Long, CompletableFuture<Boolean>> open = new ConcurrentSkipListMap<>();
-      channel.addConfirmListener(complete(open, true), complete(open, false));
-      traffic.run(
-          () -> {
-            CompletableFuture<Boolean> outcome = new CompletableFuture<>();
-            open.put(channel.getNextPublishSeqNo(), outcome);
-            channel.basicPublish(
-                "", queue, MessageProperties.MINIMAL_PERSISTENT_BASIC, new byte[PAYLOAD_BYTES]);
-            return outcome;
-          });
+      ConfirmingChannel channel = new ConfirmingChannel(connection, queue);
+      traffic.run(() -> channel.publish(null, new byte[PAYLOAD_BYTES]));
     }
-  }
-
-  private static ConfirmCallback complete(
-      NavigableMap<Long, CompletableFuture<Boolean>> open, boolean confirmed) {
-    return (tag, multiple) -> {
-      var answered = open.subMap(multiple ? 0 : tag, true, tag, true);
-      answered.values().forEach(each -> each.complete(confirmed));
-      answered.clear();
-    };
   }
 
   private static void springRabbit(Address address, String queue, Traffic traffic) {

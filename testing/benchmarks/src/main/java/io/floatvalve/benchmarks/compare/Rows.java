@@ -1,0 +1,145 @@
+package io.floatvalve.benchmarks.compare;
+
+import static io.floatvalve.benchmarks.broker.Broker.Kind.PULSAR;
+import static io.floatvalve.benchmarks.broker.Broker.Kind.RABBIT;
+
+import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.benchmarks.compare.Row.Consuming;
+import io.floatvalve.benchmarks.compare.Row.Publishing;
+import io.floatvalve.benchmarks.compare.Row.Trouble;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The services that are compared. */
+final class Rows {
+  private static final int KB = 1_000;
+  private static final int MB = 1_000_000;
+
+  private Rows() {}
+
+  static List<Row> all() {
+    return Stream.of(onBoth(RABBIT), onlyOnRabbit(), onBoth(PULSAR), onlyOnPulsar())
+        .flatMap(List::stream)
+        .sorted(Comparator.comparing(row -> row.name))
+        .toList();
+  }
+
+  static Row named(String name) {
+    return all().stream().filter(row -> row.name.equals(name)).findFirst().orElseThrow();
+  }
+
+  /** Returns the rows whose names contain one of some texts, or all rows if there is no text. */
+  static List<Row> matching(List<String> texts) {
+    return all().stream()
+        .filter(row -> texts.isEmpty() || texts.stream().anyMatch(row.name::contains))
+        .toList();
+  }
+
+  private static List<Row> onBoth(Broker.Kind broker) {
+    return List.of(
+        new Row(broker, "publish/late-confirms", 2_000).steady(200).trouble(Trouble.LATE_CONFIRMS),
+        new Row(broker, "publish/first-burst-far", 1_000).publish(Publishing.ASYNC).roundTrip(250),
+        new Row(broker, "publish/burst-after-quiet", 205)
+            .publishAt(number -> Math.min(number, 5) * 1_000)
+            .trouble(Trouble.LATE_CONFIRMS)
+            .lasts(35),
+        new Row(broker, "publish/list-slow-link", 400)
+            .bytes(100 * KB)
+            .publish(Publishing.LIST)
+            .link(MB)
+            .lasts(40),
+        new Row(broker, "consume/failing-key", 2_000)
+            .keys(Keys.EVEN)
+            .consume(Consuming.BY_KEY, 10)
+            .trouble(Trouble.FAILING_KEY)
+            .lasts(15),
+        new Row(broker, "consume/uneven-keys-restart", 2_000)
+            .keys(Keys.UNEVEN)
+            .consume(Consuming.BY_KEY, 25)
+            .trouble(Trouble.RESTART),
+        new Row(broker, "consume/handler-outage", 1_500)
+            .consume(Consuming.UNORDERED, 40)
+            .trouble(Trouble.HANDLER_OUTAGE)
+            .lasts(15),
+        new Row(broker, "consume/retries", 1_500)
+            .consume(Consuming.UNORDERED, 40)
+            .trouble(Trouble.RETRIES),
+        new Row(broker, "consume/batches-restart", 3_000)
+            .consume(Consuming.BATCHES, 1_000)
+            .trouble(Trouble.RESTART),
+        new Row(broker, "service/light-traffic", 60).steady(20).consume(Consuming.UNORDERED, 5),
+        new Row(broker, "service/broker-outage", 1_000)
+            .bytes(10 * KB)
+            .steady(100)
+            .consume(Consuming.UNORDERED, 5)
+            .trouble(Trouble.BROKER_OUTAGE)
+            .smallHeap());
+  }
+
+  private static List<Row> onlyOnRabbit() {
+    return List.of(
+        new Row(RABBIT, "publish/loop-slow-link", 400)
+            .bytes(100 * KB)
+            .publish(Publishing.ASYNC)
+            .link(MB)
+            .classic()
+            .lasts(40),
+        new Row(RABBIT, "publish/list-1kb", 25_000).bytes(KB).publish(Publishing.LIST).busy(),
+        new Row(RABBIT, "publish/list-200kb", 1_000)
+            .bytes(200 * KB)
+            .publish(Publishing.LIST)
+            .classic()
+            .busy(),
+        new Row(RABBIT, "publish/one-at-a-time", 3_000)
+            .publish(Publishing.BLOCKING)
+            .classic()
+            .busy(),
+        new Row(RABBIT, "consume/backlog", 50_000).consume(Consuming.UNORDERED, 0).classic().busy(),
+        new Row(RABBIT, "consume/even-keys-far", 8_000)
+            .keys(Keys.EVEN)
+            .consume(Consuming.BY_KEY, 1)
+            .roundTrip(20)
+            .busy(),
+        new Row(RABBIT, "consume/pull-far", 1_000)
+            .consume(Consuming.PULL, 4)
+            .roundTrip(20)
+            .classic(),
+        new Row(RABBIT, "consume/ordered-4mb-small-heap", 40)
+            .bytes(4 * MB)
+            .consume(Consuming.ORDERED, 100)
+            .smallHeap()
+            .busy(),
+        new Row(RABBIT, "service/30-queues", 300)
+            .queues(30)
+            .steady(60)
+            .consume(Consuming.UNORDERED, 5));
+  }
+
+  private static List<Row> onlyOnPulsar() {
+    return List.of(
+        new Row(PULSAR, "publish/list-quota", 800).publish(Publishing.LIST).quota(20).lasts(40),
+        new Row(PULSAR, "publish/loop-quota", 2_000).publish(Publishing.ASYNC).quota(50).lasts(40),
+        new Row(PULSAR, "publish/list-1kb", 80_000).bytes(KB).publish(Publishing.LIST).busy(),
+        new Row(PULSAR, "publish/all-different-keys", 15_000)
+            .bytes(300)
+            .keys(Keys.ALL_DIFFERENT)
+            .publish(Publishing.ASYNC)
+            .busy(),
+        new Row(PULSAR, "consume/backlog", 150_000).consume(Consuming.UNORDERED, 0).busy(),
+        new Row(PULSAR, "consume/ordered-far", 1_000).consume(Consuming.ORDERED, 4).roundTrip(20),
+        new Row(PULSAR, "consume/1mb-small-heap", 150)
+            .bytes(MB)
+            .consume(Consuming.UNORDERED, 500)
+            .smallHeap(),
+        new Row(PULSAR, "service/32-partitions", 500)
+            .partitions(32)
+            .keys(Keys.EVEN)
+            .steady(100)
+            .consume(Consuming.BY_KEY, 5),
+        new Row(PULSAR, "service/30-topics", 300)
+            .queues(30)
+            .steady(60)
+            .consume(Consuming.UNORDERED, 5));
+  }
+}

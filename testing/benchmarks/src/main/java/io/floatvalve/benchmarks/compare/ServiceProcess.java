@@ -1,0 +1,73 @@
+package io.floatvalve.benchmarks.compare;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** A running {@link ServiceMain}. Its log goes to a file. */
+final class ServiceProcess implements Closeable {
+  /** The exit code of a JVM with {@code ExitOnOutOfMemoryError}. */
+  private static final int OUT_OF_MEMORY = 3;
+
+  private final Process process;
+  private final Duration limit;
+
+  ServiceProcess(Row row, String classPath, List<String> arguments, Path log) throws IOException {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-Xmx" + row.heapMegabytes + "m", "-XX:+ExitOnOutOfMemoryError"));
+    // In a run of seconds, the work of the optimising compiler would decide the times.
+    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
+    // By default, most full collections leave some garbage, which would count as live heap.
+    command.add("-XX:MarkSweepAlwaysCompactCount=1");
+    command.addAll(List.of("-XX:+DisplayVMOutputToStderr", "-Xlog:disable", "-cp", classPath));
+    command.add(ServiceMain.class.getName());
+    command.addAll(arguments);
+    process = new ProcessBuilder(command).redirectError(log.toFile()).start();
+    limit = row.limit().plusMinutes(2);
+  }
+
+  /** Returns the next line, or nothing if the process has ended. A process that hangs is killed. */
+  Optional<String> read() {
+    CompletableFuture<Void> kill =
+        CompletableFuture.runAsync(
+            process::destroyForcibly,
+            CompletableFuture.delayedExecutor(limit.toSeconds(), TimeUnit.SECONDS));
+    try {
+      return Optional.ofNullable(process.inputReader(UTF_8).readLine());
+    } catch (IOException e) {
+      return Optional.empty();
+    } finally {
+      kill.cancel(false);
+    }
+  }
+
+  /** Writes a line, and then reads one. */
+  Optional<String> ask(String line) {
+    try {
+      process.outputWriter(UTF_8).append(line).append('\n').flush();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+    return read();
+  }
+
+  /** Waits for the end of the process. */
+  boolean ranOutOfMemory() throws InterruptedException {
+    return process.waitFor(limit.toSeconds(), TimeUnit.SECONDS)
+        && process.exitValue() == OUT_OF_MEMORY;
+  }
+
+  @Override
+  public void close() {
+    process.destroyForcibly().onExit().join();
+  }
+}
