@@ -13,8 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A program that runs with the released jars. It leaves dead letters, retries that wait for their
- * third attempt, messages that nobody has received, and a latency log.
+ * A program that runs with the jars of any version. It leaves dead letters, retries that wait for
+ * their third attempt, messages that nobody has received, and a latency log.
  */
 public final class BeforeUpgrade {
   static final String REASON = "unknown customer";

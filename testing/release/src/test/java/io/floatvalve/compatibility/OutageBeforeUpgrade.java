@@ -10,7 +10,7 @@ import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A program that runs with the jars of a release that writes format 4. It leaves a retry that waits
+ * A program that runs with the jars of a version that writes format 4. It leaves a retry that waits
  * after an outage failure, and has used no attempt.
  */
 public final class OutageBeforeUpgrade {

@@ -1,5 +1,6 @@
 package io.floatvalve.compatibility;
 
+import static io.floatvalve.compatibility.Programs.CURRENT;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,80 +9,91 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
-import io.floatvalve.Delivery;
-import io.floatvalve.Health;
-import io.floatvalve.LatencyLog;
-import io.floatvalve.Message;
-import io.floatvalve.MessageHandler;
-import io.floatvalve.Publisher;
-import io.floatvalve.PullConsumer;
 import io.floatvalve.compatibility.Orders.Storage;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
-import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.HdrHistogram.Histogram;
-import org.HdrHistogram.HistogramLogReader;
+import java.util.stream.Stream;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.Reader;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The current code continues where a release has stopped. If the released jars are missing, the
- * test builds them with {@code testing/release/build-releases}.
+ * The current code continues where a release has stopped, and a release continues where the current
+ * code has stopped, as in a rolling upgrade or a rollback.
  */
 @Timeout(value = 10, unit = MINUTES)
 @Execution(ExecutionMode.CONCURRENT)
 final class UpgradeTest {
-  private static final Path RELEASED_JARS =
-      Path.of(System.getenv("HOME"), ".cache/floatvalve/released");
   private static final String FIRST_RELEASE = "db3740f1";
   private static final String SECOND_RELEASE = "cc727b10";
   private static final String THIRD_RELEASE = "29669aa0";
+  private static final String LAST_RELEASE = "99949fab";
+
+  private static final Programs programs = new Programs(LAST_RELEASE);
 
   private final String source = "orders-" + UUID.randomUUID();
 
   @TempDir Path folder;
 
   @ParameterizedTest
-  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE})
+  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, LAST_RELEASE})
   @NeedsRabbit
   void defaultQueueOfARelease_isReadWhole(String release, RabbitNode node) throws Exception {
-    upgrade(release, Storage.DEFAULT_QUEUE, node.uri());
+    changeVersion(release, CURRENT, Storage.DEFAULT_QUEUE, node.uri());
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE})
+  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, LAST_RELEASE})
   @NeedsRabbit
   void classicQueueOfARelease_isReadWhole(String release, RabbitNode node) throws Exception {
-    upgrade(release, Storage.CLASSIC_QUEUE, node.uri());
+    changeVersion(release, CURRENT, Storage.CLASSIC_QUEUE, node.uri());
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE})
+  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, LAST_RELEASE})
   @NeedsPulsar
   void topicOfARelease_isReadWhole(String release, PulsarNode node) throws Exception {
-    upgrade(release, Storage.TOPIC, node.serviceUrl());
+    changeVersion(release, CURRENT, Storage.TOPIC, node.serviceUrl());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    FIRST_RELEASE + ", DEFAULT_QUEUE",
+    SECOND_RELEASE + ", DEFAULT_QUEUE",
+    THIRD_RELEASE + ", DEFAULT_QUEUE",
+    LAST_RELEASE + ", DEFAULT_QUEUE",
+    LAST_RELEASE + ", CLASSIC_QUEUE"
+  })
+  @NeedsRabbit
+  void queueOfTheCurrentCode_isReadWholeByARelease(String release, Storage storage, RabbitNode node)
+      throws Exception {
+    changeVersion(CURRENT, release, storage, node.uri());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, LAST_RELEASE})
+  @NeedsPulsar
+  void topicOfTheCurrentCode_isReadWholeByARelease(String release, PulsarNode node)
+      throws Exception {
+    changeVersion(CURRENT, release, Storage.TOPIC, node.serviceUrl());
   }
 
   /** If the retry queue can expire, this release moves its retries to the source when it closes. */
@@ -97,22 +109,41 @@ final class UpgradeTest {
       Map<String, Object> arguments = Map.of("x-queue-type", type, "x-expires", 600_000);
       channel.queueDeclare(source + ".retry", true, false, false, arguments);
 
-      runRelease(SECOND_RELEASE, BeforeUpgrade.class, storage, node.uri(), Duration.ofSeconds(25));
+      run(SECOND_RELEASE, BeforeUpgrade.class, storage, node.uri(), Duration.ofSeconds(25));
 
       // Counting leaves the messages as the release has stored them. Receiving would not.
       eventually().until(() -> channel.messageCount(source), ready -> ready == 2 * Orders.COUNT);
       assertThat(channel.messageCount(source + ".retry")).isZero();
       assertThat(channel.messageCount(source + ".dead")).isEqualTo(Orders.COUNT);
     }
-    assertThat(Instant.now()).as("an early retry can be noticed").isBefore(due().minusSeconds(5));
-    continueWithCurrentCode(storage, node.uri());
+    AfterUpgrade after = new AfterUpgrade(storage, node.uri(), source, folder);
+    assertThat(Instant.now())
+        .as("an early retry can be noticed")
+        .isBefore(after.due().minusSeconds(5));
+    after.run();
+  }
+
+  static List<Arguments> writersAndReadersOfFormat4() {
+    return List.of(
+        Arguments.of(THIRD_RELEASE, CURRENT),
+        Arguments.of(LAST_RELEASE, CURRENT),
+        Arguments.of(CURRENT, LAST_RELEASE));
+  }
+
+  static Stream<Arguments> writersReadersAndQueues() {
+    return Stream.of(Storage.DEFAULT_QUEUE, Storage.CLASSIC_QUEUE)
+        .flatMap(
+            queue ->
+                writersAndReadersOfFormat4().stream()
+                    .map(each -> Arguments.of(each.get()[0], each.get()[1], queue)));
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"DEFAULT_QUEUE", "CLASSIC_QUEUE"})
+  @MethodSource("writersReadersAndQueues")
   @NeedsRabbit
-  void outageFailureInARetryQueue_isRead(Storage storage, RabbitNode node) throws Exception {
-    retryAfterAnOutageFailure(storage, node.uri());
+  void outageFailureInARetryQueue_isRead(
+      String writer, String reader, Storage storage, RabbitNode node) throws Exception {
+    changeVersionInAnOutage(writer, reader, storage, node.uri());
 
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(node.uri());
@@ -127,10 +158,12 @@ final class UpgradeTest {
     }
   }
 
-  @Test
+  @ParameterizedTest
+  @MethodSource("writersAndReadersOfFormat4")
   @NeedsPulsar
-  void outageFailureInARetryTopic_isRead(PulsarNode node) throws Exception {
-    retryAfterAnOutageFailure(Storage.TOPIC, node.serviceUrl());
+  void outageFailureInARetryTopic_isRead(String writer, String reader, PulsarNode node)
+      throws Exception {
+    changeVersionInAnOutage(writer, reader, Storage.TOPIC, node.serviceUrl());
 
     try (PulsarClient plain = PulsarClient.builder().serviceUrl(node.serviceUrl()).build()) {
       assertThat(lastProperties(plain, source + "-billing-RETRY"))
@@ -139,11 +172,13 @@ final class UpgradeTest {
     }
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {THIRD_RELEASE, LAST_RELEASE})
   @NeedsPulsar
-  void deadLettersThatNameTheirTopic_areReplayedWithoutThatName(PulsarNode node) throws Exception {
+  void deadLettersThatNameTheirTopic_areReplayedWithoutThatName(String release, PulsarNode node)
+      throws Exception {
     String uri = node.serviceUrl();
-    runRelease(THIRD_RELEASE, BeforeUpgrade.class, Storage.TOPIC, uri, Duration.ofMinutes(10));
+    run(release, BeforeUpgrade.class, Storage.TOPIC, uri, Duration.ofMinutes(10));
 
     try (Orders orders = Orders.declare(Storage.TOPIC, uri, source);
         PulsarClient plain = PulsarClient.builder().serviceUrl(uri).build()) {
@@ -157,29 +192,6 @@ final class UpgradeTest {
           .hasEntrySatisfying(
               "floatvalve-message-id", id -> assertThat(id).isIn(Orders.ids("dead")))
           .doesNotContainKey("floatvalve-kept-in");
-    }
-  }
-
-  /**
-   * Lets the current code receive the retry of an outage failure, and retry it once more. Its
-   * consumer has no {@code backOffOn}. So the new retry has the header for outage failures only if
-   * the release has written that header, and the current code has read it.
-   */
-  private void retryAfterAnOutageFailure(Storage storage, String uri) throws Exception {
-    runRelease(THIRD_RELEASE, OutageBeforeUpgrade.class, storage, uri, Duration.ofSeconds(5));
-
-    try (Orders orders = Orders.declare(storage, uri, source);
-        PullConsumer<byte[]> consumer = orders.consume()) {
-      expectEachOnce(
-          consumer,
-          List.of(OutageBeforeUpgrade.ID),
-          delivery -> {
-            assertThat(Instant.now()).as("arrival").isAfter(due().minusSeconds(1));
-            assertThat(delivery.attempt()).isOne();
-            assertThat(delivery.message().headers())
-                .containsOnlyKeys(Orders.message(OutageBeforeUpgrade.ID).headers().keySet());
-            delivery.retryAfter(Duration.ofMinutes(10));
-          });
     }
   }
 
@@ -198,182 +210,29 @@ final class UpgradeTest {
     }
   }
 
-  private void upgrade(String release, Storage storage, String uri) throws Exception {
-    runRelease(release, BeforeUpgrade.class, storage, uri, Duration.ofSeconds(12));
-    continueWithCurrentCode(storage, uri);
-  }
-
-  private void continueWithCurrentCode(Storage storage, String uri) throws Exception {
-    try (Orders orders = Orders.declare(storage, uri, source)) {
-      moveQueuedMessagesAndRetriesToDeadLetters(orders, storage);
-      expectOldAndNewDeadLetters(orders, storage);
-      expectLatencyLogToContinue(orders);
-      assertThat(orders.messaging().health().findings())
-          .extracting(Health.Finding::code)
-          .doesNotContain("declaration-refused");
-    }
-  }
-
-  private void runRelease(
-      String release, Class<?> program, Storage storage, String uri, Duration retryDelay)
+  private void changeVersion(String writer, String reader, Storage storage, String uri)
       throws Exception {
-    Path jars = jarsOf(release);
-    Path output = folder.resolve("output");
-    Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                jars + "/*" + File.pathSeparator + System.getProperty("java.class.path"),
-                program.getName(),
-                storage.name(),
-                uri,
-                source,
-                folder.toString(),
-                retryDelay.toString())
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-    try {
-      boolean succeeded = process.waitFor(2, MINUTES) && process.exitValue() == 0;
-      assertThat(succeeded).as("the release ran: %s", Files.readString(output)).isTrue();
-    } finally {
-      process.destroyForcibly();
-    }
-    assertThat(Path.of(read(BeforeUpgrade.JAR_FILE))).hasParent(jars);
+    run(writer, BeforeUpgrade.class, storage, uri, Duration.ofSeconds(12));
+    run(reader, AfterUpgrade.class, storage, uri, Duration.ZERO);
   }
 
-  private Path jarsOf(String release) throws Exception {
-    Path jars = RELEASED_JARS.resolve(release);
-    if (!Files.isDirectory(jars)) {
-      Path output = folder.resolve("build-output");
-      Process build =
-          new ProcessBuilder("./build-releases")
-              .redirectErrorStream(true)
-              .redirectOutput(output.toFile())
-              .start();
-      int exitCode = build.waitFor();
-      assertThat(exitCode).as("the releases were built: %s", Files.readString(output)).isZero();
-    }
-    return jars.toRealPath();
-  }
-
-  private void moveQueuedMessagesAndRetriesToDeadLetters(Orders orders, Storage storage)
+  private void changeVersionInAnOutage(String writer, String reader, Storage storage, String uri)
       throws Exception {
-    Instant due = due();
-    try (PullConsumer<byte[]> consumer = orders.consume()) {
-      expectEachOnce(
-          consumer,
-          Orders.ids("queued", "retry"),
-          delivery -> {
-            Message message = delivery.message();
-            String id = message.messageId();
-            assertThat(delivery.attempt()).as("attempt of %s", id).isEqualTo(lastAttempt(id));
-            assertThat(message.headers()).containsOnlyKeys(Orders.message(id).headers().keySet());
-            if (delivery.attempt() > 1) {
-              assertThat(Instant.now()).as("arrival of %s", id).isAfter(due.minusSeconds(1));
-            }
-            if (storage != Storage.TOPIC) {
-              assertThat(message.routingKey()).isEqualTo(orders.source());
-            }
-            delivery.deadLetter(BeforeUpgrade.REASON);
-          });
-    }
+    run(writer, OutageBeforeUpgrade.class, storage, uri, Duration.ofSeconds(5));
+    run(reader, OutageAfterUpgrade.class, storage, uri, Duration.ZERO);
   }
 
-  private static void expectOldAndNewDeadLetters(Orders orders, Storage storage) throws Exception {
-    try (PullConsumer<byte[]> consumer = orders.consumeDeadLetters()) {
-      expectEachOnce(
-          consumer,
-          Orders.ids("dead", "queued", "retry"),
-          delivery -> {
-            Map<String, Object> headers = delivery.message().headers();
-            assertThat(headers)
-                .containsEntry("x-floatvalve-reason", BeforeUpgrade.REASON)
-                .containsEntry(
-                    "x-floatvalve-attempts", lastAttempt(delivery.message().messageId()));
-            assertThat(headers.get("x-floatvalve-failed-at")).isInstanceOf(Instant.class);
-            if (storage == Storage.TOPIC) {
-              assertThat(headers)
-                  .containsEntry(
-                      "x-floatvalve-origin-topic", "persistent://public/default/" + orders.source())
-                  .containsKey("x-floatvalve-origin-id");
-            } else {
-              assertThat(headers).containsEntry("x-floatvalve-origin-queue", orders.source());
-            }
-            delivery.ack();
-          });
-    }
-  }
-
-  private static int lastAttempt(String id) {
-    return id.startsWith("retry") ? 3 : 1;
-  }
-
-  private static void expectEachOnce(
-      PullConsumer<byte[]> consumer, List<String> ids, MessageHandler<byte[]> handler)
+  private void run(
+      String version, Class<?> program, Storage storage, String uri, Duration retryDelay)
       throws Exception {
-    List<String> missing = new ArrayList<>(ids);
-    while (!missing.isEmpty()) {
-      Delivery<byte[]> delivery = Orders.next(consumer);
-      assertThat(delivery.message().messageId()).isIn(missing);
-      missing.remove(delivery.message().messageId());
-      expectWhole(delivery.message());
-      handler.handle(delivery);
-    }
-    assertThat(consumer.poll(Duration.ofMillis(500))).as("one more message").isNull();
-  }
-
-  private static void expectWhole(Message received) {
-    Message sent = Orders.message(received.messageId());
-    assertThat(received.payload()).isEqualTo(sent.payload());
-    assertThat(received.headers()).containsAllEntriesOf(sent.headers());
-    assertThat(received)
-        .returns(sent.key(), Message::key)
-        .returns(sent.appId(), Message::appId)
-        .returns(sent.type(), Message::type)
-        .returns(sent.contentType(), Message::contentType)
-        .returns(sent.contentEncoding(), Message::contentEncoding)
-        .returns(sent.correlationId(), Message::correlationId)
-        .returns(sent.replyTo(), Message::replyTo)
-        .returns(sent.priority(), Message::priority)
-        .returns(sent.timestamp(), Message::timestamp);
-  }
-
-  private void expectLatencyLogToContinue(Orders orders) throws IOException {
-    Map<String, Long> before = countLatencies();
-    assertThat(before).containsEntry("orders.publish", 3L * Orders.COUNT);
-
-    try (LatencyLog log = LatencyLog.open(folder, Duration.ofMillis(100));
-        Publisher<byte[]> publisher = orders.messaging().publisher(orders.source()).open()) {
-      log.add("orders", publisher::latency);
-      publisher.publish(Orders.message("new"));
-    }
-
-    Map<String, Long> after = countLatencies();
-    before.forEach((tag, count) -> assertThat(after).containsEntry(tag, count + 1));
-  }
-
-  /** Returns how many values all logs in the folder have for each tag. */
-  private Map<String, Long> countLatencies() throws IOException {
-    Map<String, Long> counts = new HashMap<>();
-    try (var files = Files.newDirectoryStream(folder, "latency-*.hlog")) {
-      for (Path file : files) {
-        try (var reader = new HistogramLogReader(file.toFile())) {
-          while (reader.nextIntervalHistogram() instanceof Histogram interval) {
-            counts.merge(interval.getTag(), interval.getTotalCount(), Long::sum);
-          }
-        }
-      }
-    }
-    return counts;
-  }
-
-  private Instant due() throws IOException {
-    return Instant.parse(read(BeforeUpgrade.DUE_FILE));
-  }
-
-  private String read(String file) throws IOException {
-    return Files.readString(folder.resolve(file));
+    programs.run(
+        version,
+        program,
+        folder,
+        storage.name(),
+        uri,
+        source,
+        folder.toString(),
+        retryDelay.toString());
   }
 }
