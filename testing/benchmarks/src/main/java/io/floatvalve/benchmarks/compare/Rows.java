@@ -49,21 +49,21 @@ final class Rows {
             .publish(Publishing.LIST)
             .link(MB)
             .lasts(40),
-        new Row(broker, "consume/failing-key", 2_000)
+        new Row(broker, "consume/failing-key", 1_500)
             .keys(Keys.EVEN)
-            .consume(Consuming.BY_KEY, 10)
+            .consume(Consuming.BY_KEY, 30)
             .trouble(Trouble.FAILING_KEY)
             .lasts(15),
-        new Row(broker, "consume/uneven-keys-restart", 2_000)
+        new Row(broker, "consume/uneven-keys-restart", 1_000)
             .keys(Keys.UNEVEN)
-            .consume(Consuming.BY_KEY, 25)
+            .consume(Consuming.BY_KEY, 50)
             .trouble(Trouble.RESTART),
-        new Row(broker, "consume/handler-outage", 1_500)
-            .consume(Consuming.UNORDERED, 40)
+        new Row(broker, "consume/handler-outage", 800)
+            .consume(Consuming.UNORDERED, 80)
             .trouble(Trouble.HANDLER_OUTAGE)
             .lasts(15),
-        new Row(broker, "consume/retries", 1_500)
-            .consume(Consuming.UNORDERED, 40)
+        new Row(broker, "consume/retries", 800)
+            .consume(Consuming.UNORDERED, 80)
             .trouble(Trouble.RETRIES),
         new Row(broker, "consume/batches-restart", 3_000)
             .consume(Consuming.BATCHES, 1_000)
@@ -101,8 +101,8 @@ final class Rows {
             .consume(Consuming.BY_KEY, 1)
             .roundTrip(20)
             .busy(),
-        new Row(RABBIT, "consume/pull-far", 1_000)
-            .consume(Consuming.PULL, 4)
+        new Row(RABBIT, "consume/pull-far", 400)
+            .consume(Consuming.PULL, 10)
             .roundTrip(20)
             .classic(),
         new Row(RABBIT, "consume/ordered-4mb-small-heap", 40)
@@ -127,7 +127,7 @@ final class Rows {
             .publish(Publishing.ASYNC)
             .busy(),
         new Row(PULSAR, "consume/backlog", 150_000).consume(Consuming.UNORDERED, 0).busy(),
-        new Row(PULSAR, "consume/ordered-far", 1_000).consume(Consuming.ORDERED, 4).roundTrip(20),
+        new Row(PULSAR, "consume/ordered-far", 400).consume(Consuming.ORDERED, 10).roundTrip(20),
         new Row(PULSAR, "consume/1mb-small-heap", 150)
             .bytes(MB)
             .consume(Consuming.UNORDERED, 500)

@@ -20,8 +20,10 @@ import java.util.stream.IntStream;
 final class Schedule {
   static final int TRIALS_AT_ONCE = 20;
 
-  /** A service needs the processor most at its first messages, so rows start one after another. */
-  private static final int STAGGER_MILLIS = 2_000;
+  /**
+   * The time that each service of a row gets for its first messages, before the next row starts.
+   */
+  private static final int STAGGER_MILLIS = 1_500;
 
   private record Entry(RowResults results, Contender contender, int startMillis) {}
 
@@ -80,7 +82,7 @@ final class Schedule {
         for (Contender contender : next) {
           group.add(new Entry(each, contender, startMillis));
         }
-        startMillis += STAGGER_MILLIS;
+        startMillis += next.size() * STAGGER_MILLIS;
       }
     }
     return group;

@@ -36,7 +36,20 @@ final class Service {
         senders.add(library.openSender(queue));
       }
       startConsumers();
+    } else {
+      loadClassesOfTheConsumer();
     }
+  }
+
+  /** Loading them takes as long as a small backlog, and would hide a change in its time. */
+  private void loadClassesOfTheConsumer() throws Exception {
+    try (Library other = connect.call()) {
+      other.startConsumer(emptyQueueBeside(queues), numbers -> {});
+    }
+  }
+
+  static String emptyQueueBeside(List<String> queues) {
+    return "empty." + queues.get(0);
   }
 
   /** Returns when all messages are finished, or after the row's limit. */

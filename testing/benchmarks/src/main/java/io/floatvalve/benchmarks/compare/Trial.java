@@ -62,15 +62,15 @@ final class Trial implements Closeable {
   private void createQueues(Broker broker, List<String> names) throws Exception {
     var batching =
         row.keys == Keys.NONE ? QueueSettings.Batching.IN_ORDER : QueueSettings.Batching.BY_KEY;
+    var settings = new QueueSettings(row.queueArguments, row.partitions, batching);
     for (String name : names) {
-      queues.add(
-          broker.createQueue(
-              name, new QueueSettings(row.queueArguments, row.partitions, batching)));
+      queues.add(broker.createQueue(name, settings));
     }
     if (row.publishing == Row.Publishing.BACKLOG) {
       for (int number = 0; number < row.messages; number++) {
         queues.get(number % queues.size()).publish(row.key(number), row.payload(number));
       }
+      queues.add(broker.createQueue(Service.emptyQueueBeside(names), settings));
     }
     for (Broker.Queue queue : queues) {
       queue.awaitConfirms();
