@@ -72,6 +72,25 @@
               </archive>
             </configuration>
           </execution>
+          <execution>
+            <!-- testing/bin/run-tests uses target/simulation-delays.jar for FLOATVALVE_DELAYS. -->
+            <id>delays</id>
+            <phase>process-test-classes</phase>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classifier>delays</classifier>
+              <includes>
+                <include>io/floatvalve/simulation/delays/**</include>
+              </includes>
+              <archive>
+                <manifestEntries>
+                  <Premain-Class>io.floatvalve.simulation.delays.DelayAgent</Premain-Class>
+                </manifestEntries>
+              </archive>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>
