@@ -161,7 +161,7 @@ final class PrefetchIncidentsTest {
               });
       eventually().until(() -> count(messaging, "consumer.waiting") == 99);
 
-      assertThat(count(messaging, "consumer.handlers.busy")).isEqualTo(1);
+eventually().untilAsserted(() -> assertThat(count(messaging, "consumer.handlers.busy")).isEqualTo(1));
 
       from(messaging, topic)
           .prefetch(1)

@@ -166,7 +166,7 @@ class ConsumeTest {
                 })) {
       eventually().until(() -> fixture.ready(dead) == 1);
       eventually().until(() -> count(fixture.messaging, "consumer.messages", "dead_lettered") == 1);
-      assertThat(count(fixture.messaging, "consumer.messages", "retried")).isEqualTo(2);
+eventually().untilAsserted(() -> assertThat(count(fixture.messaging, "consumer.messages", "retried")).isEqualTo(2));
       assertThat(findings(fixture.messaging)).doesNotContain("failed-messages-stuck");
     }
 

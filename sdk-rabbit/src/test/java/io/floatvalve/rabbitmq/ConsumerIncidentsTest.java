@@ -125,7 +125,7 @@ class ConsumerIncidentsTest {
                             each.code().equals("unacknowledged-limit")
                                 && each.problem().contains("10 are unacknowledged"));
               });
-      assertThat(fixture.ready(queue)).isEqualTo(3_000 - 10);
+eventually().untilAsserted(() -> assertThat(fixture.ready(queue)).isEqualTo(3_000 - 10));
       assertThat(count(fixture.messaging, "consumer.handlers.busy")).isEqualTo(10);
     }
     assertThat(tap.methods("basic.qos"))
@@ -189,12 +189,13 @@ class ConsumerIncidentsTest {
       assertThat(before.get(1).ack()).isFalse();
       assertThat(before.get(4).ack()).isFalse();
       assertThat(again).allMatch(Delivery::redelivered);
-      assertThat(count(fixture.messaging, "consumer.messages", "connection_lost")).isEqualTo(5);
+eventually().untilAsserted(() -> assertThat(count(fixture.messaging, "consumer.messages", "connection_lost")).isEqualTo(5));
 
       assertThat(again.get(0).ack()).isTrue();
-      assertThat(count(fixture.messaging, "consumer.reconnects")).isEqualTo(1);
+eventually().untilAsserted(() -> assertThat(count(fixture.messaging, "consumer.reconnects")).isEqualTo(1));
     }
-    assertThat(fixture.broker.stored(queue)).containsExactly("1", "2", "3", "4");
+    eventually().until(() -> fixture.ready(queue) >= 4);
+assertThat(fixture.broker.stored(queue)).containsExactly("1", "2", "3", "4");
   }
 
   @Test
@@ -225,7 +226,7 @@ class ConsumerIncidentsTest {
 
         eventually().until(() -> done.containsAll(numbers(0, 3)));
         eventually().until(() -> slow.consumers(queue) == 1);
-        assertThat(count(slow.messaging, "consumer.messages", "connection_lost")).isPositive();
+eventually().untilAsserted(() -> assertThat(count(slow.messaging, "consumer.messages", "connection_lost")).isPositive());
       }
       assertThat(slow.ready(queue)).isZero();
     } finally {

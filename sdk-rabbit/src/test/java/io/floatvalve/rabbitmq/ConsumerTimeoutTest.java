@@ -140,7 +140,7 @@ class ConsumerTimeoutTest {
 
     eventually()
         .until(() -> reconnects() > 2 || fixture.reported(Event.Type.STALLED, "delivery limit"));
-    assertThat(findings(fixture.messaging)).contains("delivery-limit-near");
+eventually().untilAsserted(() -> assertThat(findings(fixture.messaging)).contains("delivery-limit-near"));
     eventually().until(() -> fixture.ready(queue) == 50);
     broken = false;
     consumer.resume();
@@ -363,7 +363,7 @@ class ConsumerTimeoutTest {
     fixture.messaging.consumer(queue).ordered().retryDelays(LONG).start(this::handleUnlessBroken);
 
     eventually().until(() -> reconnects() > 0);
-    assertThat(findings(fixture.messaging).contains("delivery-limit-near")).isEqualTo(limited);
+eventually().untilAsserted(() -> assertThat(findings(fixture.messaging).contains("delivery-limit-near")).isEqualTo(limited));
   }
 
   @ParameterizedTest

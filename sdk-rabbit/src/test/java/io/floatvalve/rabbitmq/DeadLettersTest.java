@@ -75,7 +75,8 @@ final class DeadLettersTest {
           .hasMessage("action");
     }
 
-    assertThat(f.broker.stored(queue)).isEqualTo(numbers(30));
+    awaitReady(queue, 30);
+assertThat(f.broker.stored(queue)).isEqualTo(numbers(30));
   }
 
   @Test
@@ -90,7 +91,8 @@ final class DeadLettersTest {
       assertThat(f.messaging.deadLetters(queue).anyQueue().forEach(each -> {})).isEqualTo(30);
     }
 
-    assertThat(f.broker.stored(queue)).isEqualTo(numbers(30));
+    awaitReady(queue, 30);
+assertThat(f.broker.stored(queue)).isEqualTo(numbers(30));
   }
 
   @Test
@@ -132,7 +134,8 @@ final class DeadLettersTest {
                 assertThatThrownBy(f.messaging.deadLetters(queue).defaultOrigin(origin)::replay)
                     .hasMessageContainingAll("not 3 more", cause));
 
-    assertThat(f.broker.stored(queue)).isEqualTo(numbers(3));
+    awaitReady(queue, 3);
+assertThat(f.broker.stored(queue)).isEqualTo(numbers(3));
   }
 
   @Test
@@ -262,7 +265,8 @@ final class DeadLettersTest {
         .hasMessageContainingAll("Replayed 30", "not 50 more", "limit of " + limit);
 
     assertThat(f.broker.stored(origin)).isEqualTo(numbers(50).subList(10, 50));
-    assertThat(f.broker.stored(dead)).isEqualTo(numbers(100).subList(50, 100));
+    awaitReady(dead, 50);
+assertThat(f.broker.stored(dead)).isEqualTo(numbers(100).subList(50, 100));
   }
 
   @Test

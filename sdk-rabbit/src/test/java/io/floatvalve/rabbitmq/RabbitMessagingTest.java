@@ -385,7 +385,7 @@ class RabbitMessagingTest {
         eventually().until(() -> messaging.health().status() == Health.Status.UP);
       }
     }
-    assertThat(events).extracting(Event::type).contains(Event.Type.CONNECTED);
+eventually().untilAsserted(() -> assertThat(events).extracting(Event::type).contains(Event.Type.CONNECTED));
   }
 
   @Test

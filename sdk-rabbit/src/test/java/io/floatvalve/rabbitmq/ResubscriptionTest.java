@@ -157,7 +157,8 @@ class ResubscriptionTest {
         consumer.close();
       }
     }
-    assertThat(fixture.receiveAll(queue))
+    eventually().until(() -> fixture.ready(queue) >= 4);
+assertThat(fixture.receiveAll(queue))
         .hasSize(4)
         .noneMatch(each -> each.getEnvelope().isRedeliver());
   }

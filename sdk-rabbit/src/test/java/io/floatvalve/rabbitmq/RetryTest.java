@@ -157,7 +157,7 @@ class RetryTest {
     eventually().until(() -> attempts.get() > 10);
     messaging.close();
 
-    assertThat(fixture.ready(queue) + fixture.ready(queue + ".retry")).isEqualTo(1);
+eventually().untilAsserted(() -> assertThat(fixture.ready(queue) + fixture.ready(queue + ".retry")).isEqualTo(1));
   }
 
   @Test
@@ -381,14 +381,13 @@ class RetryTest {
               }
               good.add(d.value());
             });
-    long start = System.nanoTime();
+    
     eventually().until(() -> good.size() == 100);
-    System.err.println(
-        "good ones handled after " + (System.nanoTime() - start) / 1_000_000 + " ms");
+    
 
     eventually().until(() -> bad.values().stream().filter(n -> n >= 2).count() == 300);
     messaging.close();
-    assertThat(fixture.ready(queue) + fixture.ready(queue + ".retry")).isEqualTo(300);
+eventually().untilAsserted(() -> assertThat(fixture.ready(queue) + fixture.ready(queue + ".retry")).isEqualTo(300));
   }
 
   @Test

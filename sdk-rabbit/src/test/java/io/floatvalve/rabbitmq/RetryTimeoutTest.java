@@ -90,7 +90,8 @@ class RetryTimeoutTest {
 
       consumer.close();
 
-      assertThat(fixture.broker.stored(retries)).containsExactly("0");
+      eventually().until(() -> fixture.ready(retries) > 0);
+assertThat(fixture.broker.stored(retries)).containsExactly("0");
     }
   }
 

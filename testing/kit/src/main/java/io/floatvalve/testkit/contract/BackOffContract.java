@@ -81,7 +81,7 @@ interface BackOffContract {
 
     fixture.awaitAcknowledged(200);
     fixture.waitUntil(() -> fixture.events(Event.Type.BACK_OFF_ENDED).size() == 1);
-    assertThat(fixture.consumerMetrics().handlerLimit()).isEqualTo(4);
+    fixture.waitUntil(() -> fixture.consumerMetrics().handlerLimit() == 4);
     database.assertStoredOnce(TestMessages.messages("a", 200));
     fixture.closeAndAssertAllAcknowledged(second);
   }

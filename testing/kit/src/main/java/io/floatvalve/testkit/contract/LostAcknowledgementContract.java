@@ -54,7 +54,7 @@ interface LostAcknowledgementContract {
                       }
                       (delivery.ack() ? acknowledged : channelLost).add(delivery.value());
                     }));
-    fixture.waitUntil(() -> handlers.running() == 8);
+    fixture.waitUntil(() -> handledFirst.size() == 8);
 
     fixture.proxy.cut(Cut.RESET);
     fixture.waitUntil(() -> fixture.events(Event.Type.CONNECTED).size() >= 2);

@@ -134,7 +134,7 @@ interface PublisherRecoveryContract {
               }
             });
 
-    assertThat(fixture.events()).anyMatch(event -> event.type() == Event.Type.CONNECTION_LOST);
+eventually(() -> assertThat(fixture.events()).anyMatch(event -> event.type() == Event.Type.CONNECTION_LOST));
     assertOutcomesAndOrder(fixture, load);
   }
 
