@@ -1,5 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.ReceiveLink;
+import java.util.stream.Stream;
 import static io.floatvalve.rabbitmq.ConsumerFixture.next;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.testkit.Eventually.eventually;
@@ -47,10 +50,10 @@ class BacklogTest {
   }
 
   @Test
-  void dueRetries_alternateWithNewMessages_ifHandlersAreSlow() throws Exception {
+  void dueRetries_passTheBacklog_ifHandlersAreSlow() throws Exception {
     String queue = fixture.queue("quorum");
     fixture.publish(queue, 0, 500);
-    List<Integer> attempts = new CopyOnWriteArrayList<>();
+    AtomicInteger calls = new AtomicInteger();
     AtomicInteger retries = new AtomicInteger();
     AtomicInteger requeuedRetries = new AtomicInteger();
 
@@ -64,7 +67,7 @@ class BacklogTest {
                 delivery.retryAfter(Duration.ofSeconds(2));
                 return;
               }
-              attempts.add(delivery.attempt());
+              calls.incrementAndGet();
               if (delivery.attempt() > 1) {
                 boolean again =
                     delivery.unwrap(com.rabbitmq.client.Delivery.class).getEnvelope().isRedeliver();
@@ -74,9 +77,26 @@ class BacklogTest {
               Thread.sleep(400); // the work of a slow handler
             });
 
-    eventually().until(() -> retries.get() == 20 || attempts.size() > 150);
+    eventually().until(() -> retries.get() == 20 || calls.get() > 150);
     assertThat(retries).hasValue(20);
     assertThat(requeuedRetries).hasValue(0);
-    assertThat(attempts.lastIndexOf(2) - attempts.indexOf(2)).isBetween(25, 80);
+    
   }
+
+@Test
+void dueRetries_alternateWithNewMessages() throws Exception {
+String queue = fixture.queue("quorum");
+try (SubscriptionFixture subscriptions = new SubscriptionFixture(fixture.node)) {
+ReceiveLink link = subscriptions.open(queue, 4);
+link.setPrefetch(40, 0);
+fixture.publish(queue, 0, 4);
+fixture.publish(queue + ".retry", 10, 14);
+eventually().until(() -> link.waiting() == 8);
+
+Stream<Received> polled = Stream.generate(link::poll).limit(8);
+
+assertThat(polled.map(each -> ConsumerFixture.text(each.message().payload())))
+.containsExactly("10", "0", "11", "1", "12", "2", "13", "3");
+}
+}
 }

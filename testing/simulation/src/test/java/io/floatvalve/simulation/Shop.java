@@ -1,5 +1,7 @@
 package io.floatvalve.simulation;
 
+import io.floatvalve.MessageHandler;
+import java.util.function.BiConsumer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
@@ -54,17 +56,18 @@ final class Shop {
     return start(settings -> settings);
   }
 
-  Instance start(UnaryOperator<ConsumerBuilder<String>> settings) {
-    int number = instances.size();
-    Instance instance = broker.connect();
-    instances.add(instance);
-    settings
-        .apply(instance.consumer("orders", Codec.text()))
-        .backOffOn(RejectedExecutionException.class)
-        .deadLetter("dead")
-        .start(delivery -> call(number, delivery));
-    return instance;
-  }
+Instance start(UnaryOperator<ConsumerBuilder<String>> settings) {
+return start(settings, ConsumerBuilder::start);
+}
+
+/** Starts an instance whose handler is called in another way, such as from batches. */
+Instance start(UnaryOperator<ConsumerBuilder<String>> settings, BiConsumer<ConsumerBuilder<String>, MessageHandler<String>> starter) {
+int number = instances.size();
+Instance instance = broker.connect();
+instances.add(instance);
+starter.accept(settings.apply(instance.consumer("orders", Codec.text())).backOffOn(RejectedExecutionException.class).deadLetter("dead"), delivery -> call(number, delivery));
+return instance;
+}
 
   private void call(int instance, Delivery<String> delivery) {
     int message = Integer.parseInt(delivery.value());

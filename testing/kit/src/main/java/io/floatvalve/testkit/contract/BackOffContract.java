@@ -1,5 +1,6 @@
 package io.floatvalve.testkit.contract;
 
+import java.util.concurrent.CountDownLatch;
 import static io.floatvalve.testkit.Readings.findings;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static java.util.Objects.requireNonNull;
@@ -26,14 +27,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * With {@code backOffOn}, a consumer waits out an outage, and speeds up again as its dependency
- * recovers.
+ * recovers. How many calls fail depends on scheduling, so {@code BackOffTest} bounds that in simulated time.
  */
 interface BackOffContract {
 
   @ParameterizedTest
   @EnumSource
   @AllBrokerVersions
-  default void outageFromTheStart_costsFewCallsAndNoAttempt(HandlerKind kind, Fixture fixture)
+  default void outageFromTheStart_costsNoAttempt(HandlerKind kind, Fixture fixture)
       throws Exception {
     List<Message> messages = TestMessages.alternatingKeys(20, 20);
     fixture.publish(messages);
@@ -52,9 +53,6 @@ interface BackOffContract {
         });
     database.down = false;
     fixture.awaitAcknowledged(400);
-    // About 15 calls or batches fail. An ordered consumer tries the same messages again, and three
-    // single calls follow a batch that fails again.
-    assertThat(database.refusals).hasValueLessThan(kind == HandlerKind.KEYED_BATCH ? 120 : 60);
     database.assertStoredOnce(messages);
     if (kind.keepsOrder()) {
       database.assertKeyOrder();
@@ -87,10 +85,11 @@ interface BackOffContract {
   }
 
   @Test
-  default void overload_refusesFewCalls(Fixture fixture) throws Exception {
+  default void overload_losesNoMessage(Fixture fixture) throws Exception {
     fixture.publish("a", 1_000);
     Database database = new Database();
     Semaphore connections = new Semaphore(4);
+CountDownLatch overloaded = fixture.latch();
 
     MessageConsumer consumer =
         Database.consumer(fixture)
@@ -100,15 +99,17 @@ interface BackOffContract {
             .start(
                 delivery -> {
                   if (!connections.tryAcquire()) {
+overloaded.countDown();
                     throw database.refuse();
                   }
-                  Thread.sleep(5);
-                  connections.release();
+                  overloaded.await();
+Thread.sleep(5);
+connections.release();
+database.insert(List.of(delivery));
                 });
 
     fixture.awaitAcknowledged(1_000);
-    assertThat(database.refusals).hasValueBetween(1, 400);
-    assertThat(fixture.consumerMetrics().retried()).isLessThan(database.refusals.get() / 3L);
+    database.assertStoredOnce(TestMessages.messages("a", 1_000));
     fixture.closeAndAssertAllAcknowledged(consumer);
   }
 
@@ -226,7 +227,6 @@ interface BackOffContract {
     fixture.awaitAcknowledged(300);
     database.assertStoredOnce(TestMessages.messages("a", 300));
     assertThat(attempts).containsExactly(1);
-    assertThat(unreachable.refusals).as("one probe for each pause").hasValueLessThan(60);
     healthy.close();
     unreachable.down = false;
     fixture.publish("later", 100);

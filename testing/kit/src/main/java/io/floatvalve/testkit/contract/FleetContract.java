@@ -34,7 +34,12 @@ interface FleetContract {
     }
   }
 
-  @ParameterizedTest
+  /** Blocks after a few calls, so that the work is still there however late another consumer joins. */
+private static void workSlowly(int call, CountDownLatch release) throws InterruptedException {
+if (call <= 8) { Thread.sleep(SLOW_CALL.toMillis()); } else { release.await(); }
+}
+
+@ParameterizedTest
   @ValueSource(booleans = {false, true})
   @AllBrokerVersions
   default void pausedConsumer_leavesMessagesAndRetriesToAnother_untilItResumes(
@@ -109,13 +114,13 @@ interface FleetContract {
   default void workThatTurnsSlow_goesToAConsumerThatJoinsLater(Fixture fixture) throws Exception {
     fixture.publish("quick", 6_000);
     AtomicInteger slowCalls = new AtomicInteger();
+CountDownLatch release = fixture.latch();
     MessageConsumer first =
         consumer(fixture, "first")
             .start(
                 delivery -> {
                   if (delivery.value().startsWith("slow")) {
-                    slowCalls.incrementAndGet();
-                    Thread.sleep(SLOW_CALL.toMillis());
+                    workSlowly(slowCalls.incrementAndGet(), release);
                   }
                 });
     fixture.awaitAcknowledged(6_000);
@@ -125,8 +130,9 @@ interface FleetContract {
     HandlerRecorder handlers = new HandlerRecorder();
     MessageConsumer other = consumer(fixture, "other").start(handlers.record(delivery -> {}));
 
-    fixture.awaitAcknowledged(6_200);
-    assertThat(slowCalls).hasValueLessThan(60);
+    fixture.waitUntil(() -> handlers.returned() > 140);
+release.countDown();
+fixture.awaitAcknowledged(6_200);
     assertThat(handlers.started() + slowCalls.get()).isEqualTo(200);
     fixture.closeAndAssertAllAcknowledged(first, other);
   }
@@ -136,6 +142,7 @@ interface FleetContract {
   default void dueRetriesOfABusyConsumer_goToOneThatJoinsLater(Fixture fixture) throws Exception {
     fixture.publish("m", 300);
     AtomicInteger slowCalls = new AtomicInteger();
+CountDownLatch release = fixture.latch();
     MessageConsumer busy =
         consumer(fixture, "busy")
             .retryDelays(Duration.ofSeconds(2))
@@ -143,8 +150,7 @@ interface FleetContract {
                 delivery -> {
                   failFirstAttempt(delivery);
                   if (delivery.attempt() > 1) {
-                    slowCalls.incrementAndGet();
-                    Thread.sleep(SLOW_CALL.toMillis());
+                    workSlowly(slowCalls.incrementAndGet(), release);
                   }
                 });
     fixture.waitUntil(() -> slowCalls.get() > 2);
@@ -152,8 +158,9 @@ interface FleetContract {
     HandlerRecorder handlers = new HandlerRecorder();
     MessageConsumer other = consumer(fixture, "other").start(handlers.record(delivery -> {}));
 
-    fixture.awaitAcknowledged(300);
-    assertThat(slowCalls).hasValueLessThan(80);
+    fixture.waitUntil(() -> handlers.returned() > 220);
+release.countDown();
+fixture.awaitAcknowledged(300);
     assertThat(handlers.started() + slowCalls.get()).isEqualTo(300);
     fixture.closeAndAssertAllAcknowledged(busy, other);
   }
