@@ -48,29 +48,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @NeedsPulsar(ownProcess = true)
 @Timeout(300)
 final class PrefetchIncidentsTest {
-  @Test
-  void pausedConsumer_handlesNoPrefetchedMessages(PulsarNode node) throws Exception {
-    String topic = topic("incident");
-    Queue<Integer> handled = new ConcurrentLinkedQueue<>();
-    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
-      MessageConsumer consumer =
-          from(messaging, topic)
-              .ordered()
-              .concurrency(1)
-              .prefetch(101)
-              .start(delivery -> handled.add(numberOf(delivery)));
-      assertThat(consumer.pause(TIMEOUT)).isTrue();
-      send(node, topic, 0, 500);
-      eventually().until(() -> count(messaging, "consumer.waiting") == 100);
-
-      assertThat(handled).isEmpty();
-      consumer.resume();
-      eventually().until(() -> handled.size() >= 500);
-      assertThat(handled)
-          .containsExactlyInAnyOrderElementsOf(IntStream.range(0, 500).boxed().toList());
-    }
-  }
-
   @ParameterizedTest
   @CsvSource({"Exclusive, 0", "Failover, 1"})
   void pausedConsumer_staysPausedAfterAReconnect(
@@ -179,39 +156,6 @@ eventually().untilAsserted(() -> assertThat(count(messaging, "consumer.handlers.
       go.countDown();
       eventually().until(() -> handled.size() == 1100);
       assertThat(handled).containsValue(1).doesNotContainValue(2);
-    }
-  }
-
-  @Test
-  void blockedConsumer_leavesTheBacklogToOtherConsumers(PulsarNode node) throws Exception {
-    String topic = topic("incident");
-    send(node, topic, 0, 800);
-    AtomicInteger byOther = new AtomicInteger();
-    CountDownLatch stuck = new CountDownLatch(1);
-    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
-      from(messaging, topic).concurrency(1).name("busy").start(delivery -> stuck.await());
-      eventually().until(() -> count(messaging, "consumer.handlers.busy") == 1);
-      from(messaging, topic).name("other").start(delivery -> byOther.incrementAndGet());
-
-      eventually().until(() -> byOther.get() >= 720);
-      stuck.countDown();
-      eventually().until(() -> backlog(node, topic) == 0);
-    }
-  }
-
-  @Test
-  void batches_areReceived_withAPrefetchOfOne(PulsarNode node) throws Exception {
-    String topic = topic("incident");
-    AtomicInteger handled = new AtomicInteger();
-    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
-      assertThatThrownBy(() -> from(messaging, topic).prefetch(0))
-          .isInstanceOf(IllegalArgumentException.class);
-      from(messaging, topic).prefetch(1).start(delivery -> handled.incrementAndGet());
-
-      send(node, topic, 0, 5);
-      send(node, topic, 5, 10, 5);
-
-      eventually().until(() -> handled.get() == 10);
     }
   }
 

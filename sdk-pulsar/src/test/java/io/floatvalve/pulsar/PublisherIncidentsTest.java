@@ -306,24 +306,6 @@ final class PublisherIncidentsTest {
   }
 
   @Test
-  void callback_canPublishAndWaitForTheOutcome(PulsarNode node) throws Exception {
-    String topic = topic("callback");
-    AtomicInteger handled = new AtomicInteger();
-    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
-      from(messaging, topic).start(delivery -> handled.incrementAndGet());
-      Publisher<byte[]> publisher = messaging.publisher(topic).open();
-
-      var second =
-          publisher
-              .publishAsync(text("first"))
-              .thenApply(outcome -> publisher.publishAsync(text("second")).join().kind());
-
-      assertThat(second.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isEqualTo(Kind.CONFIRMED);
-      eventually().until(() -> handled.get() == 2);
-    }
-  }
-
-  @Test
   void close_sendsQueuedAndBatchedMessages(PulsarNode node) throws Exception {
     String topic = topic("close");
     List<CompletableFuture<PublishOutcome>> futures;
@@ -339,34 +321,6 @@ final class PublisherIncidentsTest {
 
     assertThat(outcomes(futures)).allMatch(outcome -> outcome.kind() == Kind.CONFIRMED);
     assertThat(stored(node, topic)).hasSize(100);
-  }
-
-  @Test
-  void close_returnsInTime_whileTheNetworkStalls(PulsarNode node) throws Exception {
-    String topic = topic("close");
-    try (FaultProxy proxy = node.openProxy();
-        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
-      Publisher<byte[]> publisher =
-          messaging.publisher(topic).maxInFlight(4).timeout(Duration.ofHours(1)).open();
-      publisher.publish(text("connected"));
-      proxy.stall();
-      List<CompletableFuture<PublishOutcome>> futures = publish(publisher, "m", 100);
-      eventually().until(() -> count(messaging, "publisher.in.flight") == 4);
-
-      long start = System.nanoTime();
-      boolean complete = messaging.close(Duration.ofSeconds(2));
-      Duration took = Duration.ofNanos(System.nanoTime() - start);
-
-      assertThat(complete).isFalse();
-      assertThat(took).isBetween(Duration.ofMillis(900), Duration.ofSeconds(20));
-      assertThat(outcomes(futures.subList(0, 4)))
-          .extracting(outcome -> ((Unknown) outcome).reason())
-          .containsOnly(Reason.CLOSED);
-      assertThat(outcomes(futures.subList(4, 100)))
-          .extracting(outcome -> ((NotSent) outcome).reason())
-          .containsOnly(Reason.CLOSED);
-      proxy.unstall();
-    }
   }
 
   @Test

@@ -307,35 +307,6 @@ eventually().untilAsserted(() -> assertThat(count(slow.messaging, "consumer.mess
   }
 
   @Test
-  void stopUnderLoad_neitherLosesNorRepeatsMessages() throws Exception {
-    String queue = fixture.queue("classic");
-    fixture.publish(queue, 0, 1_000);
-    Map<Integer, Integer> started = new ConcurrentHashMap<>();
-    try (MessageConsumer consumer =
-        fixture
-            .messaging
-            .consumer(queue)
-            .concurrency(4)
-            .prefetch(200)
-            .start(
-                delivery -> {
-                  started.merge(number(delivery), 1, Integer::sum);
-                  new CountDownLatch(1).await(20, TimeUnit.MILLISECONDS);
-                })) {
-      eventually().until(() -> started.size() > 40);
-      assertThat(fixture.messaging.close(TIMEOUT)).isTrue();
-    }
-
-    List<Integer> rest = fixture.broker.stored(queue).stream().map(Integer::valueOf).toList();
-    assertThat(rest).isSorted().doesNotContainAnyElementsOf(started.keySet());
-    assertThat(started.values()).allMatch(times -> times == 1);
-    Set<Integer> all = ConcurrentHashMap.newKeySet();
-    all.addAll(rest);
-    all.addAll(started.keySet());
-    assertThat(all).isEqualTo(numbers(0, 1_000));
-  }
-
-  @Test
   void lockedExclusiveQueue_doesNotAffectOtherConsumers() throws Exception {
     String exclusiveQueue = ConsumerFixture.newName("exclusive");
     List<String> shared = List.of(fixture.queue("classic"), fixture.queue("classic"));

@@ -153,41 +153,6 @@ class PublisherIncidentsTest {
   }
 
   @Test
-  void publisherSharedByThreads_confirmsEachMessage() throws Exception {
-    queue("many-threads");
-    RabbitMessaging messaging = messaging();
-    Publisher<byte[]> publisher = messaging.publisher("many-threads").maxInFlight(500).open();
-    AtomicInteger confirmed = new AtomicInteger();
-    AtomicInteger others = new AtomicInteger();
-    List<Thread> threads = new ArrayList<>();
-    for (int t = 0; t < 2; t++) {
-      Thread thread =
-          new Thread(
-              () -> {
-                Message message = Message.builder(new byte[10]).persistent(false).build();
-                for (int i = 0; i < 20_000; i++) {
-                  publisher
-                      .publishAsync(message)
-                      .thenAccept(
-                          o -> {
-                            (o instanceof Confirmed ? confirmed : others).incrementAndGet();
-                          });
-                }
-              });
-      thread.start();
-      threads.add(thread);
-    }
-    for (Thread thread : threads) {
-      thread.join();
-    }
-
-    assertThat(publisher.flush(Duration.ofSeconds(60))).isTrue();
-    eventually().until(() -> confirmed.get() + others.get() == 40_000);
-    assertThat(others).hasValue(0);
-    assertThat(depth("many-threads")).isEqualTo(40_000);
-  }
-
-  @Test
   void outcomeIsUnknown_ifTheConnectionIsLostBeforeTheConfirm() throws Exception {
     queue("reconnect");
     FaultProxy proxy = proxy();
@@ -220,64 +185,6 @@ class PublisherIncidentsTest {
       assertThat(outcome(newMessages.get(i))).isEqualTo(new Confirmed());
     }
     assertThat(depth("reconnect")).isEqualTo(9);
-  }
-
-  @Test
-  void flush_returns_whileOtherThreadsPublish() throws Exception {
-    queue("busy");
-    RabbitMessaging messaging = messaging();
-    Publisher<byte[]> publisher = messaging.publisher("busy").open();
-    AtomicBoolean stop = new AtomicBoolean();
-    List<Thread> busy = new ArrayList<>();
-    for (int t = 0; t < 4; t++) {
-      Thread thread =
-          new Thread(
-              () -> {
-                Message message = Message.builder(new byte[100]).persistent(false).build();
-                while (!stop.get()) {
-                  publisher.publishAsync(message);
-                }
-              });
-      thread.start();
-      busy.add(thread);
-    }
-    try {
-      for (int i = 0; i < 20; i++) {
-        CompletableFuture<PublishOutcome> future = publisher.publishAsync(text("own"));
-        assertThat(outcome(future).kind()).isEqualTo(Kind.CONFIRMED);
-        // `flush` does not wait for messages that are published after its call.
-        assertThat(publisher.flush(Duration.ofSeconds(30))).isTrue();
-      }
-    } finally {
-      stop.set(true);
-      for (Thread thread : busy) {
-        thread.join();
-      }
-    }
-  }
-
-  @Test
-  void completionCallback_mayPublishAndWait() throws Exception {
-    queue("callback");
-    RabbitMessaging messaging = messaging();
-    Publisher<byte[]> publisher = messaging.publisher("callback").open();
-    CompletableFuture<String> nested =
-        publisher
-            .publishAsync(text("outer"))
-            .thenApply(
-                o -> {
-                  PublishOutcome inner = publisher.publishAsync(text("inner")).join();
-                  try (Publisher<byte[]> second = messaging.publisher("callback").open()) {
-                    return o.kind()
-                        + " "
-                        + inner.kind()
-                        + " "
-                        + second.publishAsync(text("third")).join().kind();
-                  }
-                });
-
-    assertThat(nested.get(30, TimeUnit.SECONDS)).isEqualTo("CONFIRMED CONFIRMED CONFIRMED");
-    assertThat(depth("callback")).isEqualTo(3);
   }
 
   @Test
@@ -643,17 +550,5 @@ class PublisherIncidentsTest {
     assertThat(seen).allMatch(bytes -> bytes <= 12_000_000 || bytes == 15_000_000);
     assertThat(seen).contains(15_000_000L).anyMatch(bytes -> bytes >= 6_000_000);
     admin.queueDelete("large-messages");
-  }
-
-  @Test
-  void otherPublisherOnTheSameQueue_doesNotChangeOutcomes() throws Exception {
-    queue("foreign");
-    RabbitMessaging messaging = messaging();
-    Publisher<byte[]> publisher = messaging.publisher("foreign").open();
-    admin.confirmSelect();
-    for (int i = 0; i < 10; i++) {
-      admin.basicPublish("", "foreign", new AMQP.BasicProperties(), new byte[1]);
-      assertThat(outcome(publisher.publishAsync(text("m")))).isEqualTo(new Confirmed());
-    }
   }
 }

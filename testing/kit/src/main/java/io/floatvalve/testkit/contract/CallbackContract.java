@@ -134,4 +134,15 @@ interface CallbackContract {
     assertThat(stored).hasSize(30);
     Load.assertStoredOnceInOrder(stored);
   }
+
+@Test
+default void callback_canOpenAndCloseAPublisher(Fixture fixture) throws Exception {
+CompletableFuture<Void> callback = fixture.publisher().open().publishAsync(Load.message("m-0")).thenRun(() -> {
+try (Publisher<byte[]> second = fixture.publisher().open()) { second.publish(Load.message("m-1")); }
+});
+
+Waits.outcome(callback);
+
+assertThat(fixture.stored()).containsExactly("m-0", "m-1");
+}
 }

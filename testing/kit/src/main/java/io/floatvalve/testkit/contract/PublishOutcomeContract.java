@@ -57,7 +57,7 @@ interface PublishOutcomeContract {
     List<String> stored = fixture.stored();
     load.assertOutcomesMatch(stored);
     Load.assertStoredOnceInOrder(stored);
-    assertThat(stored).hasSize(2_400);
+    load.assertAllOutcomes(Kind.CONFIRMED, 2_400);
   }
 
   @Test
@@ -109,7 +109,7 @@ interface PublishOutcomeContract {
     List<String> stored = fixture.stored();
     load.assertOutcomesMatch(stored);
     Load.assertStoredOnceInOrder(stored);
-    assertThat(stored).hasSize(800);
+    load.assertAllOutcomes(Kind.CONFIRMED, 800);
   }
 
   @Test

@@ -28,7 +28,7 @@ interface PublisherCloseContract {
 
         assertThat(publisher.flush(LIMIT)).isTrue();
 
-        assertThat(own).allMatch(CompletableFuture::isDone);
+        assertThat(own).allMatch(each -> each.isDone() && each.join().kind() == Kind.CONFIRMED);
       }
     } finally {
       others.stop(LIMIT);

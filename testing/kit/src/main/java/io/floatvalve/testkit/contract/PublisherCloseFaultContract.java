@@ -49,7 +49,8 @@ interface PublisherCloseFaultContract {
         assertThat(((NotSent) outcome).reason()).isEqualTo(Reason.CLOSED);
       }
     }
-    assertThat(load.count(Kind.NOT_SENT)).isGreaterThanOrEqualTo(1_000);
+    assertThat(futures.subList(0, 10)).allMatch(each -> each.join() instanceof Unknown);
+assertThat(load.count(Kind.NOT_SENT)).isEqualTo(1_000);
     fixture.proxy.unstall();
     List<String> stored = fixture.stored();
     load.assertOutcomesMatch(stored);

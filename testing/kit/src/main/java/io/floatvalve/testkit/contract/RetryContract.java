@@ -220,7 +220,8 @@ interface RetryContract {
     fixture.awaitDeadLettered(10);
 
     handlers.assertHandledOnce(messages);
-    List<DeadLetter> letters = fixture.deadLetters();
+    eventually(() -> assertThat(fixture.events(Event.Type.DEAD_LETTERED)).hasSize(10));
+List<DeadLetter> letters = fixture.deadLetters();
     assertThat(letters)
         .hasSize(10)
         .allSatisfy(
