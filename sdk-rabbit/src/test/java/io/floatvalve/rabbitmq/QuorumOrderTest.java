@@ -12,6 +12,7 @@ import io.floatvalve.Delivery;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.testkit.AmqpTap;
+import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -160,5 +161,33 @@ class QuorumOrderTest {
     }
     consumer.close();
     fixture.delete(queue);
+  }
+
+  /**
+   * The queue sends more messages when it has stored the acknowledgements. If the consumer had been
+   * cancelled by then, these would be requeued before those that it holds.
+   */
+  @Test
+  @NeedsRabbit(ownProcess = true)
+  @DisruptsBroker
+  void close_keepsTheOrder_whileTheLogOfTheQueueStalls(RabbitNode node) throws Exception {
+    try (ConsumerFixture stalled = new ConsumerFixture(node)) {
+      String queue = stalled.queue("quorum");
+      stalled.publish(queue, 0, 100);
+      try (PullConsumer<byte[]> consumer =
+          stalled.messaging.consumer(queue).ordered().prefetch(40).pull()) {
+        eventually().until(() -> stalled.ready(queue) == 60);
+        node.eval(
+            "sys:suspend(ra_log_wal), spawn(fun() -> timer:sleep(3000), sys:resume(ra_log_wal) end).");
+        for (int i = 0; i < 10; i++) {
+          ConsumerFixture.next(consumer).ack();
+        }
+      }
+
+      eventually().until(() -> stalled.ready(queue) == 90);
+      assertThat(stalled.broker.stored(queue))
+          .map(Integer::valueOf)
+          .isEqualTo(IntStream.range(10, 100).boxed().toList());
+    }
   }
 }
