@@ -294,7 +294,7 @@ final class DeadLettersTest {
 
     assertThat(progress.mostPending()).isGreaterThan(30);
     assertThat(BrokerFixture.backlog(node, topic + "-s-RETRY")).isEqualTo(200);
-eventually().untilAsserted(() -> assertThat(BrokerFixture.backlog(node, dead)).isZero());
+    eventually().untilAsserted(() -> assertThat(BrokerFixture.backlog(node, dead)).isZero());
   }
 
   @ParameterizedTest
@@ -318,6 +318,6 @@ eventually().untilAsserted(() -> assertThat(BrokerFixture.backlog(node, dead)).i
     }
 
     assertThat(BrokerFixture.backlog(node, origin + "-s-RETRY")).isEqualTo(count);
-eventually().untilAsserted(() -> assertThat(BrokerFixture.backlog(node, dead)).isZero());
+    eventually().untilAsserted(() -> assertThat(BrokerFixture.backlog(node, dead)).isZero());
   }
 }

@@ -270,7 +270,7 @@ final class FailureTopicsTest {
     BrokerFixture.awaitFinding(messaging, "harmful-policy", retries, "before they were due");
     sendAndReceive(consumer).retry();
     BrokerFixture.awaitFinding(messaging, "retries-in-process", retries, "TTL");
-eventually().untilAsserted(() -> assertThat(BrokerFixture.backlog(node, stored)).isZero());
+    eventually().untilAsserted(() -> assertThat(BrokerFixture.backlog(node, stored)).isZero());
   }
 
   @Test

@@ -10,7 +10,6 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.Health;
@@ -138,7 +137,8 @@ final class PrefetchIncidentsTest {
               });
       eventually().until(() -> count(messaging, "consumer.waiting") == 99);
 
-eventually().untilAsserted(() -> assertThat(count(messaging, "consumer.handlers.busy")).isEqualTo(1));
+      eventually()
+          .untilAsserted(() -> assertThat(count(messaging, "consumer.handlers.busy")).isEqualTo(1));
 
       from(messaging, topic)
           .prefetch(1)

@@ -118,7 +118,9 @@ final class ReturnedMessagesTest {
       eventually().until(() -> Set.copyOf(handled).size() == MESSAGES);
     }
     assertThat(handled).hasSize(MESSAGES);
-eventually().untilAsserted(() -> assertThat(backlog(node, topic) + backlog(node, topic + "-s-RETRY")).isZero());
+    eventually()
+        .untilAsserted(
+            () -> assertThat(backlog(node, topic) + backlog(node, topic + "-s-RETRY")).isZero());
   }
 
   /** Without batch index acknowledgement, the other instance would repeat the handled start. */

@@ -1,20 +1,20 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.internal.spi.ReceiveLink.Received;
-import io.floatvalve.internal.spi.ReceiveLink;
-import java.util.stream.Stream;
 import static io.floatvalve.rabbitmq.ConsumerFixture.next;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.PullConsumer;
+import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveLink.Received;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -80,23 +80,22 @@ class BacklogTest {
     eventually().until(() -> retries.get() == 20 || calls.get() > 150);
     assertThat(retries).hasValue(20);
     assertThat(requeuedRetries).hasValue(0);
-    
   }
 
-@Test
-void dueRetries_alternateWithNewMessages() throws Exception {
-String queue = fixture.queue("quorum");
-try (SubscriptionFixture subscriptions = new SubscriptionFixture(fixture.node)) {
-ReceiveLink link = subscriptions.open(queue, 4);
-link.setPrefetch(40, 0);
-fixture.publish(queue, 0, 4);
-fixture.publish(queue + ".retry", 10, 14);
-eventually().until(() -> link.waiting() == 8);
+  @Test
+  void dueRetries_alternateWithNewMessages() throws Exception {
+    String queue = fixture.queue("quorum");
+    try (SubscriptionFixture subscriptions = new SubscriptionFixture(fixture.node)) {
+      ReceiveLink link = subscriptions.open(queue, 4);
+      link.setPrefetch(40, 0);
+      fixture.publish(queue, 0, 4);
+      fixture.publish(queue + ".retry", 10, 14);
+      eventually().until(() -> link.waiting() == 8);
 
-Stream<Received> polled = Stream.generate(link::poll).limit(8);
+      Stream<Received> polled = Stream.generate(link::poll).limit(8);
 
-assertThat(polled.map(each -> ConsumerFixture.text(each.message().payload())))
-.containsExactly("10", "0", "11", "1", "12", "2", "13", "3");
-}
-}
+      assertThat(polled.map(each -> ConsumerFixture.text(each.message().payload())))
+          .containsExactly("10", "0", "11", "1", "12", "2", "13", "3");
+    }
+  }
 }

@@ -13,7 +13,6 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.GetResponse;
 import io.floatvalve.Delivery;
-import io.floatvalve.Event;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
@@ -29,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -84,7 +82,11 @@ class ConsumeTest {
                 })) {
       eventually().until(() -> fixture.ready(dead) == 1);
       eventually().until(() -> count(fixture.messaging, "consumer.messages", "dead_lettered") == 1);
-eventually().untilAsserted(() -> assertThat(count(fixture.messaging, "consumer.messages", "retried")).isEqualTo(2));
+      eventually()
+          .untilAsserted(
+              () ->
+                  assertThat(count(fixture.messaging, "consumer.messages", "retried"))
+                      .isEqualTo(2));
       assertThat(findings(fixture.messaging)).doesNotContain("failed-messages-stuck");
     }
 

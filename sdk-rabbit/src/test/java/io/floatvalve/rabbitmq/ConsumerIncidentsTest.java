@@ -125,7 +125,7 @@ class ConsumerIncidentsTest {
                             each.code().equals("unacknowledged-limit")
                                 && each.problem().contains("10 are unacknowledged"));
               });
-eventually().untilAsserted(() -> assertThat(fixture.ready(queue)).isEqualTo(3_000 - 10));
+      eventually().untilAsserted(() -> assertThat(fixture.ready(queue)).isEqualTo(3_000 - 10));
       assertThat(count(fixture.messaging, "consumer.handlers.busy")).isEqualTo(10);
     }
     assertThat(tap.methods("basic.qos"))
@@ -189,13 +189,19 @@ eventually().untilAsserted(() -> assertThat(fixture.ready(queue)).isEqualTo(3_00
       assertThat(before.get(1).ack()).isFalse();
       assertThat(before.get(4).ack()).isFalse();
       assertThat(again).allMatch(Delivery::redelivered);
-eventually().untilAsserted(() -> assertThat(count(fixture.messaging, "consumer.messages", "connection_lost")).isEqualTo(5));
+      eventually()
+          .untilAsserted(
+              () ->
+                  assertThat(count(fixture.messaging, "consumer.messages", "connection_lost"))
+                      .isEqualTo(5));
 
       assertThat(again.get(0).ack()).isTrue();
-eventually().untilAsserted(() -> assertThat(count(fixture.messaging, "consumer.reconnects")).isEqualTo(1));
+      eventually()
+          .untilAsserted(
+              () -> assertThat(count(fixture.messaging, "consumer.reconnects")).isEqualTo(1));
     }
     eventually().until(() -> fixture.ready(queue) >= 4);
-assertThat(fixture.broker.stored(queue)).containsExactly("1", "2", "3", "4");
+    assertThat(fixture.broker.stored(queue)).containsExactly("1", "2", "3", "4");
   }
 
   @Test
@@ -226,7 +232,11 @@ assertThat(fixture.broker.stored(queue)).containsExactly("1", "2", "3", "4");
 
         eventually().until(() -> done.containsAll(numbers(0, 3)));
         eventually().until(() -> slow.consumers(queue) == 1);
-eventually().untilAsserted(() -> assertThat(count(slow.messaging, "consumer.messages", "connection_lost")).isPositive());
+        eventually()
+            .untilAsserted(
+                () ->
+                    assertThat(count(slow.messaging, "consumer.messages", "connection_lost"))
+                        .isPositive());
       }
       assertThat(slow.ready(queue)).isZero();
     } finally {

@@ -140,7 +140,9 @@ class ConsumerTimeoutTest {
 
     eventually()
         .until(() -> reconnects() > 2 || fixture.reported(Event.Type.STALLED, "delivery limit"));
-eventually().untilAsserted(() -> assertThat(findings(fixture.messaging)).contains("delivery-limit-near"));
+    eventually()
+        .untilAsserted(
+            () -> assertThat(findings(fixture.messaging)).contains("delivery-limit-near"));
     eventually().until(() -> fixture.ready(queue) == 50);
     broken = false;
     consumer.resume();
@@ -363,7 +365,11 @@ eventually().untilAsserted(() -> assertThat(findings(fixture.messaging)).contain
     fixture.messaging.consumer(queue).ordered().retryDelays(LONG).start(this::handleUnlessBroken);
 
     eventually().until(() -> reconnects() > 0);
-eventually().untilAsserted(() -> assertThat(findings(fixture.messaging).contains("delivery-limit-near")).isEqualTo(limited));
+    eventually()
+        .untilAsserted(
+            () ->
+                assertThat(findings(fixture.messaging).contains("delivery-limit-near"))
+                    .isEqualTo(limited));
   }
 
   @ParameterizedTest

@@ -76,7 +76,7 @@ final class DeadLettersTest {
     }
 
     awaitReady(queue, 30);
-assertThat(f.broker.stored(queue)).isEqualTo(numbers(30));
+    assertThat(f.broker.stored(queue)).isEqualTo(numbers(30));
   }
 
   @Test
@@ -92,7 +92,7 @@ assertThat(f.broker.stored(queue)).isEqualTo(numbers(30));
     }
 
     awaitReady(queue, 30);
-assertThat(f.broker.stored(queue)).isEqualTo(numbers(30));
+    assertThat(f.broker.stored(queue)).isEqualTo(numbers(30));
   }
 
   @Test
@@ -135,7 +135,7 @@ assertThat(f.broker.stored(queue)).isEqualTo(numbers(30));
                     .hasMessageContainingAll("not 3 more", cause));
 
     awaitReady(queue, 3);
-assertThat(f.broker.stored(queue)).isEqualTo(numbers(3));
+    assertThat(f.broker.stored(queue)).isEqualTo(numbers(3));
   }
 
   @Test
@@ -266,7 +266,7 @@ assertThat(f.broker.stored(queue)).isEqualTo(numbers(3));
 
     assertThat(f.broker.stored(origin)).isEqualTo(numbers(50).subList(10, 50));
     awaitReady(dead, 50);
-assertThat(f.broker.stored(dead)).isEqualTo(numbers(100).subList(50, 100));
+    assertThat(f.broker.stored(dead)).isEqualTo(numbers(100).subList(50, 100));
   }
 
   @Test

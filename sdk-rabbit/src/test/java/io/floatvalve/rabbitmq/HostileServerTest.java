@@ -74,7 +74,8 @@ class HostileServerTest {
   /** Waits until publishing works again on a new connection. */
   private void awaitRecovery(RabbitMessaging messaging, Publisher<byte[]> publisher) {
     eventually().atMost(TIMEOUT).until(() -> publish(publisher) == PublishOutcome.Kind.CONFIRMED);
-eventually().untilAsserted(() -> assertThat(count(messaging, "publisher.reconnects")).isPositive());
+    eventually()
+        .untilAsserted(() -> assertThat(count(messaging, "publisher.reconnects")).isPositive());
   }
 
   private static byte[] frame(int type, int channel, int announcedSize, byte[] payload) {

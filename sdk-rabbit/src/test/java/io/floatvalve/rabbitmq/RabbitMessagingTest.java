@@ -385,7 +385,9 @@ class RabbitMessagingTest {
         eventually().until(() -> messaging.health().status() == Health.Status.UP);
       }
     }
-eventually().untilAsserted(() -> assertThat(events).extracting(Event::type).contains(Event.Type.CONNECTED));
+    eventually()
+        .untilAsserted(
+            () -> assertThat(events).extracting(Event::type).contains(Event.Type.CONNECTED));
   }
 
   @Test

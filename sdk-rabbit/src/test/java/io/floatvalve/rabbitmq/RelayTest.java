@@ -37,8 +37,8 @@ final class RelayTest {
                   Readings.count(messaging, "consumer.messages", "acknowledged")
                           + Readings.count(messaging, "consumer.messages", "dead_lettered")
                       == 100);
-eventually().untilAsserted(() -> assertThat(fixture.ready(target)).isEqualTo(10));
-eventually().untilAsserted(() -> assertThat(fixture.ready(dead)).isEqualTo(90));
+      eventually().untilAsserted(() -> assertThat(fixture.ready(target)).isEqualTo(10));
+      eventually().untilAsserted(() -> assertThat(fixture.ready(dead)).isEqualTo(90));
     }
   }
 }

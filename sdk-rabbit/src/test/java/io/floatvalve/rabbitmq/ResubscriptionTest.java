@@ -158,7 +158,7 @@ class ResubscriptionTest {
       }
     }
     eventually().until(() -> fixture.ready(queue) >= 4);
-assertThat(fixture.receiveAll(queue))
+    assertThat(fixture.receiveAll(queue))
         .hasSize(4)
         .noneMatch(each -> each.getEnvelope().isRedeliver());
   }

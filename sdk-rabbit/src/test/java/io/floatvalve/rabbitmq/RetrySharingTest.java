@@ -170,6 +170,6 @@ class RetrySharingTest {
 
     eventually().during(Duration.ofSeconds(2)).until(() -> fixture.consumers(queue) == 2);
     other.close();
-eventually().untilAsserted(() -> assertThat(fixture.consumers(queue)).isOne());
+    eventually().untilAsserted(() -> assertThat(fixture.consumers(queue)).isOne());
   }
 }

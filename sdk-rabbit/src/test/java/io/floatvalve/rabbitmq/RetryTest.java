@@ -157,7 +157,9 @@ class RetryTest {
     eventually().until(() -> attempts.get() > 10);
     messaging.close();
 
-eventually().untilAsserted(() -> assertThat(fixture.ready(queue) + fixture.ready(queue + ".retry")).isEqualTo(1));
+    eventually()
+        .untilAsserted(
+            () -> assertThat(fixture.ready(queue) + fixture.ready(queue + ".retry")).isEqualTo(1));
   }
 
   @Test
@@ -381,13 +383,15 @@ eventually().untilAsserted(() -> assertThat(fixture.ready(queue) + fixture.ready
               }
               good.add(d.value());
             });
-    
+
     eventually().until(() -> good.size() == 100);
-    
 
     eventually().until(() -> bad.values().stream().filter(n -> n >= 2).count() == 300);
     messaging.close();
-eventually().untilAsserted(() -> assertThat(fixture.ready(queue) + fixture.ready(queue + ".retry")).isEqualTo(300));
+    eventually()
+        .untilAsserted(
+            () ->
+                assertThat(fixture.ready(queue) + fixture.ready(queue + ".retry")).isEqualTo(300));
   }
 
   @Test

@@ -91,7 +91,7 @@ class RetryTimeoutTest {
       consumer.close();
 
       eventually().until(() -> fixture.ready(retries) > 0);
-assertThat(fixture.broker.stored(retries)).containsExactly("0");
+      assertThat(fixture.broker.stored(retries)).containsExactly("0");
     }
   }
 

@@ -245,7 +245,7 @@ class TopologyFailuresTest {
       node.ctl("clear_vhost_limits");
     }
     awaitNoFinding("retries-not-read");
-eventually().untilAsserted(() -> assertThat(fixture.consumers(queue + ".retry")).isOne());
+    eventually().untilAsserted(() -> assertThat(fixture.consumers(queue + ".retry")).isOne());
   }
 
   @ParameterizedTest

@@ -1,16 +1,16 @@
 package io.floatvalve.simulation;
 
-import static io.floatvalve.simulation.Shop.Answer.WITHOUT_A_CALL;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.HashSet;
-import java.util.Set;
 import static io.floatvalve.simulation.Shop.Answer.DONE;
 import static io.floatvalve.simulation.Shop.Answer.REFUSED;
+import static io.floatvalve.simulation.Shop.Answer.WITHOUT_A_CALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.simulation.Shop.Answer;
 import io.floatvalve.simulation.broker.Instance;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -102,43 +102,46 @@ final class FleetTest {
     assertThat(shop.rate()).isGreaterThan(0.9 * 200);
   }
 
-@Test
-void workThatTurnsSlow_goesToAnInstanceThatJoinsLater() {
-AtomicInteger slowCalls = new AtomicInteger();
-shop.service = (instance, message) -> WITHOUT_A_CALL;
-shop.publish(6_000);
-shop.start(each -> each.concurrency(2));
-shop.awaitTheEnd();
-shop.service = (instance, message) -> instance == 0 ? slowly(slowCalls) : WITHOUT_A_CALL;
-shop.publish(200);
-assertThat(Time.within(10, () -> slowCalls.get() > 4)).isTrue();
+  @Test
+  void workThatTurnsSlow_goesToAnInstanceThatJoinsLater() {
+    AtomicInteger slowCalls = new AtomicInteger();
+    shop.service = (instance, message) -> WITHOUT_A_CALL;
+    shop.publish(6_000);
+    shop.start(each -> each.concurrency(2));
+    shop.awaitTheEnd();
+    shop.service = (instance, message) -> instance == 0 ? slowly(slowCalls) : WITHOUT_A_CALL;
+    shop.publish(200);
+    assertThat(Time.within(10, () -> slowCalls.get() > 4)).isTrue();
 
-shop.start(each -> each.concurrency(2));
+    shop.start(each -> each.concurrency(2));
 
-shop.assertAllHandledOnce();
-assertThat(slowCalls).hasValueLessThan(12);
-}
+    shop.assertAllHandledOnce();
+    assertThat(slowCalls).hasValueLessThan(12);
+  }
 
-@Test
-void dueRetriesOfABusyInstance_goToOneThatJoinsLater() {
-AtomicInteger slowCalls = new AtomicInteger();
-Set<Integer> failed = new HashSet<>();
-shop.service = (instance, message) -> {
-if (failed.add(message)) { throw new IllegalStateException("fails once"); }
-return instance == 0 ? slowly(slowCalls) : WITHOUT_A_CALL;
-};
-shop.publish(300);
-shop.start(each -> each.concurrency(2).retryDelays(Time.seconds(2)));
-assertThat(Time.within(10, () -> slowCalls.get() > 2)).isTrue();
+  @Test
+  void dueRetriesOfABusyInstance_goToOneThatJoinsLater() {
+    AtomicInteger slowCalls = new AtomicInteger();
+    Set<Integer> failed = new HashSet<>();
+    shop.service =
+        (instance, message) -> {
+          if (failed.add(message)) {
+            throw new IllegalStateException("fails once");
+          }
+          return instance == 0 ? slowly(slowCalls) : WITHOUT_A_CALL;
+        };
+    shop.publish(300);
+    shop.start(each -> each.concurrency(2).retryDelays(Time.seconds(2)));
+    assertThat(Time.within(10, () -> slowCalls.get() > 2)).isTrue();
 
-shop.start(each -> each.concurrency(2));
+    shop.start(each -> each.concurrency(2));
 
-shop.assertAllHandledOnce();
-assertThat(slowCalls).hasValueLessThan(12);
-}
+    shop.assertAllHandledOnce();
+    assertThat(slowCalls).hasValueLessThan(12);
+  }
 
-private static Answer slowly(AtomicInteger calls) {
-calls.incrementAndGet();
-return Answer.doneAfter(0.5);
-}
+  private static Answer slowly(AtomicInteger calls) {
+    calls.incrementAndGet();
+    return Answer.doneAfter(0.5);
+  }
 }

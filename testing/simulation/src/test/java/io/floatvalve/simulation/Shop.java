@@ -1,13 +1,12 @@
 package io.floatvalve.simulation;
 
-import io.floatvalve.MessageHandler;
-import java.util.function.BiConsumer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
+import io.floatvalve.MessageHandler;
 import io.floatvalve.simulation.broker.Instance;
 import io.floatvalve.simulation.broker.SimulatedBroker;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
 /**
@@ -56,18 +56,25 @@ final class Shop {
     return start(settings -> settings);
   }
 
-Instance start(UnaryOperator<ConsumerBuilder<String>> settings) {
-return start(settings, ConsumerBuilder::start);
-}
+  Instance start(UnaryOperator<ConsumerBuilder<String>> settings) {
+    return start(settings, ConsumerBuilder::start);
+  }
 
-/** Starts an instance whose handler is called in another way, such as from batches. */
-Instance start(UnaryOperator<ConsumerBuilder<String>> settings, BiConsumer<ConsumerBuilder<String>, MessageHandler<String>> starter) {
-int number = instances.size();
-Instance instance = broker.connect();
-instances.add(instance);
-starter.accept(settings.apply(instance.consumer("orders", Codec.text())).backOffOn(RejectedExecutionException.class).deadLetter("dead"), delivery -> call(number, delivery));
-return instance;
-}
+  /** Starts an instance whose handler is called in another way, such as from batches. */
+  Instance start(
+      UnaryOperator<ConsumerBuilder<String>> settings,
+      BiConsumer<ConsumerBuilder<String>, MessageHandler<String>> starter) {
+    int number = instances.size();
+    Instance instance = broker.connect();
+    instances.add(instance);
+    starter.accept(
+        settings
+            .apply(instance.consumer("orders", Codec.text()))
+            .backOffOn(RejectedExecutionException.class)
+            .deadLetter("dead"),
+        delivery -> call(number, delivery));
+    return instance;
+  }
 
   private void call(int instance, Delivery<String> delivery) {
     int message = Integer.parseInt(delivery.value());

@@ -1,6 +1,5 @@
 package io.floatvalve.testkit.contract;
 
-import java.util.concurrent.CountDownLatch;
 import static io.floatvalve.testkit.Readings.findings;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static java.util.Objects.requireNonNull;
@@ -17,6 +16,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
@@ -27,7 +27,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * With {@code backOffOn}, a consumer waits out an outage, and speeds up again as its dependency
- * recovers. How many calls fail depends on scheduling, so {@code BackOffTest} bounds that in simulated time.
+ * recovers. How many calls fail depends on scheduling, so {@code BackOffTest} bounds that in
+ * simulated time.
  */
 interface BackOffContract {
 
@@ -89,7 +90,7 @@ interface BackOffContract {
     fixture.publish("a", 1_000);
     Database database = new Database();
     Semaphore connections = new Semaphore(4);
-CountDownLatch overloaded = fixture.latch();
+    CountDownLatch overloaded = fixture.latch();
 
     MessageConsumer consumer =
         Database.consumer(fixture)
@@ -99,13 +100,13 @@ CountDownLatch overloaded = fixture.latch();
             .start(
                 delivery -> {
                   if (!connections.tryAcquire()) {
-overloaded.countDown();
+                    overloaded.countDown();
                     throw database.refuse();
                   }
                   overloaded.await();
-Thread.sleep(5);
-connections.release();
-database.insert(List.of(delivery));
+                  Thread.sleep(5);
+                  connections.release();
+                  database.insert(List.of(delivery));
                 });
 
     fixture.awaitAcknowledged(1_000);

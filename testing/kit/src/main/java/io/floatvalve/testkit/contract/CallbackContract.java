@@ -135,14 +135,22 @@ interface CallbackContract {
     Load.assertStoredOnceInOrder(stored);
   }
 
-@Test
-default void callback_canOpenAndCloseAPublisher(Fixture fixture) throws Exception {
-CompletableFuture<Void> callback = fixture.publisher().open().publishAsync(Load.message("m-0")).thenRun(() -> {
-try (Publisher<byte[]> second = fixture.publisher().open()) { second.publish(Load.message("m-1")); }
-});
+  @Test
+  default void callback_canOpenAndCloseAPublisher(Fixture fixture) throws Exception {
+    CompletableFuture<Void> callback =
+        fixture
+            .publisher()
+            .open()
+            .publishAsync(Load.message("m-0"))
+            .thenRun(
+                () -> {
+                  try (Publisher<byte[]> second = fixture.publisher().open()) {
+                    second.publish(Load.message("m-1"));
+                  }
+                });
 
-Waits.outcome(callback);
+    Waits.outcome(callback);
 
-assertThat(fixture.stored()).containsExactly("m-0", "m-1");
-}
+    assertThat(fixture.stored()).containsExactly("m-0", "m-1");
+  }
 }

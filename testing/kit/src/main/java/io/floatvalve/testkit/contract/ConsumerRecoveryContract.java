@@ -137,7 +137,7 @@ interface ConsumerRecoveryContract {
           fixture.broker.restart();
         });
 
-eventually(() -> assertThat(fixture.events(Event.Type.CONNECTION_LOST)).isNotEmpty());
+    eventually(() -> assertThat(fixture.events(Event.Type.CONNECTION_LOST)).isNotEmpty());
   }
 
   @ParameterizedTest

@@ -34,12 +34,18 @@ interface FleetContract {
     }
   }
 
-  /** Blocks after a few calls, so that the work is still there however late another consumer joins. */
-private static void workSlowly(int call, CountDownLatch release) throws InterruptedException {
-if (call <= 8) { Thread.sleep(SLOW_CALL.toMillis()); } else { release.await(); }
-}
+  /**
+   * Blocks after a few calls, so that the work is still there however late another consumer joins.
+   */
+  private static void workSlowly(int call, CountDownLatch release) throws InterruptedException {
+    if (call <= 8) {
+      Thread.sleep(SLOW_CALL.toMillis());
+    } else {
+      release.await();
+    }
+  }
 
-@ParameterizedTest
+  @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @AllBrokerVersions
   default void pausedConsumer_leavesMessagesAndRetriesToAnother_untilItResumes(
@@ -114,7 +120,7 @@ if (call <= 8) { Thread.sleep(SLOW_CALL.toMillis()); } else { release.await(); }
   default void workThatTurnsSlow_goesToAConsumerThatJoinsLater(Fixture fixture) throws Exception {
     fixture.publish("quick", 6_000);
     AtomicInteger slowCalls = new AtomicInteger();
-CountDownLatch release = fixture.latch();
+    CountDownLatch release = fixture.latch();
     MessageConsumer first =
         consumer(fixture, "first")
             .start(
@@ -131,8 +137,8 @@ CountDownLatch release = fixture.latch();
     MessageConsumer other = consumer(fixture, "other").start(handlers.record(delivery -> {}));
 
     fixture.waitUntil(() -> handlers.returned() > 140);
-release.countDown();
-fixture.awaitAcknowledged(6_200);
+    release.countDown();
+    fixture.awaitAcknowledged(6_200);
     assertThat(handlers.started() + slowCalls.get()).isEqualTo(200);
     fixture.closeAndAssertAllAcknowledged(first, other);
   }
@@ -142,7 +148,7 @@ fixture.awaitAcknowledged(6_200);
   default void dueRetriesOfABusyConsumer_goToOneThatJoinsLater(Fixture fixture) throws Exception {
     fixture.publish("m", 300);
     AtomicInteger slowCalls = new AtomicInteger();
-CountDownLatch release = fixture.latch();
+    CountDownLatch release = fixture.latch();
     MessageConsumer busy =
         consumer(fixture, "busy")
             .retryDelays(Duration.ofSeconds(2))
@@ -159,8 +165,8 @@ CountDownLatch release = fixture.latch();
     MessageConsumer other = consumer(fixture, "other").start(handlers.record(delivery -> {}));
 
     fixture.waitUntil(() -> handlers.returned() > 220);
-release.countDown();
-fixture.awaitAcknowledged(300);
+    release.countDown();
+    fixture.awaitAcknowledged(300);
     assertThat(handlers.started() + slowCalls.get()).isEqualTo(300);
     fixture.closeAndAssertAllAcknowledged(busy, other);
   }

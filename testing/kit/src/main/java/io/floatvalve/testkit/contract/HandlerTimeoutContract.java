@@ -1,7 +1,7 @@
 package io.floatvalve.testkit.contract;
 
-import static io.floatvalve.testkit.contract.Waits.eventually;
 import static io.floatvalve.testkit.Readings.findings;
+import static io.floatvalve.testkit.contract.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -134,7 +134,7 @@ interface HandlerTimeoutContract {
 
     fixture.awaitDeadLettered(1);
     fixture.awaitAcknowledged(6);
-eventually(() -> assertThat(findings(fixture.messaging())).contains("handler-not-ending"));
+    eventually(() -> assertThat(findings(fixture.messaging())).contains("handler-not-ending"));
     release.countDown();
 
     fixture.waitUntil(() -> !findings(fixture.messaging()).contains("handler-not-ending"));

@@ -1,7 +1,7 @@
 package io.floatvalve.testkit.contract;
 
-import static io.floatvalve.testkit.contract.Waits.eventually;
 import static io.floatvalve.testkit.contract.Waits.awaitOpen;
+import static io.floatvalve.testkit.contract.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Message;
@@ -171,7 +171,7 @@ interface OrderContract {
 
     // The message with a key was published last, so the consumer has received all others.
     fixture.awaitAcknowledged(1);
-eventually(() -> assertThat(fixture.consumerMetrics().inHandlers()).isEqualTo(1));
+    eventually(() -> assertThat(fixture.consumerMetrics().inHandlers()).isEqualTo(1));
     release.countDown();
 
     fixture.awaitAcknowledged(4);

@@ -50,7 +50,7 @@ interface PublisherCloseFaultContract {
       }
     }
     assertThat(futures.subList(0, 10)).allMatch(each -> each.join() instanceof Unknown);
-assertThat(load.count(Kind.NOT_SENT)).isEqualTo(1_000);
+    assertThat(load.count(Kind.NOT_SENT)).isEqualTo(1_000);
     fixture.proxy.unstall();
     List<String> stored = fixture.stored();
     load.assertOutcomesMatch(stored);

@@ -134,7 +134,10 @@ interface PublisherRecoveryContract {
               }
             });
 
-eventually(() -> assertThat(fixture.events()).anyMatch(event -> event.type() == Event.Type.CONNECTION_LOST));
+    eventually(
+        () ->
+            assertThat(fixture.events())
+                .anyMatch(event -> event.type() == Event.Type.CONNECTION_LOST));
     assertOutcomesAndOrder(fixture, load);
   }
 

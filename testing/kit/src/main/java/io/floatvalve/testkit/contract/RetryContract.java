@@ -221,7 +221,7 @@ interface RetryContract {
 
     handlers.assertHandledOnce(messages);
     eventually(() -> assertThat(fixture.events(Event.Type.DEAD_LETTERED)).hasSize(10));
-List<DeadLetter> letters = fixture.deadLetters();
+    List<DeadLetter> letters = fixture.deadLetters();
     assertThat(letters)
         .hasSize(10)
         .allSatisfy(
