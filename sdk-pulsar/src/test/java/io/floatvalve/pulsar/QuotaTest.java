@@ -15,6 +15,7 @@ import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.testkit.FailureReport;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarLimits.Rate;
 import io.floatvalve.testkit.PulsarNode;
@@ -216,9 +217,10 @@ final class QuotaTest {
   }
 
   private static PulsarMessaging withDefaultTimeouts(PulsarNode node) {
-    return ((MessagingBuilder) BrokerFixture.builder(node.serviceUrl()))
-        .timeouts(Timeouts.DEFAULTS)
-        .build();
+    return FailureReport.watch(
+        ((MessagingBuilder) BrokerFixture.builder(node.serviceUrl()))
+            .timeouts(Timeouts.DEFAULTS)
+            .build());
   }
 
   private static List<Kind> publish(Publisher<byte[]> publisher, int messages, int size) {
