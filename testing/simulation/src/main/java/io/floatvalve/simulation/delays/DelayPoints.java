@@ -1,7 +1,10 @@
 package io.floatvalve.simulation.delays;
 
+import static org.objectweb.asm.Opcodes.ACC_STATIC;
 import static org.objectweb.asm.Opcodes.ACC_SYNCHRONIZED;
+import static org.objectweb.asm.Opcodes.ALOAD;
 import static org.objectweb.asm.Opcodes.ASM9;
+import static org.objectweb.asm.Opcodes.DUP;
 import static org.objectweb.asm.Opcodes.INVOKESTATIC;
 import static org.objectweb.asm.Opcodes.MONITORENTER;
 
@@ -13,20 +16,22 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Type;
 
 /**
- * Makes a method call {@link Delays} where it meets other threads: when it enters a monitor, and
+ * Makes a method call {@link Delays} where it meets other threads: before it enters a monitor, and
  * before and after it uses a lock, queue, future or other class of {@code java.util.concurrent}.
  */
 final class DelayPoints extends MethodVisitor {
+  private static final String DELAYS = Type.getInternalName(Delays.class);
+
   private final boolean isSynchronized;
 
   private DelayPoints(MethodVisitor next, int access) {
     super(ASM9, next);
-    isSynchronized = (access & ACC_SYNCHRONIZED) != 0;
+    isSynchronized = (access & (ACC_SYNCHRONIZED | ACC_STATIC)) == ACC_SYNCHRONIZED;
   }
 
   static byte[] addTo(byte[] code) {
     ClassReader reader = new ClassReader(code);
-    ClassWriter writer = new ClassWriter(reader, 0);
+    ClassWriter writer = new ClassWriter(reader, ClassWriter.COMPUTE_MAXS);
     reader.accept(
         new ClassVisitor(ASM9, writer) {
           @Override
@@ -47,12 +52,16 @@ final class DelayPoints extends MethodVisitor {
   @Override
   public void visitCode() {
     super.visitCode();
-    delayIf(isSynchronized);
+    if (isSynchronized) {
+      super.visitVarInsn(ALOAD, 0);
+      reportLock();
+    }
   }
 
   @Override
   public void visitInsn(int opcode) {
     delayIf(opcode == MONITORENTER);
+    reportLockIf(opcode == MONITORENTER);
     super.visitInsn(opcode);
   }
 
@@ -61,14 +70,26 @@ final class DelayPoints extends MethodVisitor {
       int opcode, String owner, String name, String type, boolean isInterface) {
     boolean shared = owner.startsWith("java/util/concurrent/") && !owner.endsWith("/TimeUnit");
     delayIf(shared);
+    reportLockIf(shared && name.startsWith("lock"));
     super.visitMethodInsn(opcode, owner, name, type, isInterface);
     delayIf(shared);
   }
 
   private void delayIf(boolean condition) {
     if (condition) {
-      String delays = Type.getInternalName(Delays.class);
-      super.visitMethodInsn(INVOKESTATIC, delays, "maybeDelay", "()V", false);
+      super.visitMethodInsn(INVOKESTATIC, DELAYS, "maybeDelay", "()V", false);
     }
+  }
+
+  private void reportLockIf(boolean condition) {
+    if (condition) {
+      super.visitInsn(DUP);
+      reportLock();
+    }
+  }
+
+  /** Takes the lock from the top of the stack. */
+  private void reportLock() {
+    super.visitMethodInsn(INVOKESTATIC, DELAYS, "takes", "(Ljava/lang/Object;)V", false);
   }
 }
