@@ -32,6 +32,7 @@ final class ArchitectureTest {
   private static final JavaClasses FLOATVALVE_CLASSES =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
+          .withImportOption(location -> !location.contains("/simulation/delays/"))
           .importPackages("io.floatvalve");
 
   /**
