@@ -167,12 +167,17 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
     limitations.remove(key(code, source));
   }
 
+  /** Returns the source of findings that concern no single publisher or consumer. */
+  protected String name() {
+    return broker.describe();
+  }
+
   private List<Health.Finding> ownFindings() {
     if (closed) {
       return List.of(
           new Health.Finding(
               "closed",
-              broker.describe(),
+              name(),
               "The application has closed this Messaging.",
               "Create another one to publish or consume again."));
     }

@@ -41,6 +41,11 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
     broker.connect(CONNECT_INTERVAL, this::reportUnreachable, this::reportReachable);
   }
 
+  @Override
+  protected String name() {
+    return name;
+  }
+
   private void reportUnreachable() {
     addProblem(
         new Health.Finding(
