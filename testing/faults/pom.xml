@@ -8,10 +8,10 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>floatvalve-testing-faults</artifactId>
-  <name>Floatvalve load tests</name>
-  <description>Load tests that look for lost messages and measure latencies.</description>
+  <name>Floatvalve fault runs</name>
+  <description>Runs with faults that look for lost messages and measure latencies.</description>
   <properties>
-    <module.name>io.floatvalve.load</module.name>
+    <module.name>io.floatvalve.faults</module.name>
     <!-- This module is not published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>

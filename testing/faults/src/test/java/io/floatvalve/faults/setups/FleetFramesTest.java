@@ -1,0 +1,113 @@
+package io.floatvalve.faults.setups;
+
+import static io.floatvalve.testkit.FaultProxy.Direction.FROM_BROKER;
+import static io.floatvalve.testkit.FaultProxy.Direction.TO_BROKER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.rabbitmq.client.AMQP;
+import io.floatvalve.faults.setups.RabbitDeliveries.Stored;
+import io.floatvalve.testkit.AmqpTap;
+import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.PulsarFrame;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+final class FleetFramesTest {
+  private static final Stored ORDER = new Stored(RabbitSetup.SOURCE, "7");
+  private static final PulsarFrame.Entry ENTRY = new PulsarFrame.Entry(3, 7);
+
+  private final List<AmqpTap.Event> amqp = new ArrayList<>();
+  private final List<PulsarFrame> pulsar = new ArrayList<>();
+
+  @Test
+  void message_isKeptUntilItsInstanceReturnsIt() {
+    deliver(1);
+    assertThat(deliveries().keptBy(0)).isEmpty();
+    assertThat(deliveries().keptBy(1)).containsExactly(ORDER);
+    assertThat(new PulsarReturns(pulsar).keptBy(0)).isEmpty();
+    assertThat(new PulsarReturns(pulsar).keptBy(1)).containsExactly(ENTRY);
+
+    returnMessage(1);
+    assertThat(deliveries().keptBy(1)).isEmpty();
+    assertThat(new PulsarReturns(pulsar).keptBy(1)).isEmpty();
+  }
+
+  @Test
+  void secondReturn_countsOnlyForTheSameInstance() {
+    for (int instance : List.of(0, 1)) {
+      deliver(instance);
+      returnMessage(instance);
+    }
+    assertThat(deliveries().requeuedTwice()).isEmpty();
+    assertThat(new PulsarReturns(pulsar).returnedTwice()).isEmpty();
+
+    deliver(1);
+    returnMessage(1);
+    assertThat(deliveries().requeuedTwice()).containsExactly(ORDER);
+    assertThat(new PulsarReturns(pulsar).returnedTwice()).containsExactly(ENTRY);
+  }
+
+  @Test
+  void requestForAnAcknowledgedEntry_isNoReturn() {
+    deliver(1);
+    returnMessage(1);
+    deliver(1);
+    pulsar.add(new PulsarFrame.Ack(seen(1, TO_BROKER), 0, false, List.of(ENTRY), Map.of()));
+    returnMessage(1);
+
+    assertThat(new PulsarReturns(pulsar).returnedTwice()).isEmpty();
+  }
+
+  @Test
+  void entry_isKeptUntilItsOwnConsumerCloses() {
+    deliver(1);
+    pulsar.add(new PulsarFrame.CloseConsumer(seen(1, TO_BROKER), 5));
+    assertThat(new PulsarReturns(pulsar).keptBy(1)).containsExactly(ENTRY);
+
+    pulsar.add(new PulsarFrame.CloseConsumer(seen(1, TO_BROKER), 0));
+
+    assertThat(new PulsarReturns(pulsar).keptBy(1)).isEmpty();
+  }
+
+  @Test
+  void partlyAcknowledgedBatch_mayStayInItsInstance() {
+    deliver(1);
+    var remaining = Map.of(ENTRY, Set.of(5));
+    pulsar.add(new PulsarFrame.Ack(seen(1, TO_BROKER), 0, false, List.of(ENTRY), remaining));
+
+    assertThat(new PulsarReturns(pulsar).keptBy(1)).isEmpty();
+  }
+
+  private RabbitDeliveries deliveries() {
+    return new RabbitDeliveries(amqp, List.of(new Interruptions(), new Interruptions()));
+  }
+
+  private void deliver(int instance) {
+    add(instance, FROM_BROKER, AmqpTap.Kind.METHOD, "basic.deliver");
+    add(instance, FROM_BROKER, AmqpTap.Kind.HEADER, "");
+    pulsar.add(new PulsarFrame.Message(seen(instance, FROM_BROKER), 0, ENTRY, 1, 0, 10));
+  }
+
+  private void returnMessage(int instance) {
+    add(instance, TO_BROKER, AmqpTap.Kind.METHOD, "basic.nack");
+    pulsar.add(
+        new PulsarFrame.RedeliverUnacknowledged(seen(instance, TO_BROKER), 0, List.of(ENTRY)));
+  }
+
+  private void add(int instance, FaultProxy.Direction direction, AmqpTap.Kind kind, String method) {
+    var properties = new AMQP.BasicProperties.Builder().messageId(ORDER.messageId()).build();
+    var arguments = Map.of("delivery-tag", "1", "routing-key", ORDER.queue());
+    int connection = Fleet.connection(instance, 1);
+    amqp.add(
+        new AmqpTap.Event(
+            0, connection, direction, kind, 1, method, arguments, Optional.of(properties), 0));
+  }
+
+  private static PulsarFrame.Seen seen(int instance, FaultProxy.Direction direction) {
+    return new PulsarFrame.Seen(Fleet.connection(instance, 1), direction, 0);
+  }
+}
