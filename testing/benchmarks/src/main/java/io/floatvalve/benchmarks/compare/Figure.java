@@ -32,6 +32,10 @@ enum Figure {
     return value > other * (1 + share) + amount;
   }
 
+  boolean growsWithTheWork() {
+    return this == TIME || this == LATENCY || this == CPU;
+  }
+
   /** Returns whether this must be 0 in every run, so that it has no noise. */
   boolean breaksAPromise() {
     return this == LOST || this == OVERTAKEN;

@@ -70,7 +70,18 @@ final class RowResults {
     return Stream.of(Figure.values()).anyMatch(figure -> verdict(figure) == verdict);
   }
 
+  /** A side that gives up on its messages is done sooner, which is no advantage. */
   Verdict verdict(Figure figure) {
+    Verdict verdict = difference(figure);
+    boolean paysForMoreWork =
+        figure.growsWithTheWork()
+            && Stream.of(Figure.NOT_CONFIRMED, Figure.NOT_HANDLED)
+                .map(this::difference)
+                .anyMatch(failures -> failures != Verdict.SAME && failures != verdict);
+    return paysForMoreWork ? Verdict.SAME : verdict;
+  }
+
+  private Verdict difference(Figure figure) {
     Range release = range(RELEASE, figure);
     Range current = range(THIS_CODE, figure);
     if (release == null || current == null) {

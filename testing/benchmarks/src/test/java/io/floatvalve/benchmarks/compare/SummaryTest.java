@@ -42,6 +42,17 @@ final class SummaryTest {
   }
 
   @Test
+  void finishingWhatTheReleaseGaveUp_mayTakeLonger() {
+    var gaveUp = Map.of(Figure.NOT_CONFIRMED, 200L, Figure.TIME, 20_000L);
+    var finished = Map.of(Figure.NOT_CONFIRMED, 0L, Figure.TIME, 40_000L);
+    results.add(new Run(Contender.RELEASE, gaveUp, false, Path.of("log")));
+    results.add(new Run(Contender.THIS_CODE, finished, false, Path.of("log")));
+
+    assertThat(summary.exitCode()).isZero();
+    assertThat(summary.text(false)).contains("not confirmed").doesNotContain(Figure.TIME.title);
+  }
+
+  @Test
   void lossThatTheReleaseHasToo_isNamed() {
     measure(Figure.LOST, "7", "7");
 
