@@ -165,6 +165,17 @@ final class SettingEffectsTest {
     assertThat(firstOf(messaging.consumer(stream).streamOffset(3))).isEqualTo(3);
     assertThat(firstOf(messaging.consumer(stream).streamOffset(between))).isEqualTo(5);
     assertThat(firstOf(messaging.consumer(stream).streamOffset("last"))).isBetween(5, 9);
+    try (var consumer = messaging.consumer(stream).streamOffset("next").pull()) {
+      var first =
+          eventually()
+              .until(
+                  () -> {
+                    fixture.publish(stream, 10, 11); // until the consumer has subscribed
+                    return consumer.poll(Duration.ofMillis(200));
+                  },
+                  delivery -> delivery != null);
+      assertThat(number(first)).isEqualTo(10);
+    }
     fixture.delete(stream);
   }
 

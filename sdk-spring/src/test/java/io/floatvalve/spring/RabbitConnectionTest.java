@@ -67,16 +67,35 @@ final class RabbitConnectionTest {
   }
 
   @Test
-  void keyStoreAndTrustStore_areUsed(RabbitNode broker, @TempDir Path folder) throws Exception {
+  void connectionTimeout_reachesTheClientInMilliseconds(RabbitNode broker) {
+    application
+        .withPropertyValues(
+            "spring.rabbitmq.port=" + broker.port(), "spring.rabbitmq.connection-timeout=47s")
+        .run(
+            context -> {
+              var client = new AtomicReference<ConnectionFactory>();
+              var builder = context.getBean(RabbitMessaging.Builder.class);
+              try (var messaging = builder.connectionFactory(client::set).build()) {
+                messaging.declare("with-timeout");
+              }
+              assertThat(client.get().getConnectionTimeout()).isEqualTo(47_000);
+            });
+  }
+
+  /** Java reads PKCS12 with both default types, but JCEKS only if the type is set. */
+  @ParameterizedTest
+  @CsvSource({"PKCS12, ''", "JCEKS, JCEKS"})
+  void keyStoreAndTrustStore_areUsed(
+      String type, String property, RabbitNode broker, @TempDir Path folder) throws Exception {
     TestAuthority authority = TestAuthority.named("shop");
     var server = authority.issue("localhost");
     var client = authority.issue("client");
-    KeyStore store = KeyStore.getInstance("PKCS12");
+    KeyStore store = KeyStore.getInstance(type);
     store.load(null, null);
     store.setCertificateEntry("server", server.certificate());
     store.setKeyEntry(
         "client", client.key(), "secret".toCharArray(), new Certificate[] {client.certificate()});
-    Path file = folder.resolve("store.p12");
+    Path file = folder.resolve("store");
     try (var out = Files.newOutputStream(file)) {
       store.store(out, "secret".toCharArray());
     }
@@ -87,6 +106,8 @@ final class RabbitConnectionTest {
               "spring.rabbitmq.port=" + tls.port(),
               "spring.rabbitmq.ssl.enabled=true",
               "spring.rabbitmq.ssl.key-store=" + file.toUri(),
+              "spring.rabbitmq.ssl.key-store-type=" + property,
+              "spring.rabbitmq.ssl.trust-store-type=" + property,
               "spring.rabbitmq.ssl.key-store-password=secret",
               "spring.rabbitmq.ssl.trust-store=" + file.toUri(),
               "spring.rabbitmq.ssl.trust-store-password=secret")
