@@ -81,16 +81,20 @@ final class Ledger {
     figures.put(Figure.LOST, confirmedButNotIn(arrived));
     figures.put(Figure.DOUBLED, (long) doubled);
     figures.put(Figure.OVERTAKEN, (long) overtaken);
-    figures.put(Figure.TIME, (long) timed().map(each -> endMillis[each]).max().orElse(0));
+    figures.put(Figure.TIME, (long) timed().map(this::endOf).max().orElse(0));
     if (row.plannedMillis.applyAsInt(row.messages - 1) > 0) {
       int[] latencies =
-          timed()
-              .map(each -> endMillis[each] - row.plannedMillis.applyAsInt(each))
-              .sorted()
-              .toArray();
-      figures.put(Figure.LATENCY, (long) Math.max(0, latencies[latencies.length / 2]));
+          timed().map(each -> endOf(each) - row.plannedMillis.applyAsInt(each)).sorted().toArray();
+      figures.put(Figure.LATENCY, (long) latencies[latencies.length / 2]);
     }
     return figures;
+  }
+
+  /** A message that is not finished has waited at least until the row's limit. */
+  private int endOf(int number) {
+    boolean needsAHandler = row.consuming != Row.Consuming.NONE && confirmed.get(number);
+    boolean finished = needsAHandler ? handled.get(number) : answered.get(number);
+    return finished ? endMillis[number] : (int) row.limit().toMillis();
   }
 
   /** A failing key must wait anyway. What matters is how long the other keys take. */

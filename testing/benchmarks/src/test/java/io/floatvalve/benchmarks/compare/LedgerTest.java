@@ -8,6 +8,18 @@ import org.junit.jupiter.api.Test;
 
 final class LedgerTest {
   @Test
+  void messagesWithoutAnOutcome_countAsSlow() {
+    Row row = new Row(Broker.Kind.RABBIT, "test", 3).steady(1);
+    Ledger ledger = new Ledger(row);
+
+    ledger.recordOutcome(0, true, 10);
+
+    assertThat(ledger.figures())
+        .containsEntry(Figure.TIME, row.limit().toMillis())
+        .containsEntry(Figure.LATENCY, row.limit().toMillis() - 2_000);
+  }
+
+  @Test
   void publishedMessages_areJudgedByWhatTheBrokerHasStored() {
     Ledger ledger =
         new Ledger(new Row(Broker.Kind.RABBIT, "test", 6).publish(Row.Publishing.ASYNC));
