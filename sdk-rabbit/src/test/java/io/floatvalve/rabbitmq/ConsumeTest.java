@@ -171,7 +171,17 @@ class ConsumeTest {
   }
 
   @Test
-  void acks_areCombined_andEachMessageIsAckedOnce() throws Exception {
+  void acksOfOneHandler_areCombined() throws Exception {
+    assertThat(assertEachMessageIsAckedOnce(1)).hasSizeLessThan(1_000);
+  }
+
+  /** While one handler waits for the processor, later messages need an ack each. */
+  @Test
+  void acksOfSeveralHandlers_coverEachMessageOnce() throws Exception {
+    assertEachMessageIsAckedOnce(4);
+  }
+
+  private List<AmqpTap.Event> assertEachMessageIsAckedOnce(int handlers) throws Exception {
     String queue = fixture.queue("classic");
     fixture.publish(queue, 0, 2_000);
     try (FaultProxy proxy = fixture.node.openProxy()) {
@@ -179,7 +189,12 @@ class ConsumeTest {
       try (ConsumerFixture tapped =
               new ConsumerFixture(fixture.node, through(fixture.node, proxy));
           MessageConsumer consumer =
-              tapped.messaging.consumer(queue).concurrency(4).prefetch(200).start(delivery -> {})) {
+              tapped
+                  .messaging
+                  .consumer(queue)
+                  .concurrency(handlers)
+                  .prefetch(200)
+                  .start(delivery -> {})) {
         eventually()
             .until(() -> count(tapped.messaging, "consumer.messages", "acknowledged") == 2_000);
         assertThat(tapped.messaging.close(TIMEOUT)).isTrue();
@@ -195,9 +210,9 @@ class ConsumeTest {
         assertThat(unacknowledged.removeIf(o -> each.multiple() ? o <= tag : o == tag)).isTrue();
       }
       assertThat(unacknowledged).isEmpty();
-      assertThat(acks).hasSizeLessThan(1_000);
+      assertThat(fixture.ready(queue)).isZero();
+      return acks;
     }
-    assertThat(fixture.ready(queue)).isZero();
   }
 
   @Test
