@@ -49,8 +49,8 @@ final class ConfirmTracker implements PublishLink.Listener {
   private static final long MAX_NACKING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final PublisherEngine engine;
-  private final InFlightWindow<PendingPublish> window;
-  private final ConfirmWindow limit;
+  private final InFlightWindow<PendingPublish> inFlight;
+  private final ConfirmWindow window;
   private final PartitionOutage outage;
   private final IgnoredCounts counts;
   private volatile @Nullable PublishLink link;
@@ -91,8 +91,8 @@ final class ConfirmTracker implements PublishLink.Listener {
     this.generation = generation;
     this.counts = counts;
     PublisherSettings settings = engine.settings();
-    this.window = new InFlightWindow<>(settings.maxInFlight(), settings.memoryLimit());
-    this.limit =
+    this.inFlight = new InFlightWindow<>(settings.maxInFlight(), settings.memoryLimit());
+    this.window =
         new ConfirmWindow(settings.maxInFlight(), settings.timeout().toNanos(), System.nanoTime());
     this.outage = new PartitionOutage(settings);
   }
@@ -105,14 +105,14 @@ final class ConfirmTracker implements PublishLink.Listener {
     return Objects.requireNonNull(link);
   }
 
-  InFlightWindow<PendingPublish> window() {
+  InFlightWindow<PendingPublish> inFlight() {
     assert engine.holdsLock();
-    return window;
+    return inFlight;
   }
 
-  ConfirmWindow limit() {
+  ConfirmWindow window() {
     assert engine.holdsLock();
-    return limit;
+    return window;
   }
 
   PartitionOutage outage() {
@@ -124,8 +124,8 @@ final class ConfirmTracker implements PublishLink.Listener {
   List<PendingPublish> undecided() {
     assert engine.holdsLock();
     List<PendingPublish> all = new ArrayList<>(outage.messages());
-    for (long s = window.oldest(); s < window.next(); s++) {
-      PendingPublish pending = window.get(s);
+    for (long s = inFlight.oldest(); s < inFlight.next(); s++) {
+      PendingPublish pending = inFlight.get(s);
       if (pending != null) {
         all.add(pending);
       }
@@ -137,24 +137,24 @@ final class ConfirmTracker implements PublishLink.Listener {
   /** Returns whether this message may be sent now. */
   boolean hasSpace(PendingPublish next) {
     assert engine.holdsLock();
-    if (retired || !window.hasSpace(next.bytes) || !limit.maySend(window.size(), window.bytes())) {
+    if (retired || !inFlight.hasSpace(next.bytes) || !window.maySend(inFlight.size(), inFlight.bytes())) {
       return false;
     }
     if (next.isSentAlone()) {
-      return window.size() == 0;
+      return inFlight.size() == 0;
     }
-    PendingPublish alone = window.get(aloneSequence);
+    PendingPublish alone = inFlight.get(aloneSequence);
     return alone == null || alone.decided();
   }
 
   /** Adds a message that will now be sent, and returns its sequence number on this channel. */
   long add(PendingPublish next, long now) {
     assert engine.holdsLock();
-    if (window.size() == 0) {
-      limit.sendingFirst(now);
+    if (inFlight.size() == 0) {
+      window.sendingFirst(now);
     }
     next.sentNanos = now;
-    long sequence = window.tryAdd(next, next.bytes);
+    long sequence = inFlight.tryAdd(next, next.bytes);
     if (next.isSentAlone()) {
       aloneSequence = sequence;
     }
@@ -166,22 +166,22 @@ final class ConfirmTracker implements PublishLink.Listener {
    */
   boolean removeUnsent(long sequence, PendingPublish unsent) {
     assert engine.holdsLock();
-    if (window.get(sequence) != unsent || unsent.decided()) {
+    if (inFlight.get(sequence) != unsent || unsent.decided()) {
       return false;
     }
-    PendingPublish same = window.remove(sequence);
+    PendingPublish same = inFlight.remove(sequence);
     return same == unsent;
   }
 
   /** Returns the oldest unconfirmed message, or null. */
   @Nullable PendingPublish oldest() {
     assert engine.holdsLock();
-    return window.get(window.oldest());
+    return inFlight.get(inFlight.oldest());
   }
 
   boolean mustBeReplaced() {
     assert engine.holdsLock();
-    return retired && window.size() == 0;
+    return retired && inFlight.size() == 0;
   }
 
   /**
@@ -228,8 +228,8 @@ final class ConfirmTracker implements PublishLink.Listener {
   }
 
   private @Nullable PendingPublish removeOldest() {
-    PendingPublish buffered = outage.removeOldestBefore(window.oldest());
-    return buffered == null ? window.removeOldest(Long.MAX_VALUE) : buffered;
+    PendingPublish buffered = outage.removeOldestBefore(inFlight.oldest());
+    return buffered == null ? inFlight.removeOldest(Long.MAX_VALUE) : buffered;
   }
 
   private static PublishOutcome outcomeWithoutConfirm(
@@ -270,22 +270,22 @@ final class ConfirmTracker implements PublishLink.Listener {
       } else {
         retired |= now - nackingSince > MAX_NACKING_NANOS;
       }
-      long newest = window.next() - 1;
-      int open = window.size();
-      long openBytes = window.bytes();
+      long newest = inFlight.next() - 1;
+      int open = inFlight.size();
+      long openBytes = inFlight.bytes();
       double latencyNanos = 0;
       if (sequence > newest || sequence < (upTo ? 0 : 1)) {
         counts.unknownConfirms++; // no message was sent with this number
       } else if (upTo) {
         long last = sequence == 0 ? newest : sequence;
-        PendingPublish pending = window.removeOldest(last);
+        PendingPublish pending = inFlight.removeOldest(last);
         while (pending != null) {
           applyConfirmOrNack(pending, now, receipt, reason, confirmed);
           latencyNanos += now - pending.sentNanos;
-          pending = window.removeOldest(last);
+          pending = inFlight.removeOldest(last);
         }
       } else {
-        PendingPublish pending = window.remove(sequence);
+        PendingPublish pending = inFlight.remove(sequence);
         if (pending == null) {
           applyConfirmOrNackOutsideWindow(sequence, now, receipt, reason, confirmed);
         } else {
@@ -293,7 +293,7 @@ final class ConfirmTracker implements PublishLink.Listener {
           latencyNanos += now - pending.sentNanos;
         }
       }
-      adaptWindow(now, open - window.size(), openBytes - window.bytes(), latencyNanos);
+      adaptWindow(now, open - inFlight.size(), openBytes - inFlight.bytes(), latencyNanos);
     } finally {
       engine.unlock();
     }
@@ -308,11 +308,11 @@ final class ConfirmTracker implements PublishLink.Listener {
         return;
       }
       nackingSince = 0;
-      int open = window.size();
-      long openBytes = window.bytes();
+      int open = inFlight.size();
+      long openBytes = inFlight.bytes();
       double latencyNanos = 0;
       for (int i = 0; i < count; i++) {
-        PendingPublish pending = window.remove(sequences[i]);
+        PendingPublish pending = inFlight.remove(sequences[i]);
         if (pending == null) {
           applyConfirmOrNackOutsideWindow(sequences[i], now, receipts[i], null, true);
         } else {
@@ -320,7 +320,7 @@ final class ConfirmTracker implements PublishLink.Listener {
           latencyNanos += now - pending.sentNanos;
         }
       }
-      adaptWindow(now, open - window.size(), openBytes - window.bytes(), latencyNanos);
+      adaptWindow(now, open - inFlight.size(), openBytes - inFlight.bytes(), latencyNanos);
     } finally {
       engine.unlock();
     }
@@ -395,10 +395,10 @@ final class ConfirmTracker implements PublishLink.Listener {
       return;
     }
     long meanNanos = (long) (latencyNanos / settled);
-    boolean wasFull = !limit.maySend(window.size() + settled, window.bytes() + bytes);
+    boolean wasFull = !window.maySend(inFlight.size() + settled, inFlight.bytes() + bytes);
     boolean waiting = engine.admission().hasBacklog(wasFull);
-    boolean ownLimit = limit.size() == engine.settings().maxInFlight() && limit.isPrompt(meanNanos);
-    limit.record(now, settled, bytes, meanNanos, waiting);
+    boolean ownLimit = window.size() == engine.settings().maxInFlight() && window.isPrompt(meanNanos);
+    window.record(now, settled, bytes, meanNanos, waiting);
     engine.throttling().passed(now, settled, bytes, engine.hasMessageToSend() && !ownLimit);
     engine.admission().wakeIfHalfEmpty();
   }
@@ -411,7 +411,7 @@ final class ConfirmTracker implements PublishLink.Listener {
       if (!isCurrent(1)) {
         return;
       }
-      PendingPublish pending = window.get(sequence);
+      PendingPublish pending = inFlight.get(sequence);
       if (pending == null) {
         counts.unknownReturns++;
       } else {
@@ -485,7 +485,7 @@ final class ConfirmTracker implements PublishLink.Listener {
         return;
       }
       PendingPublish pending =
-          window.get(sequence) == null ? outage.remove(sequence) : window.remove(sequence);
+          inFlight.get(sequence) == null ? outage.remove(sequence) : inFlight.remove(sequence);
       if (pending == null) {
         counts.unknownConfirms++;
       } else if (!pending.decided()) { // otherwise its timeout has already expired
@@ -535,8 +535,8 @@ final class ConfirmTracker implements PublishLink.Listener {
     engine.lock();
     try {
       outage.begin(names, System.nanoTime());
-      while (window.size() > 0) { // the partitions of these messages are unknown
-        moveOutOfWindow(window.oldest());
+      while (inFlight.size() > 0) { // the partitions of these messages are unknown
+        moveOutOfWindow(inFlight.oldest());
       }
     } finally {
       engine.unlock();
@@ -556,7 +556,7 @@ final class ConfirmTracker implements PublishLink.Listener {
   }
 
   private void moveOutOfWindow(long sequence) {
-    PendingPublish pending = window.remove(sequence);
+    PendingPublish pending = inFlight.remove(sequence);
     if (pending != null) {
       outage.add(sequence, pending);
     }

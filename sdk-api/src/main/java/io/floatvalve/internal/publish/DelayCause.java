@@ -45,7 +45,7 @@ final class DelayCause {
   private static String describe(ConfirmTracker channel) {
     return channel.outage().isActive()
         ? channel.outage().describe()
-        : channel.window().size() + " messages are unconfirmed";
+        : channel.inFlight().size() + " messages are unconfirmed";
   }
 
   /** Says why a message is not sent shortly before its timeout expires. */

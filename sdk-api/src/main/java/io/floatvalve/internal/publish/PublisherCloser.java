@@ -191,7 +191,7 @@ final class PublisherCloser {
       last = engine.recovery().detach();
       orderly =
           last != null
-              && last.window().size() == 0
+              && last.inFlight().size() == 0
               && last.outage().messages().isEmpty()
               && engine.state().sends();
       engine.changeState(PublisherState.Event.CLOSED);

@@ -382,7 +382,7 @@ public final class PublisherEngine implements AutoCloseable {
       status = report.status(now);
       unconfirmed = outcomes.report(now);
       windowChange =
-          LOG.isDebugEnabled() && channel != null ? channel.limit().describeChange() : null;
+          LOG.isDebugEnabled() && channel != null ? channel.window().describeChange() : null;
       hasWork =
           status.pending() + admission.waiters() > 0
               || recovery.latest().outage().isActive()

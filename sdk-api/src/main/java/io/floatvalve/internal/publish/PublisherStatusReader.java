@@ -90,17 +90,17 @@ final class PublisherStatusReader {
   }
 
   private static InFlight inFlight(ConfirmTracker channel, long now) {
-    InFlightWindow<PendingPublish> sent = channel.window();
+    InFlightWindow<PendingPublish> sent = channel.inFlight();
     PendingPublish oldest = channel.oldest();
     Duration age = Duration.ofNanos(oldest == null ? 0 : Math.max(0, now - oldest.sentNanos));
     return new InFlight(sent.size(), sent.bytes(), age, sent.next() - sent.oldest() - sent.size());
   }
 
   private Window window(ConfirmTracker channel) {
-    int size = channel.limit().size();
+    int size = channel.window().size();
     // Each confirm frees a place for a moment, so the window counts as full at 75 %.
-    boolean full = queue.first() != null && channel.window().size() >= size - Math.max(1, size / 4);
-    return new Window(size, full, channel.window().span());
+    boolean full = queue.first() != null && channel.inFlight().size() >= size - Math.max(1, size / 4);
+    return new Window(size, full, channel.inFlight().span());
   }
 
   /** Diagnoses the publisher. Does not wait for the broker. */
@@ -115,7 +115,7 @@ final class PublisherStatusReader {
       status = status(now);
       throttle = throttling.throttle(now);
       boolean pausing =
-          status.inFlight().messages() > 0 && engine.recovery().latest().limit().isPausing(now);
+          status.inFlight().messages() > 0 && engine.recovery().latest().window().isPausing(now);
       if (throttle.level() == Throttle.Level.NONE && pausing) {
         throttle = Throttle.PAUSE;
       }

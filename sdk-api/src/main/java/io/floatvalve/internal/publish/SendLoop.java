@@ -200,7 +200,7 @@ final class SendLoop {
    * use up the broker's quota, and its outcome would be {@code Unknown}.
    */
   private boolean isTooLate(ConfirmTracker current, PendingPublish next, long now) {
-    return next.deadlineNanos - now < current.limit().nanosToConfirm()
+    return next.deadlineNanos - now < current.window().nanosToConfirm()
         && now - rateLimitedNanos >= RECENTLY_NANOS;
   }
 

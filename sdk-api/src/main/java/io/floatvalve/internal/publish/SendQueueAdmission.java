@@ -150,17 +150,17 @@ final class SendQueueAdmission {
     if (channel == null || !engine.state().sends()) {
       return true;
     }
-    if (queue.size() == 0 && channel.window().size() == 0) {
-      channel.limit().sendingFirst(now); // until the sender runs, the idle time looks like silence
+    if (queue.size() == 0 && channel.inFlight().size() == 0) {
+      channel.window().sendingFirst(now); // until the sender runs, the idle time looks like silence
     }
     long waiting = (long) queue.size() + ahead;
     if (limits.isEmpty() || !sending.isRateLimited()) {
-      return mayWait(channel.limit(), waiting, queue.bytes(), now);
+      return mayWait(channel.window(), waiting, queue.bytes(), now);
     }
     double seconds = LIMITED_SHARE * settings.timeout().toMillis() / 1e3;
     return waiting <= seconds * limits.messagesPerSecond()
         && queue.bytes() <= seconds * limits.bytesPerSecond()
-        && mayWait(channel.limit(), waiting / LIMITED_FACTOR, queue.bytes() / LIMITED_FACTOR, now);
+        && mayWait(channel.window(), waiting / LIMITED_FACTOR, queue.bytes() / LIMITED_FACTOR, now);
   }
 
   private static boolean mayWait(ConfirmWindow limit, long messages, long bytes, long now) {
@@ -175,7 +175,7 @@ final class SendQueueAdmission {
 
   private long usedBytes() {
     ConfirmTracker channel = engine.recovery().latest();
-    return queue.bytes() + channel.window().bytes() + channel.outage().bytes();
+    return queue.bytes() + channel.inFlight().bytes() + channel.outage().bytes();
   }
 
   /**
@@ -199,7 +199,7 @@ final class SendQueueAdmission {
         || !engine
             .recovery()
             .latest()
-            .limit()
+            .window()
             .hasSpaceInQueue(2L * queue.size(), 2 * queue.bytes());
   }
 
