@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq;
 import io.floatvalve.Codec;
 import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
+import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.util.Bounds;
 import io.floatvalve.rabbitmq.internal.request.ReplyQueues;
@@ -60,6 +61,7 @@ final class RequesterBuilder<T, R> implements Requester.Builder<T, R> {
   @Override
   public Requester<T, R> open() {
     OpenRequests requests = new OpenRequests(address.toString(), maxOpenRequests, timeout);
+    ((AbstractPublisherBuilder<?, ?>) publisher).useTimeoutAsDeadline();
     Publisher<T> opened = publisher.open();
     try {
       return new DefaultRequester<>(

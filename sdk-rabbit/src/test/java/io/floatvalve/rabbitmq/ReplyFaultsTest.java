@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A request is acknowledged only when its reply is safe, and its handler runs once. */
@@ -246,10 +247,13 @@ class ReplyFaultsTest extends TopologyFixture {
   }
 
   private List<String> startInAnAlarm() {
+    return startInAnAlarm(echo(requests()), 20);
+  }
+
+  private List<String> startInAnAlarm(MessageConsumer consumer, int requests) {
     messaging.declare(RabbitQueue.classic(replies));
-    MessageConsumer consumer = echo(requests());
     consumer.pause(TIMEOUT);
-    List<String> asked = ask(20, replies);
+    List<String> asked = ask(requests, replies);
     node.setMemoryAlarm(true);
     var probe = messaging.publisher(queue + ".none", Codec.text()).open();
     eventually()
@@ -286,5 +290,28 @@ class ReplyFaultsTest extends TopologyFixture {
     eventually().until(() -> acknowledged() == 20);
     assertThat(broker.stored(replies)).containsExactlyInAnyOrderElementsOf(asked);
     assertThat(calls).hasValue(20);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 256", "1048576, 8"})
+  @DisruptsBroker
+  void memoryAlarm_limitsHowManyRequestsAStopRepeats(int replyBytes, int limit) throws Exception {
+    int asked = limit + 40;
+    startInAnAlarm(
+        requests()
+            .startReplying(
+                Codec.bytes(),
+                request -> {
+                  calls.incrementAndGet();
+                  return new byte[replyBytes];
+                }),
+        asked);
+
+    eventually().until(() -> calls.get() >= limit);
+    eventually().during(Duration.ofSeconds(2)).until(() -> calls.get() <= limit + 4);
+
+    node.setMemoryAlarm(false);
+    eventually().until(() -> acknowledged() == asked);
+    assertThat(calls).hasValue(asked);
   }
 }

@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>The rate limits must allow it, and a retry must be due.
  * </ul>
  *
- * <p>It polls no new messages while too many wait for their key, their retry or a {@link
- * RepublishWindow}. It drops messages that the broker may have given to another consumer meanwhile.
- * In a pause or an outage, it gives up the messages that no handler has started, when the {@link
- * PrefetchController} asks for that.
+ * <p>It polls no new messages while too many wait for their key, their retry, the confirm of their
+ * reply or a {@link RepublishWindow}. It drops messages that the broker may have given to another
+ * consumer meanwhile. In a pause or an outage, it gives up the messages that no handler has
+ * started, when the {@link PrefetchController} asks for that.
  *
  * <p>Guarded by the engine's lock.
  */
@@ -397,7 +397,7 @@ final class MessageSelector {
       wakeAfterKeyFunction = true;
       return null;
     }
-    if (channel.retries.isFull(now) || channel.deadLetters.isFull(now)) {
+    if (channel.retries.isFull(now) || channel.deadLetters.isFull(now) || engine.replies.isFull()) {
       atLimit = true;
       wakeAt(now + WINDOW_CHECK_NANOS, now);
       return null;

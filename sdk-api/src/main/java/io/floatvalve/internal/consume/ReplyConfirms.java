@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -17,18 +18,28 @@ import org.jspecify.annotations.Nullable;
  * meanwhile, so late confirms do not limit the rate of replies. For example, at 200 requests a
  * second and confirms that take a second, 200 requests wait here, and the prefetch grows by that.
  *
+ * <p>Each of them is handled twice if the service stops. So the consumer takes no more requests
+ * while 256 replies or 8 MiB are unconfirmed, as in a memory alarm. A service that has more
+ * unconfirmed replies while the broker works may have twice as many as when the last confirmed one
+ * was sent.
+ *
  * <p>If the broker does not store the reply, the request waits in memory, and only the reply is
  * sent again. The delay grows from 100 ms to 10 seconds.
  */
 final class ReplyConfirms {
   private static final long FIRST_DELAY_NANOS = 100_000_000L;
   private static final long MAX_DELAY_NANOS = 10_000_000_000L;
+  private static final int USUAL_REPLIES = 256;
+  private static final long USUAL_BYTES = 8 << 20;
 
   private final UnsettledDeliveries unsettled;
   private final ConsumerTimer timer;
   private final Consumer<InboundDelivery> acknowledge;
   private final ObjLongConsumer<InboundDelivery> retryAfterNanos;
   private final RecentFailure recent = new RecentFailure();
+  private final AtomicLong unconfirmedBytes = new AtomicLong();
+  private volatile int maxReplies = USUAL_REPLIES;
+  private volatile long maxBytes = USUAL_BYTES;
 
   /** The two functions are called on the timer's thread, without a lock. */
   ReplyConfirms(
@@ -45,8 +56,22 @@ final class ReplyConfirms {
   /** Must be called when the handler of a request has returned. Caller must hold the lock. */
   void await(InboundDelivery request, SentReply sent) {
     unsettled.changeStage(request, Stage.REPLYING);
+    int replies = unsettled.count(Stage.REPLYING);
+    long bytes = unconfirmedBytes.addAndGet(sent.reply().size());
     var unused =
-        sent.failure().thenAccept(failure -> timer.runSoon(() -> ended(request, sent, failure)));
+        sent.failure()
+            .thenAccept(
+                failure -> {
+                  unconfirmedBytes.addAndGet(-sent.reply().size());
+                  maxReplies = Math.max(USUAL_REPLIES, 2 * replies);
+                  maxBytes = Math.max(USUAL_BYTES, 2 * bytes);
+                  timer.runSoon(() -> ended(request, sent, failure));
+                });
+  }
+
+  /** Returns whether the consumer should poll no more requests. Caller must hold the lock. */
+  boolean isFull() {
+    return unsettled.count(Stage.REPLYING) >= maxReplies || unconfirmedBytes.get() >= maxBytes;
   }
 
   private void ended(InboundDelivery request, SentReply sent, @Nullable String failure) {

@@ -60,7 +60,8 @@ final class RepublishWindow {
   /** {@code kind} names the messages in a finding, such as "retries". */
   RepublishWindow(String kind, boolean hasQuotas, long now) {
     this.kind = kind;
-    window = new ConfirmWindow(Integer.MAX_VALUE, TIME.toNanos(), now);
+    // It grows as cautiously as under a quota, because a stop duplicates each unconfirmed message.
+    window = new ConfirmWindow(Integer.MAX_VALUE, TIME.toNanos(), true, now);
     limit = new BrokerLimitDetector(hasQuotas, now);
   }
 
@@ -106,8 +107,8 @@ final class RepublishWindow {
   boolean isFull(long now) {
     boolean hasSpace =
         waiting.size() < Math.max(MIN_WAITING, window.size() / 2)
-            && window.hasSpaceInQueue(waiting.size(), waitingBytes);
-    return !hasSpace && !window.isSilent(now);
+            && window.backlog().hasSpace(waiting.size(), waitingBytes);
+    return !hasSpace && !window.backlog().isSilent(now);
   }
 
   /** Returns a text for the debug log if the window has changed since the last call. */

@@ -5,108 +5,76 @@ import org.jspecify.annotations.Nullable;
 /**
  * Calculates how many messages a publisher may have sent without a confirm. This number is called
  * the window. No fixed number suits all situations. If it is too small, publishing is slow whenever
- * confirms are late. If it is too large, messages time out at a broker that limits the rate (a
- * quota), and nobody knows whether they were stored. A large window also lets a bulk load delay the
- * other publishers on its connection.
+ * confirms are late. If it is too large, messages time out on a slow link or at a broker that
+ * limits the rate (a quota), and nobody knows whether they were stored.
  *
  * <pre>
- *   window = min(maxInFlight,
- *                rate × horizon,                                   safe under a quota
- *                max(1,000, rate × max(75 ms, 3 × base latency)))  enough for a bulk load
+ *   window = min(maxInFlight, rate × horizon, the {@link BulkLimit})
  * </pre>
  *
- * <ul>
- *   <li>The <i>rate</i> is the number of messages that the broker confirms per second.
- *   <li>The <i>horizon</i> is the time within which the broker should be able to confirm the whole
- *       window. It is 6 s with the default timeout of 30 s, and can be less with a shorter one.
- *   <li>The <i>base latency</i> is the time from sending to the confirm for a message that does not
- *       wait behind others.
- * </ul>
- *
- * <p>The last line applies only to a bulk load, that is, while messages are waiting to be sent or
- * have just been waiting. The same formula limits the unconfirmed bytes, with 8 MiB in place of
- * 1,000 messages.
+ * <p>The <i>rate</i> is the number of messages that the broker confirms per second. It is measured
+ * in periods of at least a round trip, usually 1.2 s. The <i>horizon</i> is the time within which
+ * the broker should be able to confirm the whole window, usually 6 s. The same formula limits the
+ * unconfirmed bytes.
  *
  * <p>For example, a service that publishes 100 messages per second has a window of 600, so confirms
  * can be 6 s late before a message has to wait. A loop under a quota of 20 messages per second has
- * a window of 120. A bulk load that a nearby RabbitMQ confirms at 30,000 per second has 2,250.
+ * a window of 120.
  *
- * <p>A broker with a quota confirms a whole burst at once, and then stops reading until the quota
- * has recovered. So quick confirms can overstate its rate. For this reason, the window begins at 16
- * and at most triples in each round trip, and the rate is measured from one confirm to just before
- * a later one, which includes the pause.
- *
- * <p>The same measurements tell how many messages may wait to be sent, how much of its timeout a
- * message needs to be confirmed in time, and whether the broker has stopped responding. Not
- * thread-safe.
+ * <p>A burst cannot wait for the end of a period, so each confirm can also raise the window at
+ * once. A broker with a quota confirms a whole burst, and then stops reading until the quota has
+ * recovered, so its quick confirms overstate its rate. Where that is possible, the window begins at
+ * 16 and at most triples in each round trip. Elsewhere it begins at 256, and the formula applies to
+ * what the period has confirmed so far. Not thread-safe.
  */
 public final class ConfirmWindow {
-  private static final long MILLI = 1_000_000;
-  private static final long SECOND = 1_000 * MILLI;
-  private static final long MIB = 1 << 20;
-
-  /** A broker that reads nothing for much longer also misses the heartbeats. */
-  private static final long MAX_HORIZON_NANOS = 6 * SECOND;
-
-  private static final long MAX_QUEUE_NANOS = 3 * SECOND;
-  private static final long BULK_LATENCY_NANOS = 75 * MILLI;
-  private static final long SLOW_NANOS = 100 * MILLI;
-  private static final long NEARBY_NANOS = 10 * MILLI;
-  private static final long IDLE_NANOS = 500 * MILLI;
+  static final long IDLE_NANOS = 500_000_000;
+  private static final long NEARBY_NANOS = 10_000_000;
 
   /** One message without a confirm must not stop the others, however large it is. */
   private static final int ALWAYS_SENT = 2;
 
   private final int maxInFlight;
-  private final long timeoutNanos;
-  private final long longestHorizon;
-  private final long shortestHorizon;
-  private final long periodNanos;
-  private final Limit messages = new Limit(4, 16, 1_000);
-  private final Limit bytes = new Limit(1, MIB, 8 * MIB);
+  private final boolean hasQuotas;
+  private final ConfirmHorizon horizon;
+  private final SendBacklog backlog;
+  private final BulkLimit bulk;
+  private final Limit messages;
+  private final Limit bytes = new Limit(1, 1 << 20);
 
   private long lowestLatency = Long.MAX_VALUE / 4;
-  private long baseLatency = lowestLatency;
-  private long lastLatency;
-  private long quietLatency; // of the last message that was sent while none waited
-  private long heardNanos; // the last confirm, or the end of an idle time
-  private boolean waited; // whether messages waited at the last confirm
-  private long waitedNanos; // when they last did, or when a burst may have begun
-
+  private long periodBegan;
   private int describedSize; // the size at the last call of describeChange
 
-  // The second line of the formula is measured in periods, which last a fifth of the horizon.
-  private long periodBegan;
-  private int periodsWithBacklog; // how many of the last two ended while messages waited
-  private long periodLatency; // of the confirm that ended the last period
-  private long lastingLatency; // the lower one of the last two periods
-
-  // The third line is measured in rounds, which last 75 ms. Neither is shorter than a round trip.
-  private long roundBegan;
-  private long roundLatency = Long.MAX_VALUE; // the lowest one in this round
-  private long unloadedLatency; // that of the last round; 0 if a bulk load may have raised it
-
   /** Creates the window of a new channel, whose messages must be confirmed within the timeout. */
-  public ConfirmWindow(int maxInFlight, long timeoutNanos, long now) {
+  public ConfirmWindow(int maxInFlight, long timeoutNanos, boolean hasQuotas, long now) {
+    this(hasQuotas ? 16 : 256, maxInFlight, timeoutNanos, hasQuotas, now);
+  }
+
+  ConfirmWindow(int first, int maxInFlight, long timeoutNanos, boolean hasQuotas, long now) {
     this.maxInFlight = maxInFlight;
-    this.timeoutNanos = timeoutNanos;
-    longestHorizon = Math.min(MAX_HORIZON_NANOS, timeoutNanos / 3 * 2);
-    shortestHorizon =
-        Math.min(
-            longestHorizon, Math.max(timeoutNanos / 5, Math.min(2 * SECOND, timeoutNanos / 2)));
-    periodNanos = shortestHorizon / 5;
-    restart(now);
+    this.hasQuotas = hasQuotas;
+    messages = new Limit(Math.min(first, 4), first);
+    horizon = new ConfirmHorizon(timeoutNanos, hasQuotas);
+    backlog = new SendBacklog(timeoutNanos, horizon, now);
+    bulk = new BulkLimit(horizon.period(), now);
+    periodBegan = now;
+  }
+
+  /** Returns what the same confirms say about the messages that wait to be sent. */
+  public SendBacklog backlog() {
+    return backlog;
   }
 
   /** Returns how many messages may be unconfirmed. */
   public int size() {
-    return (int) Math.min(maxInFlight, messages.size(isBulkLoad()));
+    return (int) Math.min(maxInFlight, Math.min(messages.size, bulk.messages()));
   }
 
   /** Returns whether a message may be sent while this many messages and bytes are unconfirmed. */
   public boolean maySend(int unconfirmed, long unconfirmedBytes) {
     return unconfirmed < size()
-        && (unconfirmed < ALWAYS_SENT || unconfirmedBytes < bytes.size(isBulkLoad()));
+        && (unconfirmed < ALWAYS_SENT || unconfirmedBytes < Math.min(bytes.size, bulk.bytes()));
   }
 
   /**
@@ -116,16 +84,22 @@ public final class ConfirmWindow {
   public @Nullable String describeChange() {
     int before = describedSize;
     describedSize = size();
-    if (describedSize == before) {
-      return null;
-    }
-    String reason =
-        describedSize == maxInFlight ? "that is maxInFlight" : messages.reason(isBulkLoad());
-    return "confirm window " + before + " -> " + describedSize + " messages, because " + reason;
+    return describedSize == before
+        ? null
+        : "confirm window " + before + " -> " + describedSize + " messages, because " + reason();
   }
 
-  private boolean isBulkLoad() {
-    return heardNanos - waitedNanos < periodNanos;
+  private String reason() {
+    if (size() == maxInFlight) {
+      return "that is maxInFlight";
+    } else if (size() < messages.size) {
+      return "a bulk load needs no more at its rate and latency";
+    } else if (messages.hasGrown) {
+      return "messages wait to be sent, and confirms arrive quickly";
+    }
+    return messages.rate == 0
+        ? "there is no recent confirm rate"
+        : "the broker has confirmed " + Math.round(messages.rate * 1e9) + " messages per second";
   }
 
   /**
@@ -134,22 +108,15 @@ public final class ConfirmWindow {
    * again, unless the distance of the broker makes that slow.
    */
   public void sendingFirst(long now) {
-    if (!waited && now - heardNanos >= IDLE_NANOS) {
-      if (lowestLatency < NEARBY_NANOS) {
-        messages.beginBulkLoad();
-        bytes.beginBulkLoad();
-      }
-      restart(now);
+    if (!backlog.exists() && backlog.silence(now) >= IDLE_NANOS) {
+      boolean nearby = lowestLatency < NEARBY_NANOS;
+      messages.restart(nearby ? BulkLimit.MIN_MESSAGES : Long.MAX_VALUE);
+      bytes.restart(nearby ? BulkLimit.MIN_BYTES : Long.MAX_VALUE);
+      bulk.restart(now, nearby);
+      backlog.restart(now);
+      horizon.restart();
+      periodBegan = now;
     }
-  }
-
-  private void restart(long now) {
-    heardNanos = now;
-    waitedNanos = now;
-    quietLatency = 0;
-    periodsWithBacklog = 0;
-    beginPeriod(now);
-    beginRound(now);
   }
 
   /**
@@ -161,114 +128,49 @@ public final class ConfirmWindow {
    * @param waiting whether other messages had to wait for this confirm
    */
   public void record(long now, int count, long size, long latency, boolean waiting) {
+    long silence = backlog.silence(now);
     lowestLatency = Math.min(lowestLatency, latency);
-    baseLatency = Math.min(baseLatency, latency);
-    roundLatency = Math.min(roundLatency, latency);
-    quietLatency = waiting && quietLatency > 0 ? quietLatency : latency;
-    if (now - periodBegan >= Math.max(periodNanos, baseLatency)) {
+    horizon.record(latency, silence, waiting);
+    // A period ends just before a confirm, so that it includes the pause after a burst.
+    if (now - periodBegan >= Math.max(horizon.period(), Math.min(latency, bulk.baseLatency()))) {
       endPeriod(now, latency, waiting);
     }
-    if (now - roundBegan >= Math.max(BULK_LATENCY_NANOS, baseLatency)) {
-      endRound(now);
+    bulk.record(now, count, size, latency, waiting, !hasQuotas && silence > horizon.period());
+    backlog.record(now, latency, waiting);
+    double growth = waiting ? growth(now, count, latency, silence) : 0;
+    messages.confirmed(count, growth);
+    bytes.confirmed(size, growth);
+  }
+
+  /** Returns how many places in the window each confirmed message justifies at once. */
+  private double growth(long now, int count, long latency, long silence) {
+    long period = horizon.period();
+    if (hasQuotas) {
+      return latency < period + lowestLatency ? 2 : 0;
     }
-    boolean grows = waiting && latency < periodNanos;
-    messages.confirmed(count, grows);
-    bytes.confirmed(size, grows);
-    lastLatency = latency;
-    heardNanos = now;
-    waited = waiting;
-    waitedNanos = waiting ? now : waitedNanos;
+    // On a slow link, the first message after a silence may have needed all of it to arrive.
+    double share = silence > period ? (count - 1.0) / count : 1;
+    return now - periodBegan < period && latency < horizon.nanos(true)
+        ? share * horizon.nanos(true) / period
+        : 0;
   }
 
   private void endPeriod(long now, long latency, boolean waiting) {
-    if (messages.inPeriod > 0 || !isPrompt(latency)) { // otherwise it shows only the distance
-      messages.endPeriod(now - periodBegan, horizon(waiting), waiting);
-      bytes.endPeriod(now - periodBegan, horizon(waiting), waiting);
-      periodsWithBacklog = waiting ? Math.min(2, periodsWithBacklog + 1) : 0;
-      lastingLatency = Math.min(latency, periodLatency);
-      periodLatency = latency;
+    if (messages.inPeriod > 0) { // otherwise it shows only a delay, and no rate
+      double messagesBefore = messages.rate;
+      double bytesBefore = bytes.rate;
+      // With mixed sizes, one limit lowers the other's rate, so they would keep each other small.
+      boolean inTime = waiting && latency < horizon.nanos(true);
+      boolean limitedInBytes = bytes.usedShare() > messages.usedShare();
+      messages.endPeriod(now - periodBegan, waiting, inTime && limitedInBytes);
+      bytes.endPeriod(now - periodBegan, waiting, inTime && !limitedInBytes);
+      backlog.endPeriod(
+          Math.min(messagesBefore, messages.rate),
+          Math.min(bytesBefore, bytes.rate),
+          latency,
+          waiting);
     }
-    beginPeriod(now);
-  }
-
-  /**
-   * While nothing waits, the horizon is two thirds of the timeout, and at most 6 s. A backlog under
-   * a quota fills the whole window, so that every confirm takes as long as the horizon. It
-   * therefore gets a shorter one, about a fifth of the timeout, unless confirms were slow before it
-   * began.
-   */
-  private long horizon(boolean backlog) {
-    return backlog
-        ? Math.min(longestHorizon, Math.max(shortestHorizon, 2 * quietLatency))
-        : longestHorizon;
-  }
-
-  private void beginPeriod(long now) {
     periodBegan = now;
-    messages.inPeriod = 0;
-    bytes.inPeriod = 0;
-  }
-
-  /** The base latency rises only if two rounds were slow, although the window was not the cause. */
-  private void endRound(long now) {
-    boolean loaded = isBulkLoad() && (messages.isAboveBulkMinimum() || bytes.isAboveBulkMinimum());
-    long latency = loaded ? 0 : roundLatency;
-    if (Math.min(latency, unloadedLatency) > SLOW_NANOS) {
-      baseLatency = Math.min(latency, unloadedLatency);
-    }
-    unloadedLatency = latency;
-    double share = Math.max(BULK_LATENCY_NANOS, 3.0 * baseLatency) / (now - roundBegan);
-    messages.endRound(share);
-    bytes.endRound(share);
-    beginRound(now);
-  }
-
-  private void beginRound(long now) {
-    roundBegan = now;
-    roundLatency = Long.MAX_VALUE;
-    messages.inRound = 0;
-    bytes.inRound = 0;
-  }
-
-  // --- what the same measurements say about the messages that wait to be sent ---
-
-  /**
-   * Returns whether another message may join those that wait to be sent. Once a backlog has lasted
-   * two periods, the queue may hold only what the broker confirms in a tenth of the timeout, and in
-   * at most 3 s. Before that there is no limit, because one slow period can be a single pause of
-   * the broker.
-   */
-  public boolean hasSpaceInQueue(long waiting, long waitingBytes) {
-    long nanos = Math.min(MAX_QUEUE_NANOS, timeoutNanos / 10);
-    return periodsWithBacklog < 2
-        || (waiting < messages.confirmedIn(nanos) && waitingBytes < bytes.confirmedIn(nanos));
-  }
-
-  /** Returns whether the broker has sent no confirm for longer than a quota would explain. */
-  public boolean isSilent(long now) {
-    return now - heardNanos > (waited ? 3 * horizon(true) : shortestHorizon / 2);
-  }
-
-  /**
-   * Returns whether the delay of confirms looks like the pause that follows a burst under a quota.
-   */
-  public boolean isPausing(long now) {
-    long silence = now - heardNanos;
-    return waited
-        && Math.max(silence, lastLatency) > IDLE_NANOS
-        && !isSilent(now)
-        && (periodsWithBacklog < 2 || silence < 4 * periodLatency);
-  }
-
-  /**
-   * Returns how much of its timeout a message must have left, so that its confirm can still arrive
-   * in time. Zero unless a backlog has lasted two periods.
-   */
-  public long nanosToConfirm() {
-    long most = Math.max(timeoutNanos / 2, horizon(true) / 4 * 5);
-    return periodsWithBacklog == 2 && waited
-        ? Math.min(most, Math.max(timeoutNanos / 10, 3 * lastingLatency))
-        : 0;
   }
 
   /**
@@ -279,92 +181,57 @@ public final class ConfirmWindow {
     return latency < 2 * lowestLatency + NEARBY_NANOS;
   }
 
-  /** The last two lines of the formula, in messages or in bytes. */
-  private static final class Limit {
+  /** The product of rate and horizon, in messages or in bytes. */
+  private final class Limit {
     private final long min;
     private final long first;
-    private final long bulkMinimum;
-    private long safe;
-    private long enough;
-    private long unproven; // the part of the first window that no confirm has justified yet
+    private long size;
+    private double justified; // the size that the confirms of this period allow
+    private boolean hasGrown; // in this period
     private long inPeriod;
-    private long inRound;
     private double rate; // per nanosecond, during the last period
-    private double rateBefore;
-    private long calculated; // the value of `safe` before confirms have increased it
-    private boolean idle; // whether idle time has reduced `safe` since the last period
 
-    Limit(long min, long first, long bulkMinimum) {
+    Limit(long min, long first) {
       this.min = min;
       this.first = first;
-      this.bulkMinimum = bulkMinimum;
-      safe = first;
-      calculated = first;
-      unproven = first;
-      enough = bulkMinimum;
+      size = first;
     }
 
-    long size(boolean bulkLoad) {
-      return bulkLoad ? Math.min(safe, enough) : safe;
+    double usedShare() {
+      return inPeriod / (double) size;
     }
 
-    String reason(boolean bulkLoad) {
-      if (bulkLoad && enough < safe) {
-        return "a bulk load needs no more at its rate and latency";
-      }
-      if (safe > calculated) {
-        return "messages wait to be sent, and confirms arrive quickly";
-      }
-      if (idle || rate + rateBefore == 0) {
-        return "there is no recent confirm rate";
-      }
-      return "the broker has confirmed " + Math.round(rate * SECOND) + " messages per second";
-    }
-
-    void confirmed(long amount, boolean grows) {
+    void confirmed(long amount, double growth) {
       inPeriod += amount;
-      inRound += amount;
-      if (grows) {
-        long growth = (safe < bulkMinimum ? 2 : 1) * amount;
-        long proven = Math.min(unproven, growth);
-        unproven -= proven;
-        safe += growth - proven;
-      }
+      justified += amount * growth;
+      hasGrown |= justified > size;
+      size = Math.max(size, (long) justified);
     }
 
     /**
-     * While nothing waits, the rate is that of the application. A period in which confirms began to
-     * be late shows less than that, so the better one of two counts.
+     * Before a backlog, the rate is that of the application, and the broker may be much faster. A
+     * period in which confirms began to be late shows even less, so the better one of two counts.
      */
-    void endPeriod(long nanos, long horizonNanos, boolean waiting) {
-      rateBefore = rate;
+    void endPeriod(long nanos, boolean waiting, boolean keepsItsSize) {
+      double before = rate;
       rate = inPeriod / (double) nanos;
-      safe =
-          waiting
-              ? Math.max(min, Math.min(3 * safe, (long) (rate * horizonNanos)))
-              : Math.max(first, (long) (Math.max(rate, rateBefore) * horizonNanos));
-      unproven = 0;
-      calculated = safe;
-      idle = false;
+      long product = (long) ((waiting ? rate : Math.max(rate, before)) * horizon.nanos(waiting));
+      long lowest = waiting && backlog.hasLastedAPeriod() ? min : first;
+      size =
+          Math.max(
+              keepsItsSize ? size : lowest,
+              waiting && hasQuotas ? Math.min(3 * size, product) : product);
+      justified = hasQuotas ? size : 0;
+      hasGrown = false;
+      inPeriod = 0;
     }
 
-    void endRound(double share) {
-      enough = Math.max(bulkMinimum, (long) (inRound * share));
-    }
-
-    void beginBulkLoad() {
-      idle |= safe > bulkMinimum;
-      safe = Math.min(safe, bulkMinimum);
-      calculated = Math.min(calculated, safe);
-      enough = bulkMinimum;
-    }
-
-    boolean isAboveBulkMinimum() {
-      return enough > bulkMinimum;
-    }
-
-    long confirmedIn(long nanos) {
-      return Math.max(min, (long) (Math.min(rate, rateBefore) * nanos));
+    void restart(long max) {
+      size = Math.min(size, max);
+      justified = Math.min(justified, size);
+      hasGrown = false;
+      inPeriod = 0;
+      rate = 0;
     }
   }
 }

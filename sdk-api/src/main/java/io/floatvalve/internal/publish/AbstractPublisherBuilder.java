@@ -34,6 +34,7 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   private final Set<Setting> chosen = EnumSet.noneOf(Setting.class);
   private String name;
   private Duration timeout = Duration.ofSeconds(30);
+  private boolean timeoutIsDeadline;
   private boolean resendUnconfirmed;
   private List<RateLimit> rateLimits = List.of();
   private int maxInFlight = 10_000;
@@ -70,6 +71,11 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
     codec = codec.withTypeId(id);
   }
 
+  /** Makes the default timeout a deadline too, for messages that are useless after it. */
+  public final void useTimeoutAsDeadline() {
+    timeoutIsDeadline = true;
+  }
+
   /** Returns whether this setting has not been set, so that a configured default may apply. */
   public final boolean takesDefault(Setting setting) {
     return !chosen.contains(setting);
@@ -95,6 +101,7 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   @Override
   public B timeout(Duration timeout) {
     this.timeout = within("timeout", timeout, Duration.ofMillis(1), Duration.ofDays(1));
+    timeoutIsDeadline = true;
     return chose(Setting.TIMEOUT);
   }
 
@@ -143,6 +150,7 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
         address,
         name,
         timeout,
+        timeoutIsDeadline,
         resendUnconfirmed,
         rateLimits,
         maxInFlight,

@@ -14,14 +14,16 @@ import io.floatvalve.Publisher;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.latency.LatencyView;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -30,23 +32,21 @@ import org.jspecify.annotations.Nullable;
  * The {@link Publisher} that applications use. It encodes each value with the codec, runs the
  * interceptors, and passes the message to the {@link PublisherEngine}, which knows only messages
  * and futures. It also implements the blocking methods, which wait for these futures and throw if a
- * message is not confirmed. If an interceptor returns a future of its own, this class applies the
- * publish timeout to it.
+ * message is not confirmed.
  */
 final class CodecPublisher<T> implements Publisher<T> {
-  /**
-   * The engine reports a timeout with a more precise reason than this class. So this class waits
-   * longer.
-   */
-  private static final Duration INTERCEPTOR_GRACE = Duration.ofMillis(250);
-
   private static final int MESSAGES_PER_LOCK = 128;
+  private static final int BYTES_PER_LOCK = 256 << 10;
+
+  /** A message of {@code publishAll}, and its outcome. */
+  private record Published(Message message, CompletableFuture<PublishOutcome> outcome) {}
 
   private final String destination;
   private final PublisherEngine engine;
   private final Codec<T> codec;
   private final @Nullable Interceptor interceptor;
   private final Function<Message, CompletableFuture<PublishOutcome>> send;
+  private final Function<Message, CompletableFuture<PublishOutcome>> sendAwaited;
 
   CodecPublisher(
       String destination,
@@ -58,6 +58,7 @@ final class CodecPublisher<T> implements Publisher<T> {
     this.codec = codec;
     this.interceptor = interceptor;
     this.send = engine::publish;
+    this.sendAwaited = engine::publishAwaited;
   }
 
   @Override
@@ -72,43 +73,78 @@ final class CodecPublisher<T> implements Publisher<T> {
 
   @Override
   public void publish(Message message) {
-    if (await(message, publishAsync(message)) instanceof Unconfirmed unconfirmed) {
+    if (await(message, intercept(message, sendAwaited)) instanceof Unconfirmed unconfirmed) {
       throw new PublishException(List.of(unconfirmed));
     }
   }
 
   @Override
   public void publishAll(Iterable<? extends T> values) {
-    Objects.requireNonNull(values, "values");
-    List<Message> messages = new ArrayList<>();
-    for (T value : values) {
-      messages.add(encode(value));
-    }
-    List<CompletableFuture<PublishOutcome>> outcomes = new ArrayList<>(messages.size());
+    Iterator<Message> messages = encodeAll(Objects.requireNonNull(values, "values"));
     SharedDeadline deadline = new SharedDeadline();
-    Function<Message, CompletableFuture<PublishOutcome>> sendInTime =
-        sent -> engine.publish(sent, deadline);
-    while (outcomes.size() < messages.size()) {
-      int next = outcomes.size();
-      if (interceptor == null) {
-        outcomes.addAll(
-            engine.publishSome(
-                messages.subList(next, Math.min(messages.size(), next + MESSAGES_PER_LOCK)),
-                deadline));
-      } else {
-        outcomes.add(intercept(messages.get(next), sendInTime));
+    Deque<Published> open = new ArrayDeque<>();
+    while (messages.hasNext()) {
+      publishNext(messages, deadline, open);
+      while (!open.isEmpty() && isConfirmed(open.getFirst().outcome)) {
+        open.removeFirst(); // frees its memory
       }
     }
     List<Unconfirmed> unconfirmed = new ArrayList<>();
-    for (int i = 0; i < messages.size(); i++) {
-      if (await(messages.get(i), outcomes.get(i)) instanceof Unconfirmed each) {
-        unconfirmed.add(each);
+    // The last one comes first, so that the thread is woken only once.
+    for (Published each = open.pollLast(); each != null; each = open.pollLast()) {
+      if (await(each.message, each.outcome) instanceof Unconfirmed failed) {
+        unconfirmed.add(failed);
       }
     }
     if (!unconfirmed.isEmpty()) {
-
+      Collections.reverse(unconfirmed);
       throw new PublishException(unconfirmed);
     }
+  }
+
+  /**
+   * Throws before anything is sent if a value cannot be encoded. Copying bytes cannot fail, so each
+   * array is copied only just before it is published, and a list does not need its memory twice.
+   * That requires a collection of the JDK, because another iterable may reuse one array.
+   */
+  private Iterator<Message> encodeAll(Iterable<? extends T> values) {
+    if (codec.equals(Codec.bytes())
+        && values instanceof Collection
+        && values.getClass().getClassLoader() == null) {
+      List<T> arrays = new ArrayList<>();
+      values.forEach(each -> arrays.add(Objects.requireNonNull(each, "value")));
+      return arrays.stream().map(this::encode).iterator();
+    }
+    List<Message> messages = new ArrayList<>();
+    values.forEach(each -> messages.add(encode(each)));
+    return messages.iterator();
+  }
+
+  private void publishNext(
+      Iterator<Message> messages, SharedDeadline deadline, Deque<Published> open) {
+    if (interceptor != null) {
+      Message next = messages.next();
+      open.add(new Published(next, intercept(next, sent -> engine.publish(sent, deadline))));
+      return;
+    }
+    List<Message> some = new ArrayList<>(MESSAGES_PER_LOCK);
+    long bytes = 0;
+    while (messages.hasNext() && some.size() < MESSAGES_PER_LOCK && bytes < BYTES_PER_LOCK) {
+      Message next = messages.next();
+      some.add(next);
+      bytes += next.payload().length;
+    }
+    while (!some.isEmpty()) {
+      List<PendingPublish> taken = engine.publishSome(some, deadline);
+      taken.forEach(each -> open.add(new Published(each.message, each)));
+      some = some.subList(taken.size(), some.size());
+    }
+  }
+
+  private static boolean isConfirmed(CompletableFuture<PublishOutcome> outcome) {
+    return outcome.isDone()
+        && !outcome.isCompletedExceptionally()
+        && outcome.join() instanceof PublishOutcome.Confirmed;
   }
 
   /**
@@ -156,52 +192,21 @@ final class CodecPublisher<T> implements Publisher<T> {
     if (interceptor == null) {
       return next.apply(message);
     }
+    InterceptedPublish call = new InterceptedPublish(engine, next);
     CompletableFuture<PublishOutcome> returned;
     try {
       returned =
           Objects.requireNonNull(
-              interceptor.publish(destination, message, next), "the interceptor returned null");
+              interceptor.publish(destination, message, call), "the interceptor returned null");
     } catch (RuntimeException e) {
       throw interceptorException(e);
     }
-    // A future of the engine already has a timeout.
-    return returned instanceof PendingPublish || returned.isDone()
-        ? returned
-        : withTimeout(message, returned);
+    return call.withTimeout(message, returned);
   }
 
   private MessagingException interceptorException(Throwable cause) {
     return new MessagingException(
         this + ": the interceptor failed: " + Printable.describe(cause), cause);
-  }
-
-  /** Adds a timeout to a copy of an interceptor's future. */
-  private CompletableFuture<PublishOutcome> withTimeout(
-      Message message, CompletableFuture<PublishOutcome> returned) {
-    CompletableFuture<PublishOutcome> result = new CompletableFuture<>();
-    Duration timeout = engine.settings().timeout();
-    long nanos = timeout.plus(INTERCEPTOR_GRACE).toNanos();
-    var unused =
-        returned
-            .copy()
-            .orTimeout(nanos, TimeUnit.NANOSECONDS)
-            .whenComplete(
-                (outcome, failure) -> {
-                  if (failure == null) {
-                    result.complete(outcome);
-                  } else if (failure instanceof TimeoutException) {
-                    String detail = "the interceptor returned no outcome within " + timeout;
-                    Unknown unknown = new Unknown(message, Reason.TIMEOUT, detail);
-                    // This thread handles all timeouts of the JVM, so it must not run callbacks.
-                    result.completeAsync(() -> unknown);
-                  } else {
-                    result.completeExceptionally(
-                        failure instanceof CompletionException && failure.getCause() != null
-                            ? failure.getCause()
-                            : failure);
-                  }
-                });
-    return result;
   }
 
   private Message encode(T value) {

@@ -66,6 +66,7 @@ final class ConfirmTracker implements PublishLink.Listener {
   long blockedNanos;
   long openedNanos;
   long acceptingSince; // when the channel was last opened, reconnected or unblocked
+  long advancedNanos = System.nanoTime(); // when the oldest message was last confirmed or nacked
   private long aloneSequence; // sequence number of the last message with isSentAlone()
   private long nackingSince; // time of the first nack after the last confirm; 0 for none
   private boolean retired; // sends no more messages; replaced when none is unconfirmed
@@ -93,7 +94,11 @@ final class ConfirmTracker implements PublishLink.Listener {
     PublisherSettings settings = engine.settings();
     this.inFlight = new InFlightWindow<>(settings.maxInFlight(), settings.memoryLimit());
     this.window =
-        new ConfirmWindow(settings.maxInFlight(), settings.timeout().toNanos(), System.nanoTime());
+        new ConfirmWindow(
+            settings.maxInFlight(),
+            settings.timeout().toNanos(),
+            engine.publishers().broker().hasQuotas(),
+            System.nanoTime());
     this.outage = new PartitionOutage(settings);
   }
 
@@ -124,20 +129,26 @@ final class ConfirmTracker implements PublishLink.Listener {
   List<PendingPublish> undecided() {
     assert engine.holdsLock();
     List<PendingPublish> all = new ArrayList<>(outage.messages());
+    forEachInFlight(all::add);
+    all.removeIf(PendingPublish::decided);
+    return all;
+  }
+
+  private void forEachInFlight(Consumer<PendingPublish> action) {
     for (long s = inFlight.oldest(); s < inFlight.next(); s++) {
       PendingPublish pending = inFlight.get(s);
       if (pending != null) {
-        all.add(pending);
+        action.accept(pending);
       }
     }
-    all.removeIf(PendingPublish::decided);
-    return all;
   }
 
   /** Returns whether this message may be sent now. */
   boolean hasSpace(PendingPublish next) {
     assert engine.holdsLock();
-    if (retired || !inFlight.hasSpace(next.bytes) || !window.maySend(inFlight.size(), inFlight.bytes())) {
+    if (retired
+        || !inFlight.hasSpace(next.bytes)
+        || !window.maySend(inFlight.size(), inFlight.bytes())) {
       return false;
     }
     if (next.isSentAlone()) {
@@ -154,6 +165,7 @@ final class ConfirmTracker implements PublishLink.Listener {
       window.sendingFirst(now);
     }
     next.sentNanos = now;
+    next.restartTimeoutAt(engine.decider().progressNanos());
     long sequence = inFlight.tryAdd(next, next.bytes);
     if (next.isSentAlone()) {
       aloneSequence = sequence;
@@ -193,6 +205,7 @@ final class ConfirmTracker implements PublishLink.Listener {
    */
   long expire(long now, String detail) {
     assert engine.holdsLock();
+    forEachInFlight(each -> each.restartTimeoutAt(advancedNanos));
     long next = Long.MAX_VALUE;
     for (PendingPublish pending : undecided()) {
       long left = pending.deadlineNanos - now;
@@ -219,6 +232,7 @@ final class ConfirmTracker implements PublishLink.Listener {
     PendingPublish pending = removeOldest();
     while (pending != null) {
       if (!pending.decided()) { // otherwise its timeout has already expired
+        pending.restartTimeoutAt(advancedNanos);
         engine.decider().attemptEnded(pending, outcomeWithoutConfirm(pending, reason, detail), now);
         count++;
       }
@@ -271,6 +285,7 @@ final class ConfirmTracker implements PublishLink.Listener {
         retired |= now - nackingSince > MAX_NACKING_NANOS;
       }
       long newest = inFlight.next() - 1;
+      long oldest = inFlight.oldest();
       int open = inFlight.size();
       long openBytes = inFlight.bytes();
       double latencyNanos = 0;
@@ -293,6 +308,7 @@ final class ConfirmTracker implements PublishLink.Listener {
           latencyNanos += now - pending.sentNanos;
         }
       }
+      advancedNanos = inFlight.oldest() == oldest ? advancedNanos : now;
       adaptWindow(now, open - inFlight.size(), openBytes - inFlight.bytes(), latencyNanos);
     } finally {
       engine.unlock();
@@ -308,6 +324,7 @@ final class ConfirmTracker implements PublishLink.Listener {
         return;
       }
       nackingSince = 0;
+      long oldest = inFlight.oldest();
       int open = inFlight.size();
       long openBytes = inFlight.bytes();
       double latencyNanos = 0;
@@ -320,6 +337,7 @@ final class ConfirmTracker implements PublishLink.Listener {
           latencyNanos += now - pending.sentNanos;
         }
       }
+      advancedNanos = inFlight.oldest() == oldest ? advancedNanos : now;
       adaptWindow(now, open - inFlight.size(), openBytes - inFlight.bytes(), latencyNanos);
     } finally {
       engine.unlock();
@@ -397,7 +415,8 @@ final class ConfirmTracker implements PublishLink.Listener {
     long meanNanos = (long) (latencyNanos / settled);
     boolean wasFull = !window.maySend(inFlight.size() + settled, inFlight.bytes() + bytes);
     boolean waiting = engine.admission().hasBacklog(wasFull);
-    boolean ownLimit = window.size() == engine.settings().maxInFlight() && window.isPrompt(meanNanos);
+    boolean ownLimit =
+        window.size() == engine.settings().maxInFlight() && window.isPrompt(meanNanos);
     window.record(now, settled, bytes, meanNanos, waiting);
     engine.throttling().passed(now, settled, bytes, engine.hasMessageToSend() && !ownLimit);
     engine.admission().wakeIfHalfEmpty();
@@ -558,6 +577,7 @@ final class ConfirmTracker implements PublishLink.Listener {
   private void moveOutOfWindow(long sequence) {
     PendingPublish pending = inFlight.remove(sequence);
     if (pending != null) {
+      pending.restartTimeoutAt(advancedNanos);
       outage.add(sequence, pending);
     }
   }

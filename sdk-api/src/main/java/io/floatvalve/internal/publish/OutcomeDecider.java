@@ -32,7 +32,7 @@ final class OutcomeDecider {
   private final OutcomeCounter outcomes;
   private final OutcomeWaiters waits;
   private long resent;
-  private long progress;
+  private volatile long progressNanos = System.nanoTime();
   // A linked list of the messages that have an outcome, but were not passed to the dispatcher yet.
   private @Nullable PendingPublish first;
   private @Nullable PendingPublish last;
@@ -46,9 +46,12 @@ final class OutcomeDecider {
     this.waits = waits;
   }
 
-  /** Returns how many messages the broker or its client has confirmed or rejected for good. */
-  long progress() {
-    return progress;
+  /**
+   * Returns when the broker or its client has last confirmed a message, or rejected it for good.
+   * Needs no lock.
+   */
+  long progressNanos() {
+    return progressNanos;
   }
 
   long resendCount() {
@@ -69,8 +72,8 @@ final class OutcomeDecider {
         && (failed.kind() == Kind.NACKED || failed.kind() == Kind.UNKNOWN)) {
       resend(pending, failed, now);
     } else {
-      if (outcome.kind() != Kind.UNKNOWN) {
-        progress++;
+      if (outcome.kind() != Kind.UNKNOWN && now - progressNanos > 0) {
+        progressNanos = now;
       }
       setOutcome(pending, outcome, now);
     }
@@ -91,6 +94,7 @@ final class OutcomeDecider {
             ? now
             : now + Backoff.nanos(FIRST_RESEND_NANOS, LAST_RESEND_NANOS, attempts.attempts(), 0);
     pending.returned = null;
+    pending.timeoutRestarts = false; // it would never end while other messages are confirmed
     resent++;
     queue.addDelayed(pending);
   }

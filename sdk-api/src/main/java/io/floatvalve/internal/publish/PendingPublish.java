@@ -46,7 +46,9 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
   long queuedNanos;
   long sentNanos;
   int partition = NO_PARTITION;
+  boolean timeoutRestarts; // whenever an earlier message is confirmed; see PublishTimeouts
   boolean hidden; // the application never sees this future, so it has no callbacks
+  boolean callerWaits; // it comes from the blocking `publish`
   boolean awaited; // whether a thread waits or has waited for the outcome
   volatile @Nullable Waiter waiter; // changed under the lock
   boolean waiterCompletes; // the waiting thread must complete the future; written before `outcome`
@@ -70,6 +72,19 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
     this.deadlineNanos = calledNanos + timeoutNanos;
     this.queuedNanos = calledNanos;
     this.owner = owner;
+  }
+
+  /** Returns how much of its timeout a message has left that is not sent yet. */
+  long nanosLeft(long now) {
+    restartTimeoutAt(owner.decider().progressNanos());
+    return deadlineNanos - now;
+  }
+
+  /** Does nothing if the timeout of this message is a deadline, or has begun after that time. */
+  void restartTimeoutAt(long nanos) {
+    if (timeoutRestarts) {
+      deadlineNanos += Math.max(0, nanos + owner.timeoutNanos() - deadlineNanos);
+    }
   }
 
   boolean isSentAlone() {

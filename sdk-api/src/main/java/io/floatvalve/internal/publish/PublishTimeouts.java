@@ -7,6 +7,12 @@ package io.floatvalve.internal.publish;
  * the broker has already returned it. For a message that waits to be sent again, the outcome of an
  * earlier attempt takes precedence (see {@link FailedAttempts}).
  *
+ * <p>The send queue accepts 1,000 messages at once, which a slow broker cannot confirm within one
+ * timeout. So for the messages of {@code publishAll}, and for those of {@code publishAsync} unless
+ * the application has set the timeout, each confirm of an earlier message restarts it. For a sent
+ * message, only a confirm of the oldest one counts. Otherwise a message for a partition that hangs
+ * would wait for as long as the other partitions work.
+ *
  * <p>A timer task for each message would be expensive. So this class remembers only the earliest
  * deadline, and looks through the messages when that has passed. Guarded by the engine's lock.
  */

@@ -106,18 +106,19 @@ final class PublisherCloser {
   /**
    * Closes the publisher. Waits for the outcomes of its messages.
    *
+   * @param restarts whether each confirm restarts the timeout
    * @return false if messages had no outcome when the timeout expired
    */
-  boolean closeWithin(Duration timeout) {
+  boolean closeWithin(Duration timeout, boolean restarts) {
     Runnable includeCaller = OutcomeDispatcher.excludeCallerFromFlush();
     try {
-      return closeAndWait(timeout);
+      return closeAndWait(timeout, restarts);
     } finally {
       includeCaller.run();
     }
   }
 
-  private boolean closeAndWait(Duration timeout) {
+  private boolean closeAndWait(Duration timeout, boolean restarts) {
     long deadline = Publishers.deadline(timeout);
     boolean complete = true;
     boolean first;
@@ -131,6 +132,14 @@ final class PublisherCloser {
     }
     // An interrupt does not stop closing. The interrupt status is restored below.
     boolean interrupted = Thread.interrupted();
+    if (restarts) {
+      long progress;
+      do {
+        progress = engine.decider().progressNanos();
+        deadline += Math.max(0, progress + timeout.toNanos() - deadline);
+        interrupted |= flushUninterrupted(deadline);
+      } while (engine.decider().progressNanos() != progress);
+    }
     if (first) {
       interrupted |= flushUninterrupted(deadline);
       complete = flushUntil(System.nanoTime()) == 0;

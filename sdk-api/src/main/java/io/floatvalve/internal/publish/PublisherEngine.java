@@ -129,7 +129,7 @@ public final class PublisherEngine implements AutoCloseable {
   /** Publishes a message. See {@link io.floatvalve.Publisher#publishAsync(Message)}. */
   public CompletableFuture<PublishOutcome> publish(Message message) {
     long now = System.nanoTime();
-    return publish(message, now, now, null);
+    return publish(create(message, now, now, !settings.timeoutIsDeadline()), null);
   }
 
   /**
@@ -138,25 +138,23 @@ public final class PublisherEngine implements AutoCloseable {
    */
   public CompletableFuture<PublishOutcome> publish(Message message, long intendedNanos) {
     long now = System.nanoTime();
-    return publish(message, intendedNanos - now > 0 ? now : intendedNanos, now, null);
+    long intended = intendedNanos - now > 0 ? now : intendedNanos;
+    return publish(create(message, intended, now, !settings.timeoutIsDeadline()), null);
   }
 
   /** Publishes one of the messages of a {@code publishAll}. */
   CompletableFuture<PublishOutcome> publish(Message message, SharedDeadline deadline) {
     long now = System.nanoTime();
-    return publish(message, now, now, deadline);
+    return publish(create(message, now, now, true), deadline);
   }
 
-  private CompletableFuture<PublishOutcome> publish(
-      Message message, long intendedNanos, long now, @Nullable SharedDeadline shared) {
-    Objects.requireNonNull(message, "message");
-    PendingPublish pending = new PendingPublish(message, intendedNanos, now, timeoutNanos, this);
+  private PendingPublish publish(PendingPublish pending, @Nullable SharedDeadline shared) {
     boolean queued;
     boolean runHere;
     lock.lock();
     try {
       queued = enqueue(pending, shared);
-      runHere = queued && sending.tryStartOnCaller();
+      runHere = queued && (sending.tryStartOnCaller() || sending.tryStartAlone(pending));
     } finally {
       unlock();
     }
@@ -165,6 +163,28 @@ public final class PublisherEngine implements AutoCloseable {
     } else if (runHere) {
       sending.run(true);
     }
+    return pending;
+  }
+
+  /**
+   * Publishes a message whose caller will wait for the outcome, and not longer than the timeout.
+   */
+  CompletableFuture<PublishOutcome> publishAwaited(Message message) {
+    long now = System.nanoTime();
+    PendingPublish pending = create(message, now, now, false);
+    pending.callerWaits = true;
+    try {
+      return publish(pending, null);
+    } finally {
+      publishers.sender().endTurn();
+    }
+  }
+
+  private PendingPublish create(
+      Message message, long intendedNanos, long now, boolean timeoutRestarts) {
+    Objects.requireNonNull(message, "message");
+    PendingPublish pending = new PendingPublish(message, intendedNanos, now, timeoutNanos, this);
+    pending.timeoutRestarts = timeoutRestarts;
     return pending;
   }
 
@@ -184,7 +204,7 @@ public final class PublisherEngine implements AutoCloseable {
         if (!taken.isEmpty() && !admission.hasSpace(message, now)) {
           break; // nothing is sent before `unlock`, so waiting could be endless
         }
-        PendingPublish pending = new PendingPublish(message, now, now, timeoutNanos, this);
+        PendingPublish pending = create(message, now, now, true);
         pending.hidden = true;
         taken.add(pending);
         if (!enqueue(pending, deadline)) {
@@ -206,7 +226,7 @@ public final class PublisherEngine implements AutoCloseable {
   private boolean enqueue(PendingPublish pending, @Nullable SharedDeadline shared) {
     ticks.wake();
     if (shared != null) {
-      pending.deadlineNanos = shared.next(pending.deadlineNanos, decider.progress());
+      pending.deadlineNanos = shared.next(pending.deadlineNanos, decider.progressNanos());
     }
     NotSent notSent = admission.awaitSpace(pending);
     if (notSent == null) {
@@ -264,6 +284,10 @@ public final class PublisherEngine implements AutoCloseable {
 
   public PublisherSettings settings() {
     return settings;
+  }
+
+  long timeoutNanos() {
+    return timeoutNanos;
   }
 
   Ticker.Entry ticks() {
@@ -422,6 +446,7 @@ public final class PublisherEngine implements AutoCloseable {
     return state.sends()
         && !channel.link().isExclusive()
         && oldestNanos >= silence
+        && now - channel.advancedNanos >= silence
         && now - channel.acceptingSince >= silence;
   }
 
@@ -450,7 +475,7 @@ public final class PublisherEngine implements AutoCloseable {
 
   @Override
   public void close() {
-    boolean unused = closeWithin(settings.timeout());
+    boolean unused = closer.closeWithin(settings.timeout(), !settings.timeoutIsDeadline());
   }
 
   /**
@@ -459,7 +484,7 @@ public final class PublisherEngine implements AutoCloseable {
    * @return false if messages had no outcome when the timeout expired
    */
   public boolean closeWithin(Duration timeout) {
-    return closer.closeWithin(timeout);
+    return closer.closeWithin(timeout, false);
   }
 
   /** Returns the recent message rates, to compare them with the rate limits. */

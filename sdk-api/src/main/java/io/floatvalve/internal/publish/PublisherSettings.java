@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The settings of a publisher, as {@link io.floatvalve.PublisherBuilder} describes them. {@link
  * AbstractPublisherBuilder} has the defaults and checks the ranges.
  *
+ * @param timeoutIsDeadline whether the timeout of {@code publishAsync} runs on while the broker
+ *     confirms earlier messages. That is so if the application has set it
  * @param maxMessageBytes the maximum payload size
  * @param nativeSettings the broker-specific settings, or null
  */
@@ -17,6 +19,7 @@ public record PublisherSettings(
     Address address,
     String name,
     Duration timeout,
+    boolean timeoutIsDeadline,
     boolean resendUnconfirmed,
     List<RateLimit> rateLimits,
     int maxInFlight,

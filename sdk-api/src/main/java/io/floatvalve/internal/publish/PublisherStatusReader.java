@@ -99,7 +99,8 @@ final class PublisherStatusReader {
   private Window window(ConfirmTracker channel) {
     int size = channel.window().size();
     // Each confirm frees a place for a moment, so the window counts as full at 75 %.
-    boolean full = queue.first() != null && channel.inFlight().size() >= size - Math.max(1, size / 4);
+    boolean full =
+        queue.first() != null && channel.inFlight().size() >= size - Math.max(1, size / 4);
     return new Window(size, full, channel.inFlight().span());
   }
 
@@ -115,7 +116,8 @@ final class PublisherStatusReader {
       status = status(now);
       throttle = throttling.throttle(now);
       boolean pausing =
-          status.inFlight().messages() > 0 && engine.recovery().latest().window().isPausing(now);
+          status.inFlight().messages() > 0
+              && engine.recovery().latest().window().backlog().isPausing(now);
       if (throttle.level() == Throttle.Level.NONE && pausing) {
         throttle = Throttle.PAUSE;
       }

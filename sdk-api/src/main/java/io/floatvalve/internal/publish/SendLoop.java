@@ -94,6 +94,27 @@ final class SendLoop {
   }
 
   /**
+   * Like {@link #tryStartOnCaller}, for a client library that can wait for the network. The run has
+   * only this message. It saves a thread switch for a caller that publishes one at a time. The
+   * caller must call {@link SenderThread#endTurn} afterwards, whatever the result.
+   */
+  boolean tryStartAlone(PendingPublish only) {
+    assert engine.holdsLock();
+    ConfirmTracker current = engine.channel();
+    if (!only.callerWaits
+        || current == null
+        || queue.size() + current.inFlight().size() > 1
+        || !engine.publishers().sender().tryTakeTurn()
+        || !current.link().canSendWithoutWaiting(only.message)
+        || !tryStart()) {
+      return false;
+    }
+    fillBatch();
+    runMessages = MAX_RUN_MESSAGES;
+    return true;
+  }
+
+  /**
    * Makes {@link #run} flush the client library's buffer at its end. Must be called when a thread
    * begins to wait for an outcome.
    */
@@ -187,7 +208,7 @@ final class SendLoop {
         reject(next, Reason.TIMEOUT, engine.delayCause().describeLateness());
       } else if (limits.isEmpty()) {
         return next;
-      } else if (limits.needsLongerThan(next.deadlineNanos - System.nanoTime(), next, next.bytes)) {
+      } else if (limits.needsLongerThan(next.nanosLeft(System.nanoTime()), next, next.bytes)) {
         rejectAsRateLimited(next);
       } else {
         return isAllowedByRateLimits(current, next) ? next : null;
@@ -200,7 +221,8 @@ final class SendLoop {
    * use up the broker's quota, and its outcome would be {@code Unknown}.
    */
   private boolean isTooLate(ConfirmTracker current, PendingPublish next, long now) {
-    return next.deadlineNanos - now < current.window().nanosToConfirm()
+    return !next.timeoutRestarts
+        && next.deadlineNanos - now < current.window().backlog().nanosToConfirm()
         && now - rateLimitedNanos >= RECENTLY_NANOS;
   }
 
@@ -270,7 +292,7 @@ final class SendLoop {
   /**
    * Sends up to 256 messages, or about 1 MiB.
    *
-   * @param batchFilled whether {@link #tryStartOnCaller} has already filled the first batch
+   * @param batchFilled whether the start of the run has already filled the first batch
    */
   void run(boolean batchFilled) {
     assert !engine.holdsLock();

@@ -122,7 +122,7 @@ final class SendQueue {
     PendingPublish pending = head;
     while (pending != null) {
       PendingPublish following = pending.next;
-      long left = pending.deadlineNanos - now;
+      long left = pending.nanosLeft(now);
       if (left > 0) {
         next = Math.min(next, left);
         before = pending;

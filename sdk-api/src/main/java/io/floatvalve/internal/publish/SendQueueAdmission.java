@@ -3,7 +3,7 @@ package io.floatvalve.internal.publish;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
-import io.floatvalve.internal.flow.ConfirmWindow;
+import io.floatvalve.internal.flow.SendBacklog;
 import io.floatvalve.internal.rate.RateLimits;
 import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The queue is full at 1,000 messages, or when the queued and unconfirmed payloads reach the
  * {@code memoryLimit}. A caller also waits if the queued messages would take too long to send: more
  * than 75 % of the timeout at the application's own rate limit, or more than {@link
- * ConfirmWindow#hasSpaceInQueue} allows at the broker's rate. For example, with a rate limit of 10
- * messages per second and a timeout of 30 s, at most about 225 messages are queued.
+ * SendBacklog#hasSpace} allows at the broker's rate. For example, with a rate limit of 10 messages
+ * per second and a timeout of 30 s, at most about 225 messages are queued.
  *
  * <p>A message gets the outcome {@code NotSent} instead if it is too large, the publisher is closed
  * or fenced, its timeout expires, the waiting thread is interrupted, or the queue is full and the
@@ -41,6 +41,12 @@ final class SendQueueAdmission {
   private final DelayCause delayCause;
   private final Condition space;
   private int waiters; // threads that wait in awaitSpace
+
+  /**
+   * A message that has waited for a whole timeout, and enters next. Otherwise small messages could
+   * take the space of a large one for ever, while their confirms restart its timeout.
+   */
+  private @Nullable PendingPublish overdue;
 
   SendQueueAdmission(
       PublisherEngine engine,
@@ -86,6 +92,15 @@ final class SendQueueAdmission {
               + ". Raise the limit or the timeout";
       return new NotSent(message, Reason.TOO_LARGE, detail);
     }
+    NotSent notSent = waitOrReject(pending);
+    if (overdue == pending) {
+      overdue = null;
+    }
+    return notSent;
+  }
+
+  private @Nullable NotSent waitOrReject(PendingPublish pending) {
+    Message message = pending.message;
     int ahead = waiters; // threads that are already waiting come first
     while (true) {
       if (!engine.state().accepts()) {
@@ -94,10 +109,15 @@ final class SendQueueAdmission {
       if (engine.recovery().isFenced()) {
         return new NotSent(message, Reason.CLOSED, engine.recovery().lastLoss());
       }
-      if (pending.deadlineNanos - pending.queuedNanos <= 0) {
+      if (pending.nanosLeft(pending.queuedNanos) <= 0) {
         return delayCause.outcomeAfterTimeout(message);
       }
-      if (hasSpace(pending.bytes, ahead) && (isInTime(ahead, pending.queuedNanos) || !mayBlock())) {
+      if (overdue == null && pending.queuedNanos - pending.calledNanos >= engine.timeoutNanos()) {
+        overdue = pending;
+      }
+      boolean hasTurn = overdue == null || overdue == pending;
+      if (hasSpace(pending.bytes, ahead)
+          && ((hasTurn && isInTime(ahead, pending.queuedNanos)) || !mayBlock())) {
         return null;
       }
       if (!mayBlock()) {
@@ -134,7 +154,7 @@ final class SendQueueAdmission {
 
   /** Returns whether {@link #awaitSpace} would return at once. */
   boolean hasSpace(Message message, long now) {
-    return hasSpace(message.payload().length, waiters) && isInTime(waiters, now);
+    return overdue == null && hasSpace(message.payload().length, waiters) && isInTime(waiters, now);
   }
 
   private boolean mayBlock() {
@@ -155,16 +175,20 @@ final class SendQueueAdmission {
     }
     long waiting = (long) queue.size() + ahead;
     if (limits.isEmpty() || !sending.isRateLimited()) {
-      return mayWait(channel.window(), waiting, queue.bytes(), now);
+      return mayWait(channel.window().backlog(), waiting, queue.bytes(), now);
     }
     double seconds = LIMITED_SHARE * settings.timeout().toMillis() / 1e3;
     return waiting <= seconds * limits.messagesPerSecond()
         && queue.bytes() <= seconds * limits.bytesPerSecond()
-        && mayWait(channel.window(), waiting / LIMITED_FACTOR, queue.bytes() / LIMITED_FACTOR, now);
+        && mayWait(
+            channel.window().backlog(),
+            waiting / LIMITED_FACTOR,
+            queue.bytes() / LIMITED_FACTOR,
+            now);
   }
 
-  private static boolean mayWait(ConfirmWindow limit, long messages, long bytes, long now) {
-    return limit.hasSpaceInQueue(messages, bytes) || limit.isSilent(now);
+  private static boolean mayWait(SendBacklog backlog, long messages, long bytes, long now) {
+    return backlog.hasSpace(messages, bytes) || backlog.isSilent(now);
   }
 
   /** Returns whether messages wait for the broker, and not only a moment for the sender thread. */
@@ -200,7 +224,8 @@ final class SendQueueAdmission {
             .recovery()
             .latest()
             .window()
-            .hasSpaceInQueue(2L * queue.size(), 2 * queue.bytes());
+            .backlog()
+            .hasSpace(2L * queue.size(), 2 * queue.bytes());
   }
 
   /** If the send queue is not full, wakes the threads that wait for space. Called by the timer. */

@@ -1,10 +1,9 @@
 package io.floatvalve.internal.publish;
 
 /**
- * The common deadline of the messages of one {@code publishAll} call. Each message keeps the
- * deadline that applies when it is published. The following messages get a later one only after the
- * publisher has made progress, such as a confirm. So a long list may take as long as it needs, but
- * the call ends after one timeout if the broker is down.
+ * The deadline with which the messages of one {@code publishAll} call begin. A message gets a later
+ * one than the message before it only if the publisher has made progress, such as a confirm. So the
+ * call ends after one timeout if the broker is down.
  *
  * <p>With a timeout for each message, publishing 10,000 messages to an unreachable broker would
  * take ten timeouts, because the send queue holds only 1,000 at a time. Guarded by the engine's
@@ -18,7 +17,7 @@ final class SharedDeadline {
    * Returns the deadline of the next message.
    *
    * @param ownNanos the deadline that the message would have alone
-   * @param progress see {@link OutcomeDecider#progress}
+   * @param progress see {@link OutcomeDecider#progressNanos}
    */
   long next(long ownNanos, long progress) {
     if (progress != seenProgress) {

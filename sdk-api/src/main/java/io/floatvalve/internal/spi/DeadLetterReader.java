@@ -19,6 +19,9 @@ public interface DeadLetterReader extends AutoCloseable {
   /** The longest wait for one response of the broker. */
   Duration TIMEOUT = Duration.ofSeconds(30);
 
+  /** How many messages a replay publishes at once while the broker confirms quickly. */
+  int USUAL_BATCH = 25;
+
   /**
    * Returns the next dead letter, or null at the end. It stays unless {@link #replay} or {@link
    * #delete} follows.

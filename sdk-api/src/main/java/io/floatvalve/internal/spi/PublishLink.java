@@ -72,6 +72,15 @@ public interface PublishLink {
     return false;
   }
 
+  /**
+   * Returns true if {@link #send} and {@link #flush} cannot block with this message, even if the
+   * network is dead. Called only while the broker has confirmed or nacked all messages of this
+   * channel, and no publisher of the connection is sending. Never throws.
+   */
+  default boolean canSendWithoutWaiting(Message message) {
+    return false;
+  }
+
   /** Sends the messages in the buffer. Called after one or more calls of {@link #send}. */
   void flush() throws Exception;
 

@@ -9,7 +9,7 @@ final class ConfirmWindowTest {
   private static final long MILLI = 1_000_000;
   private static final long TIMEOUT = 30_000 * MILLI;
 
-  private final ConfirmWindow window = new ConfirmWindow(10_000, TIMEOUT, 0);
+  private final ConfirmWindow window = new ConfirmWindow(10_000, TIMEOUT, true, 0);
 
   /** Confirms messages every 10 ms for 3 seconds, each after 1 ms. */
   private void confirmSteadily(int perSecond, boolean waiting) {

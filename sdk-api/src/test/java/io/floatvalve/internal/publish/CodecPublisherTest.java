@@ -18,6 +18,8 @@ import io.floatvalve.PublisherBuilder;
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
 import java.time.Duration;
+import java.util.AbstractList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -265,6 +267,7 @@ final class CodecPublisherTest {
     Publisher<byte[]> publisher =
         new Builder<>(publishers, Codec.bytes(), null)
             .rateLimit(RateLimit.bytesPerSecond(1_000))
+            .timeout(Duration.ofSeconds(30))
             .open();
 
     var first = publisher.publishAsync(new byte[1_000]);
@@ -274,6 +277,44 @@ final class CodecPublisherTest {
     assertThat(small.get(10, TimeUnit.SECONDS)).isEqualTo(new Confirmed());
     assertThat(first.join()).isEqualTo(new Confirmed());
     assertThat(((NotSent) late.join()).reason()).isEqualTo(Reason.RATE_LIMITED);
+  }
+
+  @Test
+  void publishAll_copiesAnArrayThatTheListReuses() throws Exception {
+    broker.confirmImmediately = true;
+    byte[] reused = new byte[1];
+    List<byte[]> view =
+        new AbstractList<>() {
+          @Override
+          public byte[] get(int index) {
+            reused[0] = (byte) index;
+            return reused;
+          }
+
+          @Override
+          public int size() {
+            return 3;
+          }
+        };
+
+    new Builder<>(publishers, Codec.bytes(), null).open().publishAll(view);
+
+    assertThat(broker.nextChannel().messages)
+        .map(each -> (int) each.payload()[0])
+        .containsExactly(0, 1, 2);
+  }
+
+  @Test
+  void publishAll_sendsNothing_ifTheLastArrayIsNull() throws Exception {
+    broker.confirmImmediately = true;
+    Publisher<byte[]> publisher = new Builder<>(publishers, Codec.bytes(), null).open();
+
+    assertThatThrownBy(
+            () -> publisher.publishAll(Arrays.asList(new byte[1 << 20], new byte[1 << 20], null)))
+        .isInstanceOf(NullPointerException.class);
+
+    publisher.close();
+    assertThat(broker.nextChannel().messages).isEmpty();
   }
 
   @Test

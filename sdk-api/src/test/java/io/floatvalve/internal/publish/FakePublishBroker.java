@@ -31,6 +31,13 @@ public final class FakePublishBroker implements Broker {
    */
   volatile boolean sendsImmediately;
 
+  volatile boolean hasQuotas;
+
+  @Override
+  public boolean hasQuotas() {
+    return hasQuotas;
+  }
+
   @Override
   public String describe() {
     return "a simulated broker";

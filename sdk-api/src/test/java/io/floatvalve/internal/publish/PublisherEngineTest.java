@@ -212,6 +212,7 @@ class PublisherEngineTest {
 
   @Test
   void adaptiveWindow_restartsFrom16_onANewChannel() throws Exception {
+    broker.hasQuotas = true;
     var publisher = builder().blockIfQueueFull(false).openEngine();
     var channel = broker.nextChannel();
     publishMany(publisher::publish, 2_000);

@@ -24,6 +24,7 @@ final class WindowLogTest {
 
   @Test
   void changeOfTheWindow_isLoggedWithItsReason() throws Exception {
+    broker.hasQuotas = true;
     Logger logger = LoggerFactory.getLogger(PublisherEngine.class);
     // slf4j-simple has no method that changes a level.
     Field level = logger.getClass().getDeclaredField("currentLogLevel");

@@ -42,6 +42,11 @@ final class RabbitBulk implements AutoCloseable {
     if (options.extraCases()) {
       measureLists(report, "20,000 × 1 KB", "classic", LIST, BYTES);
       measureLists(report, "200 × 200 KB", "classic", LARGE_LIST, LARGE_BYTES);
+      options.measure(
+          report,
+          "RabbitMQ: `publish` of 1 KB from one thread, classic queue",
+          new Comparison<BulkSender>("amqp-client", plain()).add("Floatvalve", this::publishEach),
+          sender -> run(sender, "classic", 1, BYTES));
     }
     options.measure(
         report,
@@ -106,6 +111,12 @@ final class RabbitBulk implements AutoCloseable {
   private void publishAll(String queue, Iterable<List<byte[]>> lists) {
     try (Publisher<byte[]> publisher = messaging.publisher(queue).open()) {
       lists.forEach(publisher::publishAll);
+    }
+  }
+
+  private void publishEach(String queue, Iterable<List<byte[]>> lists) {
+    try (Publisher<byte[]> publisher = messaging.publisher(queue).open()) {
+      lists.forEach(list -> list.forEach(publisher::publish));
     }
   }
 

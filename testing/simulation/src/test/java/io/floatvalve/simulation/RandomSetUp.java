@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 
 /**
  * An application, its settings and its faults, all drawn from a seed. It is judged by the promises
- * of {@code docs/guarantees.md}. Even seeds publish, and odd ones consume.
+ * of the manual.
  */
 abstract class RandomSetUp {
   /** How late something may be, because the world delays threads. */
@@ -18,24 +18,45 @@ abstract class RandomSetUp {
   final SimulatedBroker broker = new SimulatedBroker();
   final SplittableRandom random;
   private final List<String> story = new ArrayList<>();
+  private final long seed;
   private AssertionError broken;
 
+  /** False if the set-up has turned out to be one for which the manual promises nothing. */
+  boolean judged = true;
+
   RandomSetUp(long seed) {
+    this.seed = seed;
     random = new SplittableRandom(~seed); // the world draws other numbers from the same seed
   }
 
-  /** Runs a set-up, and returns a hash of which thread ran when. */
+  /** Runs the set-up of a seed, and returns a hash of which thread ran when. */
   static long run(long seed) {
-    RandomSetUp setUp = seed % 2 == 0 ? new RandomPublishing(seed) : new RandomConsuming(seed);
+    return of(seed).run();
+  }
+
+  final long run() {
     try {
-      return World.run(seed, setUp.oneOf(0.005, 0.03, 0.2), setUp::runAndClose);
+      return World.run(seed, chanceOfDelays(), this::runAndClose);
     } catch (Throwable e) {
-      Throwable first = setUp.broken == null ? e : setUp.broken;
+      Throwable first = broken == null ? e : broken;
       throw new AssertionError(
-          "%s%n  Set-up: %s%n  Repeat it with: testing/simulation/search %d"
-              .formatted(first.getMessage(), String.join("; ", setUp.story), seed),
+          "%s%n  Set-up: %s%n  Repeat it with: testing/simulation/search %s%d"
+              .formatted(
+                  first.getMessage(),
+                  String.join("; ", story),
+                  this instanceof RandomTraffic ? "--window " : "",
+                  seed),
           first);
     }
+  }
+
+  /** Even seeds publish, and odd ones consume. */
+  static RandomSetUp of(long seed) {
+    return seed % 2 == 0 ? new RandomPublishing(seed) : new RandomConsuming(seed);
+  }
+
+  double chanceOfDelays() {
+    return oneOf(0.005, 0.03, 0.2);
   }
 
   private void runAndClose() throws InterruptedException {

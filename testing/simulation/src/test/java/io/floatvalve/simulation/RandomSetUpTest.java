@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,15 @@ final class RandomSetUpTest {
   @ValueSource(longs = {0, 250, 500, 750})
   void promisesAreKept(long first) {
     LongStream.range(first, first + 250).forEach(RandomSetUp::run);
+  }
+
+  @Test
+  void window_isNoDisadvantage() {
+    List<RandomTraffic> setUps = LongStream.range(0, 150).mapToObj(RandomTraffic::new).toList();
+
+    setUps.forEach(each -> each.run());
+
+    assertThat(setUps).filteredOn(each -> each.judged).hasSizeGreaterThan(50);
   }
 
   @Test

@@ -16,11 +16,14 @@ public final class Search {
     long first = Long.parseLong(arguments[0]);
     long last = Long.parseLong(arguments[1]);
     long fingerprint = 0;
+    boolean window = arguments.length > 2 && arguments[2].equals("--window");
     int failures = 0;
+    int judged = 0;
     long seed = first;
     for (; seed <= last && failures < MAX_FAILURES; seed++) {
+      RandomSetUp setUp = window ? new RandomTraffic(seed) : RandomSetUp.of(seed);
       try {
-        fingerprint = 31 * fingerprint + RandomSetUp.run(seed);
+        fingerprint = 31 * fingerprint + setUp.run();
       } catch (AssertionError e) {
         failures++;
         System.out.println("Seed " + seed + ": " + e.getMessage());
@@ -28,9 +31,11 @@ public final class Search {
           e.getCause().printStackTrace(System.out);
         }
       }
+      judged += setUp.judged ? 1 : 0;
     }
     System.out.printf(
-        "%d of %d set-ups have failed. Fingerprint: %x%n", failures, seed - first, fingerprint);
+        "%d of %d set-ups have failed. No promise applies to %d others. Fingerprint: %x%n",
+        failures, judged, seed - first - judged, fingerprint);
     System.exit(failures == 0 ? 0 : 1);
   }
 }

@@ -20,8 +20,8 @@ final class Sender {
   int sent;
   double longestCall;
   double slowestOutcome;
-  private final Publisher<byte[]> publisher;
-  private final Message message = Message.of(new byte[100]);
+  final Publisher<byte[]> publisher;
+  private Message message = Message.of(new byte[100]);
 
   Sender(SimulatedBroker broker) {
     this(broker, settings -> settings);
@@ -30,6 +30,11 @@ final class Sender {
   Sender(SimulatedBroker broker, UnaryOperator<PublisherBuilder<byte[]>> settings) {
     instance = broker.connect();
     publisher = settings.apply(instance.publisher("orders")).open();
+  }
+
+  Sender ofSize(int bytes) {
+    message = Message.of(new byte[bytes]);
+    return this;
   }
 
   private void send() {

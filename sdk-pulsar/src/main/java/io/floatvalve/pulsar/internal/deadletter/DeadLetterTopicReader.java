@@ -1,10 +1,10 @@
 package io.floatvalve.pulsar.internal.deadletter;
 
 import io.floatvalve.DeadLetter;
+import io.floatvalve.internal.flow.MoveWindow;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.DeadLetterReader;
-import io.floatvalve.internal.util.ReplayBatchSize;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.message.EncodedSchema;
@@ -57,8 +57,7 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
   private final BacklogReader backlog;
   private final List<Replay> batch = new ArrayList<>();
   private final List<CompletableFuture<Void>> deletions = new ArrayList<>();
-  // It starts with one message, because the topic may have a low quota.
-  private final ReplayBatchSize batchSize = new ReplayBatchSize(1);
+  private final MoveWindow window = new MoveWindow(USUAL_BATCH, true, System.nanoTime());
   private long batchBytes;
   private @Nullable Producer<byte[]> batchProducer;
   private @Nullable Message<byte[]> current;
@@ -199,7 +198,7 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
     Producer<byte[]> producer = opening.join();
     // The messages of two producers could overtake each other.
     if (!producer.equals(batchProducer)
-        || batch.size() >= batchSize.get()
+        || batch.size() >= window.size()
         || batchBytes >= BATCH_BYTES) {
       flush();
     }
@@ -245,7 +244,8 @@ public final class DeadLetterTopicReader implements DeadLetterReader {
         listener.replayed(replay.topic());
       }
     }
-    batchSize.record(sent.size(), System.nanoTime() - start);
+    long now = System.nanoTime();
+    window.record(now, sent.size(), now - start, sent.size() >= window.size());
     receipts.forEach(this::await);
   }
 

@@ -193,6 +193,11 @@ public final class AbortableSocket extends Socket {
   }
 
   @Override
+  public int getSendBufferSize() throws SocketException {
+    return tcp.getSendBufferSize();
+  }
+
+  @Override
   public int getSoTimeout() throws SocketException {
     return tcp.getSoTimeout();
   }

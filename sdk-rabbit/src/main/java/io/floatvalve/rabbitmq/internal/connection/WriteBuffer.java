@@ -32,6 +32,7 @@ public final class WriteBuffer extends OutputStream {
   private final ReentrantLock lock = new ReentrantLock();
   private final byte[] buffer = new byte[CAPACITY]; // guarded by lock
   private int count; // guarded by lock
+  private volatile long position; // changed under the lock
   private volatile @Nullable Thread ignoredThread;
   private volatile long writeStartNanos; // 0 while no thread writes to the socket
 
@@ -61,6 +62,7 @@ public final class WriteBuffer extends OutputStream {
   public void write(byte[] bytes, int offset, int length) throws IOException {
     lock.lock();
     try {
+      position = position + length;
       if (length > CAPACITY - count) {
         writeBufferedBytes();
       }
@@ -80,6 +82,11 @@ public final class WriteBuffer extends OutputStream {
     if (ignoredThread != Thread.currentThread()) {
       flushAll();
     }
+  }
+
+  /** Returns how many bytes were passed to this stream so far. */
+  public long position() {
+    return position;
   }
 
   /** Writes all buffered bytes. */

@@ -6,10 +6,10 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.floatvalve.DeadLetter;
 import io.floatvalve.Message;
+import io.floatvalve.internal.flow.MoveWindow;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.DeadLetterReader;
-import io.floatvalve.internal.util.ReplayBatchSize;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerCommands;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
@@ -57,7 +57,7 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   private final Channel channel;
   private final List<StoredDeadLetter> batch = new ArrayList<>();
   private final List<Copy> replays = new ArrayList<>();
-  private final ReplayBatchSize batchSize = new ReplayBatchSize(ReplayBatchSize.USUAL);
+  private final MoveWindow window = new MoveWindow(USUAL_BATCH, false, System.nanoTime());
   private long remaining = Long.MAX_VALUE; // until the first message tells the number
   private int received; // since the last batch was settled
   private long receivedBytes;
@@ -137,8 +137,8 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   }
 
   private @Nullable StoredDeadLetter receive() throws IOException {
-    if (replays.size() >= batchSize.get()
-        || received >= (countsDeliveries ? MAX_QUORUM_BATCH : ReplayBatchSize.MAX)
+    if (replays.size() >= window.size()
+        || received >= (countsDeliveries ? MAX_QUORUM_BATCH : MoveWindow.MAX)
         || receivedBytes >= BATCH_BYTES) {
       settleBatch();
     }
@@ -201,7 +201,8 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   private void settleReplays() throws IOException {
     long start = System.nanoTime();
     Map<Long, String> failures = move(replays);
-    batchSize.record(replays.size(), System.nanoTime() - start);
+    long now = System.nanoTime();
+    window.record(now, replays.size(), now - start, replays.size() >= window.size());
     for (Copy copy : replays) {
       String reason = failures.get(copy.deliveryTag());
       if (reason == null) {

@@ -203,7 +203,7 @@ public final class MessageMapper {
    * Returns the size of the frame that contains the properties and headers. The result can be a few
    * bytes too high, because it always includes Floatvalve's own headers.
    */
-  private static long headerFrameBytes(Message message) {
+  public static long headerFrameBytes(Message message) {
     String key = message.key();
     // The bytes of the frame header and end, the class id, the weight, the body size, and the flags
     // of the properties.

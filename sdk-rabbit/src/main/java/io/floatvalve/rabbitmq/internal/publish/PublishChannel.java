@@ -47,6 +47,9 @@ public final class PublishChannel implements PublishLink {
     }
   }
 
+  /** Half of the send buffer with which a socket begins on Linux, which resizes it later. */
+  private static final int SOCKET_BUFFER_BYTES = 8 << 10;
+
   private static final VarHandle BIG_ENDIAN_LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
@@ -58,8 +61,10 @@ public final class PublishChannel implements PublishLink {
   private final long generation;
   private final WriteBuffer out;
   private final int frameMax;
+  private final int socketBufferBytes;
 
   // Only the thread that sends messages uses the following fields.
+  private long sentUpTo; // a position of `out` that is not behind the end of the last message
   private final byte[] sendId = new byte[2 * Long.BYTES];
   // No message has a priority of -1, so the first message replaces these values.
   private CachedValues cachedValues = new CachedValues(null, -1, false, false);
@@ -81,6 +86,8 @@ public final class PublishChannel implements PublishLink {
     this.generation = generation;
     this.out = connection.socket().output();
     this.frameMax = connection.clientConnection().getFrameMax();
+    this.socketBufferBytes =
+        Math.min(SOCKET_BUFFER_BYTES, connection.socket().getSendBufferSize() / 2);
   }
 
   @Override
@@ -114,6 +121,15 @@ public final class PublishChannel implements PublishLink {
     return address.kind() == Address.Kind.QUEUE ? "" : address.name();
   }
 
+  /**
+   * The broker has confirmed the last message, so only later bytes can be in the socket's buffer.
+   */
+  @Override
+  public boolean canSendWithoutWaiting(Message message) {
+    long size = message.payload().length + MessageMapper.headerFrameBytes(message);
+    return out.position() - sentUpTo + size <= socketBufferBytes;
+  }
+
   @Override
   public void send(long sequence, Message message) throws IOException {
     boolean mandatory = routing.isMandatory(message);
@@ -122,6 +138,7 @@ public final class PublishChannel implements PublishLink {
       BIG_ENDIAN_LONG.set(sendId, Long.BYTES, System.currentTimeMillis());
     }
     BasicProperties properties = properties(message, mandatory);
+    sentUpTo = out.position() + message.payload().length;
     out.ignoreFlushes();
     try {
       channel.basicPublish(

@@ -1,6 +1,7 @@
 package io.floatvalve.rabbitmq.internal.retry;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
+import io.floatvalve.internal.flow.MoveWindow;
 import io.floatvalve.rabbitmq.internal.message.RepublishProperties;
 import io.floatvalve.rabbitmq.internal.publish.RepublishFailure;
 import java.util.LinkedHashSet;
@@ -18,14 +19,13 @@ import org.slf4j.LoggerFactory;
  * lets a TTL delete the message.
  *
  * <p>Each unconfirmed message becomes a duplicate if the application ends. So only one is
- * unconfirmed at first. Each confirm allows one more, up to 256, and a failure lowers the limit to
- * one again. For example, 100 retries move in 7 round trips: 1, 2, 4, and so on.
+ * unconfirmed at first, and after a failure. Once it is confirmed, a {@link MoveWindow} decides.
  *
  * <p>The lock of the buffer guards this object.
  */
 final class RetryMover {
   private static final Logger LOG = LoggerFactory.getLogger(RetryMover.class);
-  private static final int MAX_WINDOW = 256;
+  private static final int USUAL_WINDOW = 256;
   private static final int MAX_FAILURES = 3;
   private static final long STALL_NANOS = 5_000_000_000L;
 
@@ -39,10 +39,7 @@ final class RetryMover {
   private final Sender republisher;
   private final Runnable onChange;
   private final Set<RetryMessage> planned = new LinkedHashSet<>();
-
-  /** Starts at 1, because each unconfirmed message becomes a duplicate if the consumer ends. */
-  private int window = 1;
-
+  private @Nullable MoveWindow window; // null until a message is confirmed
   private int unconfirmed;
   private int failures;
   private long lastProgressNanos;
@@ -57,7 +54,7 @@ final class RetryMover {
   /** Replaces the messages to move. Handlers can get them until they are republished. */
   void plan(List<RetryMessage> messages) {
     if (isIdle()) {
-      window = 1;
+      window = null;
       failures = 0;
       lastProgressNanos = System.nanoTime();
     }
@@ -67,30 +64,36 @@ final class RetryMover {
 
   /** Passes the next messages to the sender, which does not block. */
   void republishNext() {
-    while (unconfirmed < window && !planned.isEmpty()) {
+    while (unconfirmed < (window == null ? 1 : window.size()) && !planned.isEmpty()) {
       RetryMessage next = planned.iterator().next();
       planned.remove(next);
       if (buffer.reserve(next)) {
         unconfirmed++;
+        long sentNanos = System.nanoTime();
         republisher.send(
-            RepublishProperties.forMoveToEnd(next), next.body(), why -> finish(next, why));
+            RepublishProperties.forMoveToEnd(next),
+            next.body(),
+            why -> finish(next, sentNanos, why));
       }
     }
   }
 
-  private void finish(RetryMessage message, @Nullable RepublishFailure failure) {
+  private void finish(RetryMessage message, long sentNanos, @Nullable RepublishFailure failure) {
     synchronized (buffer) {
       unconfirmed--;
       if (failure == null) {
         lastProgressNanos = System.nanoTime();
-        window = Math.min(MAX_WINDOW, window + 1);
+        if (window == null) {
+          window = new MoveWindow(USUAL_WINDOW, false, sentNanos);
+        }
+        window.record(lastProgressNanos, 1, lastProgressNanos - sentNanos, !planned.isEmpty());
         failures = 0;
         buffer.remove(message);
         message.channel.ack(message);
       } else {
         LOG.debug("Queue '{}': republishing a retry failed: {}", queue, failure.reason());
         buffer.release(message);
-        window = 1;
+        window = null;
         if (unconfirmed == 0 && ++failures >= MAX_FAILURES) {
           planned.clear();
         }

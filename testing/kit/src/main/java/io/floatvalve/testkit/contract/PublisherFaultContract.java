@@ -4,7 +4,10 @@ package io.floatvalve.testkit.contract;
  * Tests of publishers while the broker or the network fails. They need a broker that they can kill.
  */
 public abstract class PublisherFaultContract extends Contract
-    implements PublisherRecoveryContract, MissingConfirmContract, PublisherCloseFaultContract {
+    implements PublisherRecoveryContract,
+        MissingConfirmContract,
+        LongJobContract,
+        PublisherCloseFaultContract {
   /** Creates the tests. */
   protected PublisherFaultContract() {}
 }

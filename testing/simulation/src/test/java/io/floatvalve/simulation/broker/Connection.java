@@ -29,7 +29,12 @@ final class Connection {
 
   /** Runs a task at the broker, with its monitor, after the latency. */
   void toBroker(Runnable task) {
-    toBroker.add(World.seconds() + network.latency, () -> runLocked(task));
+    toBroker(0, task);
+  }
+
+  /** Like {@link #toBroker(Runnable)}, when this many bytes have arrived. */
+  void toBroker(long bytes, Runnable task) {
+    toBroker.add(network.transmit(bytes), () -> runLocked(task));
   }
 
   /** Runs a task in the client, without the monitor, after the latency. */

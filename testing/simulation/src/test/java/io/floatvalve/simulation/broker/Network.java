@@ -16,7 +16,9 @@ public final class Network implements Broker {
   final SimulatedBroker broker;
   final List<Connection> connections = new ArrayList<>();
   double latency = 0.000_2; // in one direction
+  double bytesPerSecond = Double.POSITIVE_INFINITY;
   double stalledUntil;
+  private double busyUntil;
   private double downUntil;
   private final List<ConsumerLink> consumers = new ArrayList<>();
 
@@ -26,6 +28,17 @@ public final class Network implements Broker {
 
   public void setRoundTrip(double seconds) {
     latency = seconds / 2;
+  }
+
+  /** Limits the speed at which the payloads of publishers travel to the broker. */
+  public void setSpeed(double bytesPerSecond) {
+    this.bytesPerSecond = bytesPerSecond;
+  }
+
+  /** Returns when this many bytes arrive at the broker, if they are sent now. */
+  double transmit(long bytes) {
+    busyUntil = Math.max(busyUntil, World.seconds()) + bytes / bytesPerSecond;
+    return busyUntil + latency;
   }
 
   /** Lets nothing pass for a time. Nothing is lost. */

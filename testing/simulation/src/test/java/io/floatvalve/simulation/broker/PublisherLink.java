@@ -13,6 +13,9 @@ import java.util.Set;
 final class PublisherLink implements PublishLink {
   private static final double RECONNECT_SECONDS = 0.1;
 
+  /** RabbitMQ confirms messages together only if they arrive at about the same time. */
+  private static final double GROUP_SECONDS = 0.005;
+
   private record Sent(long sequence, int partition, Message message) {}
 
   private final Network network;
@@ -23,6 +26,7 @@ final class PublisherLink implements PublishLink {
   private final List<Sent> buffer = new ArrayList<>();
   private final Set<Sent> unconfirmed = new LinkedHashSet<>();
   private Connection connection;
+  private long bufferedBytes;
   private int nextPartition;
   private boolean closed;
 
@@ -46,6 +50,11 @@ final class PublisherLink implements PublishLink {
   }
 
   @Override
+  public boolean canSendWithoutWaiting(Message message) {
+    return true;
+  }
+
+  @Override
   public int partition(Message message) {
     return broker.partitions == 1 ? -1 : nextPartition++ % broker.partitions;
   }
@@ -63,7 +72,11 @@ final class PublisherLink implements PublishLink {
       if (pulsar) {
         transmit(List.of(sent));
       } else {
+        if (bufferedBytes + message.payload().length > GROUP_SECONDS * network.bytesPerSecond) {
+          flush();
+        }
         buffer.add(sent);
+        bufferedBytes += message.payload().length;
       }
     }
   }
@@ -74,6 +87,7 @@ final class PublisherLink implements PublishLink {
       if (!buffer.isEmpty()) {
         transmit(List.copyOf(buffer));
         buffer.clear();
+        bufferedBytes = 0;
       }
     }
   }
@@ -81,6 +95,7 @@ final class PublisherLink implements PublishLink {
   private void transmit(List<Sent> group) {
     Connection used = connection;
     used.toBroker(
+        group.stream().mapToLong(each -> each.message.payload().length).sum(),
         () -> {
           boolean stored = !broker.full;
           double confirmed = 0;

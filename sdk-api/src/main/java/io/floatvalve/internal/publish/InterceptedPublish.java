@@ -1,0 +1,98 @@
+package io.floatvalve.internal.publish;
+
+import io.floatvalve.Message;
+import io.floatvalve.PublishOutcome;
+import io.floatvalve.PublishOutcome.Reason;
+import io.floatvalve.PublishOutcome.Unknown;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The function with which an interceptor passes one message on to the engine. If the interceptor
+ * returns a future of its own, this class applies the publish timeout to that future.
+ */
+final class InterceptedPublish implements Function<Message, CompletableFuture<PublishOutcome>> {
+  /** The engine reports a timeout with a more precise reason, so this class waits longer. */
+  private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private final PublisherEngine engine;
+  private final Function<Message, CompletableFuture<PublishOutcome>> send;
+  private volatile @Nullable PendingPublish first; // an interceptor may publish again without end
+
+  InterceptedPublish(
+      PublisherEngine engine, Function<Message, CompletableFuture<PublishOutcome>> send) {
+    this.engine = engine;
+    this.send = send;
+  }
+
+  @Override
+  public CompletableFuture<PublishOutcome> apply(Message message) {
+    CompletableFuture<PublishOutcome> outcome = send.apply(message);
+    if (first == null && outcome instanceof PendingPublish pending) {
+      first = pending;
+    }
+    return outcome;
+  }
+
+  /** Returns the interceptor's future, or a copy of it if it needs a timeout. */
+  CompletableFuture<PublishOutcome> withTimeout(
+      Message message, CompletableFuture<PublishOutcome> returned) {
+    if (returned instanceof PendingPublish || returned.isDone()) {
+      return returned;
+    }
+    CompletableFuture<PublishOutcome> result = new CompletableFuture<>();
+    forward(message, returned, result, engine.timeoutNanos());
+    return result;
+  }
+
+  private void forward(
+      Message message,
+      CompletableFuture<PublishOutcome> from,
+      CompletableFuture<PublishOutcome> to,
+      long nanos) {
+    var unused =
+        from.copy()
+            .orTimeout(nanos + GRACE_NANOS, TimeUnit.NANOSECONDS)
+            .whenComplete(
+                (outcome, failure) -> {
+                  if (failure == null) {
+                    to.complete(outcome);
+                  } else if (failure instanceof TimeoutException) {
+                    endOrWaitLonger(message, from, to);
+                  } else {
+                    to.completeExceptionally(
+                        failure instanceof CompletionException && failure.getCause() != null
+                            ? failure.getCause()
+                            : failure);
+                  }
+                });
+  }
+
+  private void endOrWaitLonger(
+      Message message,
+      CompletableFuture<PublishOutcome> from,
+      CompletableFuture<PublishOutcome> to) {
+    long left = engine.read(this::nanosLeft);
+    if (left > 0) {
+      forward(message, from, to, left);
+    } else {
+      String detail = "the interceptor returned no outcome within " + engine.settings().timeout();
+      // This thread handles all timeouts of the JVM, so it must not run callbacks.
+      to.completeAsync(() -> new Unknown(message, Reason.TIMEOUT, detail));
+    }
+  }
+
+  /** Confirms of earlier messages may have restarted the timeout, or be about to restart it. */
+  private long nanosLeft() {
+    PendingPublish pending = first;
+    if (pending == null) {
+      return 0;
+    }
+    long left = pending.deadlineNanos - System.nanoTime();
+    return pending.timeoutRestarts && !pending.decided() ? Math.max(1, left) : left;
+  }
+}
