@@ -116,10 +116,6 @@
           <artifactId>*</artifactId>
         </exclusion>
         <exclusion>
-          <groupId>com.google.re2j</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
           <groupId>org.conscrypt</groupId>
           <artifactId>*</artifactId>
         </exclusion>
