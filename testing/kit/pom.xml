@@ -50,6 +50,19 @@
       </exclusions>
     </dependency>
     <dependency>
+      <!-- Contains the main class that starts a Pulsar proxy, and a list of the proxy's jars. These
+           jars are not on the class path of the tests. -->
+      <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-testing-pulsar-proxy</artifactId>
+      <scope>runtime</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.apache.pulsar</groupId>
       <artifactId>pulsar-client</artifactId>
       <optional>true</optional>

@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -18,9 +19,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The jars of a Pulsar broker in a Maven repository on this machine.
+ * The jars of a Pulsar broker or proxy in a Maven repository on this machine.
  *
- * <p>The artifact floatvalve-testing-pulsar-broker contains a list of them. The jars are not on the
+ * <p>The artifacts floatvalve-testing-pulsar-broker and -proxy each contain a list of them. The jars are not on the
  * class path of the tests, because they contain other versions of the classes of pulsar-client.
  */
 record PulsarInstall(List<Path> jars) {
@@ -32,11 +33,11 @@ record PulsarInstall(List<Path> jars) {
   static final String CLASS_PATH = "FLOATVALVE_PULSAR_CLASS_PATH";
 
   static final String MAIN = "io.floatvalve.testkit.pulsarbroker.BrokerMain";
+  static final String PROXY_MAIN = "io.floatvalve.testkit.pulsarproxy.ProxyMain";
 
   private static final String ARTIFACT = "floatvalve-testing-pulsar-broker";
-  private static final String PACKAGE = "io/floatvalve/testkit/pulsarbroker";
-  private static final String LIST = PACKAGE + "/jars";
-  private static final String MAIN_FILE = PACKAGE + "/BrokerMain.class";
+  private static final String LIST = "io/floatvalve/testkit/pulsarbroker/jars";
+  private static final String PROXY_LIST = "io/floatvalve/testkit/pulsarproxy/jars";
   private static final String ROOT = "repository/";
 
   /** Finds the jars, or explains which are missing and how to get them. */
@@ -46,6 +47,15 @@ record PulsarInstall(List<Path> jars) {
       return Found.none(ARTIFACT + " is not on the class path; " + orSetAddress());
     }
     return find(new String(list, UTF_8), System.getenv(), System::getProperty);
+  }
+
+  /** Finds the jars of Pulsar's proxy, which are the same for each version of the broker. */
+  static PulsarInstall ofProxy() {
+    Map<String, String> environment = new HashMap<>(System.getenv());
+    environment.remove(CLASS_PATH);
+    return Optional.ofNullable(resource(PROXY_LIST))
+        .flatMap(list -> find(new String(list, UTF_8), environment, System::getProperty).install())
+        .orElseThrow(() -> new IllegalStateException("jars of Pulsar's proxy are missing; build testing/pulsar-proxy"));
   }
 
   static Found find(
@@ -95,16 +105,17 @@ record PulsarInstall(List<Path> jars) {
   }
 
   /**
-   * Writes the broker's main class into a folder and returns the class path to run it with. The
+   * Writes a main class into a folder and returns the class path to run it with. The
    * class is copied because its jar may also contain classes of pulsar-client.
    */
-  String classPath(Path folder) throws IOException {
-    byte[] main = resource(MAIN_FILE);
+  String classPath(String mainClass, Path folder) throws IOException {
+    String file = mainClass.replace('.', '/') + ".class";
+    byte[] main = resource(file);
     if (main == null) {
-      throw new IOException(ARTIFACT + " does not contain " + MAIN_FILE);
+      throw new IOException(file + " is not on the class path");
     }
-    Files.createDirectories(folder.resolve(PACKAGE));
-    Files.write(folder.resolve(MAIN_FILE), main);
+    Files.createDirectories(folder.resolve(file).getParent());
+    Files.write(folder.resolve(file), main);
     StringBuilder path = new StringBuilder(folder.toString());
     jars.forEach(jar -> path.append(File.pathSeparatorChar).append(jar));
     return path.toString();

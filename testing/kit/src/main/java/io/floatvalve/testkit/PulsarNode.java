@@ -166,9 +166,7 @@ public final class PulsarNode implements AutoCloseable {
 
   private static PulsarNode start(
       int proxies, List<String> configuration, List<String> jvmOptions, Path scratch) {
-    PulsarInstall.Found found = PulsarInstall.find();
-    PulsarInstall install =
-        found.install().orElseThrow(() -> new IllegalStateException(found.whyMissing()));
+    PulsarInstall install = install();
     OwnedProcesses.killOrphans(scratch);
     try {
       return start(new Local(install, scratch, proxies, configuration, jvmOptions));
@@ -189,9 +187,7 @@ public final class PulsarNode implements AutoCloseable {
    */
   public static PulsarNode startWithTls(
       TestAuthority authority, List<TlsProxy> proxies, List<String> configuration) {
-    PulsarInstall.Found found = PulsarInstall.find();
-    PulsarInstall install =
-        found.install().orElseThrow(() -> new IllegalStateException(found.whyMissing()));
+    PulsarInstall install = install();
     Path scratch = RabbitNode.scratch();
     OwnedProcesses.killOrphans(scratch);
     try {
@@ -206,10 +202,35 @@ public final class PulsarNode implements AutoCloseable {
     }
   }
 
+  /**
+   * Starts Pulsar's own proxy in front of this broker, in a separate JVM. The result has the service
+   * URL and the process of the proxy, and the admin API of this broker. The caller must close it.
+   *
+   * @throws IllegalStateException as {@link #start(List)} does
+   */
+  public PulsarNode startPulsarProxy() {
+    try {
+      Local proxy =
+          new Local(PulsarInstall.ofProxy(), RabbitNode.scratch(), 0, PulsarInstall.PROXY_MAIN, List.of());
+      proxy.commandLine.addAll(List.of(Integer.toString(proxy.port), serviceUrl()));
+      return start(proxy, admin);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static PulsarInstall install() {
+    PulsarInstall.Found found = PulsarInstall.find();
+    return found.install().orElseThrow(() -> new IllegalStateException(found.whyMissing()));
+  }
+
   private static PulsarNode start(Local local) {
+    return start(local, URI.create("http://127.0.0.1:" + local.adminPort));
+  }
+
+  private static PulsarNode start(Local local, URI admin) {
     try {
       URI service = URI.create("pulsar://127.0.0.1:" + local.port);
-      URI admin = URI.create("http://127.0.0.1:" + local.adminPort);
       PulsarNode node = new PulsarNode(Origin.PRIVATE, service, admin, local);
       OPEN.add(node);
       boolean up = false;
@@ -511,6 +532,7 @@ public final class PulsarNode implements AutoCloseable {
 
     final int port;
     final int adminPort;
+    final int bookiePort;
     final Queue<Integer> freeProxyPorts;
     final Path folder;
     final OwnedProcesses processes;
@@ -519,18 +541,15 @@ public final class PulsarNode implements AutoCloseable {
     private boolean paused;
     private int tlsPort;
 
-    Local(
-        PulsarInstall install,
-        Path scratch,
-        int proxies,
-        List<String> configuration,
-        List<String> jvmOptions)
+    private Local(
+        PulsarInstall install, Path scratch, int proxies, String mainClass, List<String> jvmOptions)
         throws IOException {
       folder = Files.createDirectories(scratch.resolve("pulsar-" + UUID.randomUUID()));
       processes = new OwnedProcesses(scratch, folder);
       List<Integer> ports = FreePorts.find(3);
       port = ports.get(0);
       adminPort = ports.get(1);
+      bookiePort = ports.get(2);
       freeProxyPorts = new ConcurrentLinkedQueue<>(FreePorts.find(proxies));
       Path unpacked = Files.createDirectories(folder.resolve("unpacked"));
 
@@ -539,12 +558,23 @@ public final class PulsarNode implements AutoCloseable {
       commandLine.addAll(jvmOptions);
       commandLine.add("-Djava.io.tmpdir=" + unpacked);
       commandLine.add("-cp");
-      commandLine.add(install.classPath(folder.resolve("classes")));
-      commandLine.add(PulsarInstall.MAIN);
+      commandLine.add(install.classPath(mainClass, folder.resolve("classes")));
+      commandLine.add(mainClass);
+    }
+
+    /** Prepares a broker. */
+    Local(
+        PulsarInstall install,
+        Path scratch,
+        int proxies,
+        List<String> configuration,
+        List<String> jvmOptions)
+        throws IOException {
+      this(install, scratch, proxies, PulsarInstall.MAIN, jvmOptions);
       commandLine.add(folder.resolve("data").toString());
       commandLine.add(Integer.toString(port));
       commandLine.add(Integer.toString(adminPort));
-      commandLine.add(Integer.toString(ports.get(2)));
+      commandLine.add(Integer.toString(bookiePort));
       commandLine.add("internalListenerName=internal");
       commandLine.add(advertisedListeners());
       commandLine.addAll(configuration);
