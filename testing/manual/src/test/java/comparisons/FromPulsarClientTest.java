@@ -126,4 +126,23 @@ final class FromPulsarClientTest {
         .start(delivery -> handled.add(delivery.value()));
     eventually().untilAsserted(() -> assertThat(handled).containsExactly("new"));
   }
+
+  @Test
+  void plainPattern_alsoReadsTheRetryTopic_unlessItIsNarrow(PulsarNode pulsar)
+      throws PulsarClientException {
+    String retries = topic + "-eu-billing-RETRY";
+    pulsar.rest().createPartitionedTopic(topic + "-eu", 1);
+    messaging.consumer(topic + "-eu").subscription("billing").start(delivery -> {});
+    eventually()
+        .ignoreExceptions()
+        .until(() -> pulsar.rest().topicStats(retries).has("subscriptions", "billing"));
+
+    client.newConsumer().topicsPattern(topic + ".*").subscriptionName("wide").subscribe();
+    client.newConsumer().topicsPattern(topic + "-[a-z0-9]+").subscriptionName("narrow").subscribe();
+
+    assertThat(pulsar.rest().topicStats(retries).names("subscriptions"))
+        .containsOnly("billing", "wide");
+    assertThat(pulsar.rest().topicStats(topic + "-eu-partition-0").names("subscriptions"))
+        .contains("wide", "narrow");
+  }
 }

@@ -1,5 +1,6 @@
 package io.floatvalve.internal;
 
+import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.DeadLetters;
 import io.floatvalve.Event;
@@ -34,6 +35,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,6 +113,12 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
       BiConsumer<String, PublisherBuilder<?>> ofPublishers) {
     consumers.setOverrides(ofConsumers);
     publishers.setOverrides(ofPublishers);
+  }
+
+  /** Returns a builder for a consumer of all matching topics, if the broker has topics. */
+  public <T> ConsumerBuilder<T> consumer(Pattern topics, Codec<T> codec) {
+    throw new UnsupportedOperationException(
+        "a pattern of topics needs Pulsar. On RabbitMQ, bind a queue to a topic exchange");
   }
 
   protected final Publishers publishers() {

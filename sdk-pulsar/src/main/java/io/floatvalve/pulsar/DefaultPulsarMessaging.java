@@ -7,12 +7,15 @@ import io.floatvalve.Health;
 import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.TopicPattern;
 import io.floatvalve.pulsar.internal.admin.AdminReader;
+import io.floatvalve.pulsar.internal.message.EncodedSchema;
 import io.floatvalve.pulsar.internal.message.SchemaCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.apache.pulsar.client.api.CryptoKeyReader;
 import org.apache.pulsar.client.api.Schema;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +88,10 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
 
   @Override
   public <T> PulsarPublisherBuilder<T> publisher(String topic, Schema<T> schema) {
+    if (EncodedSchema.isAutoConsume(schema)) {
+      throw new IllegalArgumentException(
+          "a publisher cannot use AUTO_CONSUME, which only decodes: name the schema of " + topic);
+    }
     return publisher(topic, new SchemaCodec<>(schema));
   }
 
@@ -96,7 +103,14 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
   @Override
   public <T> PulsarConsumerBuilder<T> consumer(List<String> topics, Codec<T> codec) {
     List<Address> addresses = topics.stream().distinct().map(Address::topic).toList();
-    return new TopicConsumerBuilder<>(consumers(), addresses, codec, interceptor());
+    return new TopicConsumerBuilder<>(consumers(), addresses, null, codec, interceptor());
+  }
+
+  @Override
+  public <T> PulsarConsumerBuilder<T> consumer(Pattern topics, Codec<T> codec) {
+    TopicPattern pattern = new TopicPattern(topics);
+    List<Address> addresses = List.of(Address.topic(topics.pattern()));
+    return new TopicConsumerBuilder<>(consumers(), addresses, pattern, codec, interceptor());
   }
 
   @Override

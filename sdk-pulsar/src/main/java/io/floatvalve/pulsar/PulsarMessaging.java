@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.apache.pulsar.client.api.ClientBuilder;
 import org.apache.pulsar.client.api.CryptoKeyReader;
 import org.apache.pulsar.client.api.Schema;
@@ -68,6 +69,8 @@ public interface PulsarMessaging extends Messaging {
    * Returns a builder for a publisher of values with a schema of Pulsar's client: Avro, JSON,
    * Protobuf and others. The broker registers the schema with the topic, and checks that it is
    * compatible.
+   *
+   * @throws IllegalArgumentException for {@code Schema.AUTO_CONSUME()}, which cannot encode
    */
   <T> PulsarPublisherBuilder<T> publisher(String topic, Schema<T> schema);
 
@@ -79,7 +82,10 @@ public interface PulsarMessaging extends Messaging {
   @Override
   PulsarConsumerBuilder<byte[]> consumer(String topic);
 
-  /** Returns a builder for a consumer of values with a schema of Pulsar's client. */
+  /**
+   * Returns a builder for a consumer of values with a schema of Pulsar's client. {@code
+   * Schema.AUTO_CONSUME()} decodes each message with the schema that it was published with.
+   */
   <T> PulsarConsumerBuilder<T> consumer(String topic, Schema<T> schema);
 
   /**
@@ -95,6 +101,28 @@ public interface PulsarMessaging extends Messaging {
 
   /** Like {@link #consumer(List, Codec)}, with a schema of Pulsar's client. */
   default <T> PulsarConsumerBuilder<T> consumer(List<String> topics, Schema<T> schema) {
+    return consumer(topics, new SchemaCodec<>(schema));
+  }
+
+  /**
+   * Like {@link #consumer(List, Codec)}, for all topics of one namespace whose whole name matches a
+   * pattern, such as {@code orders-.*} or {@code tenant/namespace/orders-.*}. It is no error if
+   * none matches.
+   *
+   * <p>The consumer looks for new topics every 5 seconds, and reads them from their beginning. Give
+   * the namespace a retention policy, because the broker may delete messages as long as their topic
+   * has no subscription. The consumer skips its own dead-letter topic, system topics, and names
+   * that end in {@code -RETRY} or {@code -DLQ}.
+   *
+   * @throws IllegalArgumentException if the pattern spans namespaces, or names non-persistent
+   *     topics
+   */
+  default <T> PulsarConsumerBuilder<T> consumer(Pattern topics, Codec<T> codec) {
+    throw new UnsupportedOperationException(getClass().getName() + " takes no pattern of topics");
+  }
+
+  /** Like {@link #consumer(Pattern, Codec)}, with a schema of Pulsar's client. */
+  default <T> PulsarConsumerBuilder<T> consumer(Pattern topics, Schema<T> schema) {
     return consumer(topics, new SchemaCodec<>(schema));
   }
 

@@ -6,9 +6,11 @@ import io.floatvalve.internal.consume.AbstractConsumerBuilder;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.consume.Decoder;
 import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.TopicPattern;
 import io.floatvalve.pulsar.internal.message.NativeFields;
 import io.floatvalve.pulsar.internal.message.SchemaCodec;
 import io.floatvalve.pulsar.internal.partition.SubscriptionSettings;
+import io.floatvalve.pulsar.internal.partition.TopicHistory;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -25,15 +27,21 @@ final class TopicConsumerBuilder<T> extends AbstractConsumerBuilder<T, PulsarCon
   private static final int MAX_ADAPTIVE_PREFETCH = 4_000;
 
   private final Codec<T> codec;
+  private final @Nullable TopicPattern pattern;
   private @Nullable SubscriptionType type;
   private SubscriptionInitialPosition position = SubscriptionInitialPosition.Earliest;
   private Consumer<ConsumerBuilder<?>> settings = consumer -> {};
 
   TopicConsumerBuilder(
-      Consumers side, List<Address> topics, Codec<T> codec, @Nullable Interceptor interceptor) {
+      Consumers side,
+      List<Address> topics,
+      @Nullable TopicPattern pattern,
+      Codec<T> codec,
+      @Nullable Interceptor interceptor) {
     super(side, topics, codec, interceptor);
     maxAdaptivePrefetch(MAX_ADAPTIVE_PREFETCH);
     this.codec = codec;
+    this.pattern = pattern;
   }
 
   @Override
@@ -60,7 +68,9 @@ final class TopicConsumerBuilder<T> extends AbstractConsumerBuilder<T, PulsarCon
         type,
         position,
         codec instanceof SchemaCodec<T> c ? c.schema() : null,
-        SubscriptionSettings.custom(settings));
+        SubscriptionSettings.custom(settings),
+        pattern,
+        new TopicHistory());
   }
 
   @Override

@@ -113,12 +113,11 @@ final class ArchitectureTest {
   }
 
   /**
-   * {@code ResizableReceiveQueue} loads these classes by name. So this test searches the class
-   * files for the name of the package.
+   * These classes are loaded by name. So this test searches the class files for the name of the
+   * package.
    */
   @Test
-  void internalPulsarClasses_areUsedOnlyByResizableReceiveQueue()
-      throws IOException, URISyntaxException {
+  void internalPulsarClasses_areUsedOnlyByTwoClasses() throws IOException, URISyntaxException {
     URI here = PulsarBroker.class.getProtectionDomain().getCodeSource().getLocation().toURI();
     List<String> users;
     try (Stream<Path> files = Files.walk(Path.of(here))) {
@@ -130,7 +129,8 @@ final class ArchitectureTest {
               .toList();
     }
 
-    assertThat(users).containsExactly("ResizableReceiveQueue.class");
+    assertThat(users)
+        .containsExactlyInAnyOrder("NamespaceTopics.class", "ResizableReceiveQueue.class");
   }
 
   private static String text(Path file) {

@@ -13,6 +13,7 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.pulsar.internal.client.ClientSettings;
 import io.floatvalve.pulsar.internal.partition.SubscriptionSettings;
+import io.floatvalve.pulsar.internal.partition.TopicHistory;
 import io.floatvalve.testkit.FailureReport;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.PulsarNode;
@@ -152,7 +153,12 @@ public final class BrokerFixture implements AutoCloseable {
   static SubscriptionSettings type(
       @Nullable SubscriptionType type, Consumer<ConsumerBuilder<?>> settings) {
     return new SubscriptionSettings(
-        type, SubscriptionInitialPosition.Earliest, null, SubscriptionSettings.custom(settings));
+        type,
+        SubscriptionInitialPosition.Earliest,
+        null,
+        SubscriptionSettings.custom(settings),
+        null,
+        new TopicHistory());
   }
 
   static ReceiveRequest request(

@@ -31,10 +31,7 @@ final class QuietLogTest {
     assertThat(lines).contains("finished " + topic);
     assertThat(lines)
         .filteredOn(line -> line.matches(".* (WARN|ERROR) org\\.apache\\.pulsar.*"))
-        .as("one lookup of the only consumer that creates no retry topic")
-        .singleElement()
-        .asString()
-        .contains(topic + "-ordered-s-RETRY");
+        .isEmpty();
     assertThat(lines)
         .filteredOn(line -> line.contains(" INFO ") && line.contains(topic + "-dead"))
         .isNotEmpty()

@@ -42,10 +42,13 @@ import java.lang.annotation.Target;
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 public @interface FloatvalveListener {
-  /** The queue or topic. */
-  String value();
+  /** The queue or topic. Set either this or {@link #topicPattern}. */
+  String value() default "";
 
-  /** The name in properties, metrics and logs. Default: the queue or topic. */
+  /** A regular expression for the Pulsar topics of one namespace, such as {@code orders-.*}. */
+  String topicPattern() default "";
+
+  /** The name in properties, metrics and logs. Default: the queue, topic or pattern. */
   String name() default "";
 
   /** The subscription, which Pulsar requires. */

@@ -14,6 +14,7 @@ import io.floatvalve.Messaging;
 import io.floatvalve.test.InMemoryMessaging;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -243,5 +244,47 @@ final class FloatvalveListenerTest {
         .run(
             context ->
                 assertThat(context).getFailure().hasMessageContainingAll(bean + ".bill", problem));
+  }
+
+  static final class WithPattern {
+    final Set<String> sources = ConcurrentHashMap.newKeySet();
+
+    @FloatvalveListener(value = "${topic:}", topicPattern = "${pattern}")
+    void handle(Delivery<String> delivery) {
+      sources.add(delivery.source());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"orders-.*", "orders-[a-z]{2}", ".*-(eu|us)", "[^r]\\S+"})
+  void topicPattern_readsTheMatchingTopics(String pattern) {
+    application
+        .withBean(WithPattern.class)
+        .withPropertyValues("pattern=" + pattern)
+        .run(
+            context -> {
+              List.of("orders-eu", "orders-us", "refunds").forEach(topic -> send(topic, "text"));
+              messaging.awaitIdle();
+
+              assertThat(context.getBean(WithPattern.class).sources)
+                  .containsOnly("orders-eu", "orders-us");
+            });
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', orders-(, Unclosed group",
+    "'', shop/.*/orders, one namespace",
+    "orders, orders.*, not both"
+  })
+  void wrongTopicPattern_failsTheStart(String topic, String pattern, String reason) {
+    application
+        .withBean(WithPattern.class)
+        .withPropertyValues("topic=" + topic, "pattern=" + pattern)
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .hasMessageContainingAll("WithPattern.handle", reason));
   }
 }

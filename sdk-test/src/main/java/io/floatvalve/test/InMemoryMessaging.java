@@ -1,10 +1,13 @@
 package io.floatvalve.test;
 
+import io.floatvalve.Codec;
+import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Message;
 import io.floatvalve.Messaging;
 import io.floatvalve.PublishOutcome;
 import java.util.List;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /**
  * Messaging without a broker, for unit tests. A queue is created when it is first used. Publishers
@@ -16,6 +19,17 @@ public interface InMemoryMessaging extends Messaging {
   /** Creates an instance without queues. Instances do not share queues. */
   static InMemoryMessaging create() {
     return new MemoryMessaging(new MemoryBroker(), MemoryMessaging.TIMEOUT);
+  }
+
+  /**
+   * Returns a builder for one consumer of all queues whose whole name matches, including later
+   * ones. It skips the same names as a consumer of a pattern on Pulsar, such as its own dead
+   * letters. {@link InMemoryRabbitMessaging} rejects it, because RabbitMQ has no such consumer.
+   *
+   * @throws IllegalArgumentException if the pattern would be invalid on Pulsar
+   */
+  default <T> ConsumerBuilder<T> consumer(Pattern queues, Codec<T> codec) {
+    throw new UnsupportedOperationException(getClass().getName() + " takes no pattern");
   }
 
   /**

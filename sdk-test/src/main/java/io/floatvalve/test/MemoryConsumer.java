@@ -3,6 +3,7 @@ package io.floatvalve.test;
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.TopicPattern;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -11,16 +12,16 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A consumer of one queue in memory. The monitor of the {@link MemoryBroker} guards its fields. */
+/** A consumer of queues in memory. The monitor of the {@link MemoryBroker} guards its fields. */
 final class MemoryConsumer implements ReceiveLink {
   private static final Traits TRAITS = new Traits(true, Duration.ZERO, 0, true, true, "");
 
   private final MemoryBroker broker;
-  private final MemoryQueue queue;
+  private final List<MemoryQueue> queues = new ArrayList<>();
   private final @Nullable Address deadLetter;
   private final Listener listener;
   private final ArrayDeque<ReceivedMessage> waiting = new ArrayDeque<>();
-  private final TreeMap<Long, StoredMessage> unacknowledged = new TreeMap<>(); // includes `waiting`
+  private final TreeMap<Long, ReceivedMessage> unacknowledged = new TreeMap<>(); // with `waiting`
   private int outageRetries; // how many of those have failed with an outage before
   private int prefetch;
   private int maxWaiting; // how many messages `waiting` may contain
@@ -30,15 +31,32 @@ final class MemoryConsumer implements ReceiveLink {
   private boolean stopped;
   private long received;
 
-  MemoryConsumer(
-      MemoryBroker broker, MemoryQueue queue, @Nullable Address deadLetter, Listener listener) {
+  MemoryConsumer(MemoryBroker broker, @Nullable Address deadLetter, Listener listener) {
     this.broker = broker;
-    this.queue = queue;
     this.deadLetter = deadLetter;
     this.listener = listener;
   }
 
-  // `MemoryQueue` calls the following methods, while it holds the monitor of the broker.
+  // The callers of the following methods hold the monitor of the broker.
+
+  void subscribe(MemoryQueue queue) {
+    queues.add(queue);
+    queue.add(this);
+  }
+
+  void subscribeIfMatching(MemoryQueue queue, TopicPattern pattern) {
+    if (pattern.matches(queue.name) && !Address.queue(queue.name).equals(deadLetter)) {
+      subscribe(queue);
+    }
+  }
+
+  private void deliver() {
+    queues.forEach(MemoryQueue::deliver);
+  }
+
+  private boolean sharesAllQueues() {
+    return !queues.isEmpty() && queues.stream().allMatch(MemoryQueue::hasSeveralConsumers);
+  }
 
   boolean canReceive() {
     return !stopped
@@ -60,16 +78,17 @@ final class MemoryConsumer implements ReceiveLink {
   }
 
   private boolean leavesAllToOthers() {
-    return paused && queue.hasSeveralConsumers();
+    return paused && sharesAllQueues();
   }
 
-  void receive(StoredMessage message) {
+  void receive(MemoryQueue queue, StoredMessage message) {
     message.deliveries++;
     received++;
     broker.countDelivery();
-    unacknowledged.put(message.id, message);
+    var delivery = new ReceivedMessage(queue, message, message.deliveries, System.nanoTime());
+    unacknowledged.put(message.id, delivery);
     outageRetries += message.outageFailure == null ? 0 : 1;
-    waiting.add(new ReceivedMessage(queue.name, message, message.deliveries, System.nanoTime()));
+    waiting.add(delivery);
     if (notifyNext) {
       notifyNext = false;
       broker.runLater(listener::messageAvailable);
@@ -97,7 +116,7 @@ final class MemoryConsumer implements ReceiveLink {
     synchronized (broker) {
       prefetch = messages;
       maxWaiting = Math.max(1, messages - polled);
-      queue.deliver();
+      deliver();
     }
   }
 
@@ -105,7 +124,7 @@ final class MemoryConsumer implements ReceiveLink {
   public void limitUnacknowledged(int messages) {
     synchronized (broker) {
       maxUnacknowledged = messages;
-      queue.deliver();
+      deliver();
     }
   }
 
@@ -114,7 +133,7 @@ final class MemoryConsumer implements ReceiveLink {
     synchronized (broker) {
       ReceivedMessage next = waiting.poll();
       notifyNext = next == null;
-      queue.deliver();
+      deliver();
       return next;
     }
   }
@@ -142,7 +161,8 @@ final class MemoryConsumer implements ReceiveLink {
       if (stored == null) {
         return false; // the consumer was closed, which requeued the message
       }
-      queue.acknowledge(stored);
+      ((ReceivedMessage) message).queue().acknowledge(stored);
+      deliver();
       return true;
     }
   }
@@ -158,7 +178,7 @@ final class MemoryConsumer implements ReceiveLink {
   public int requeueWaiting(int keep) {
     synchronized (broker) {
       List<ReceivedMessage> requeued = new ArrayList<>();
-      while (waiting.size() > keep && (stopped || queue.hasSeveralConsumers())) {
+      while (waiting.size() > keep && (stopped || sharesAllQueues())) {
         requeued.add(waiting.removeLast());
       }
       requeued.forEach(this::requeue);
@@ -170,7 +190,7 @@ final class MemoryConsumer implements ReceiveLink {
   public void setPaused(boolean paused) {
     synchronized (broker) {
       this.paused = paused;
-      queue.deliver();
+      deliver();
     }
   }
 
@@ -194,12 +214,13 @@ final class MemoryConsumer implements ReceiveLink {
   private void requeue(ReceivedMessage message) {
     StoredMessage stored = release(message);
     if (stored != null) {
-      queue.requeue(stored);
+      message.queue().requeue(stored);
     }
   }
 
   private @Nullable StoredMessage release(ReceivedMessage message) {
-    StoredMessage stored = unacknowledged.remove(message.stored().id);
+    StoredMessage stored =
+        unacknowledged.remove(message.stored().id) == null ? null : message.stored();
     outageRetries -= stored == null || stored.outageFailure == null ? 0 : 1;
     return stored;
   }
@@ -207,9 +228,10 @@ final class MemoryConsumer implements ReceiveLink {
   @Override
   public void republish(Received original, RepublishDetails copy, RepublishListener done) {
     Message message = original.message();
+    MemoryQueue queue = ((ReceivedMessage) original).queue();
     if (copy.deadLetter()) {
       Address to = Objects.requireNonNull(deadLetter);
-      done.done(broker.publishDeadLetter(to, withReason(message, copy), message));
+      done.done(broker.publishDeadLetter(to, withReason(message, queue, copy), message));
     } else {
       broker.storeRetry(queue, message, copy);
       done.done(null);
@@ -217,7 +239,7 @@ final class MemoryConsumer implements ReceiveLink {
   }
 
   /** Adds the headers that explain a dead letter, as on a real broker. */
-  private Message withReason(Message message, RepublishDetails copy) {
+  private static Message withReason(Message message, MemoryQueue queue, RepublishDetails copy) {
     return message.toBuilder()
         .header("x-floatvalve-reason", copy.reason())
         .header("x-floatvalve-attempts", copy.attempts())
@@ -242,11 +264,12 @@ final class MemoryConsumer implements ReceiveLink {
   public void close(Duration timeout) {
     synchronized (broker) {
       stopped = true;
-      broker.unsubscribe(queue, this);
+      broker.forgetPattern(this);
+      queues.forEach(queue -> broker.unsubscribe(queue, this));
       waiting.clear();
-      List<StoredMessage> all = List.copyOf(unacknowledged.values());
+      List<ReceivedMessage> all = List.copyOf(unacknowledged.values());
       unacknowledged.clear();
-      all.forEach(queue::requeue);
+      all.forEach(each -> each.queue().requeue(each.stored()));
     }
   }
 }

@@ -11,9 +11,11 @@ import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.internal.consume.AbstractConsumerBuilder;
 import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.TopicPattern;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /** Creates publishers and consumers for queues in memory. */
 class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging {
@@ -58,6 +60,21 @@ class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging {
   @Override
   public ConsumerBuilder<byte[]> consumer(String source) {
     return consumer(source, Codec.bytes());
+  }
+
+  @Override
+  public <T> ConsumerBuilder<T> consumer(Pattern queues, Codec<T> codec) {
+    if (!broker.supportsPatterns()) {
+      return super.consumer(queues, codec);
+    }
+    TopicPattern pattern = new TopicPattern(queues);
+    return new AbstractConsumerBuilder<T, ConsumerBuilder<T>>(
+        consumers(), Address.queue(queues.pattern()), codec, null) {
+      @Override
+      protected Object nativeSettings() {
+        return pattern;
+      }
+    };
   }
 
   @Override

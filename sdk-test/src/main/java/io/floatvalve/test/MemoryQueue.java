@@ -120,7 +120,7 @@ final class MemoryQueue {
       if (next == null) {
         return;
       }
-      next.receive(waiting.pollFirstEntry().getValue());
+      next.receive(this, waiting.pollFirstEntry().getValue());
     }
   }
 

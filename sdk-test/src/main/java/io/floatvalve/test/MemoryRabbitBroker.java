@@ -122,6 +122,11 @@ class MemoryRabbitBroker extends MemoryBroker {
   }
 
   @Override
+  boolean supportsPatterns() {
+    return false;
+  }
+
+  @Override
   synchronized ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
     QueueDeclaration queue = topology.restore(request.addresses().get(0).name());
     String problem = problem(request, queue);

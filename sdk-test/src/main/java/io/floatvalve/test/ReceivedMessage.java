@@ -5,7 +5,8 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import org.jspecify.annotations.Nullable;
 
 /** A message that was delivered to a consumer. */
-record ReceivedMessage(String queue, StoredMessage stored, int deliveryCount, long arrivedNanos)
+record ReceivedMessage(
+    MemoryQueue queue, StoredMessage stored, int deliveryCount, long arrivedNanos)
     implements ReceiveLink.Received {
 
   @Override
@@ -17,6 +18,11 @@ record ReceivedMessage(String queue, StoredMessage stored, int deliveryCount, lo
   @Override
   public Object nativeMessage() {
     return stored.message;
+  }
+
+  @Override
+  public String source() {
+    return queue.name;
   }
 
   @Override
@@ -46,6 +52,6 @@ record ReceivedMessage(String queue, StoredMessage stored, int deliveryCount, lo
 
   @Override
   public String describe() {
-    return "message " + stored.id + " of queue '" + queue + "'";
+    return "message " + stored.id + " of queue '" + queue.name + "'";
   }
 }

@@ -52,7 +52,7 @@ final class BesideSpringPulsarTest {
 
   @Import(Unchanged.class)
   static class Billing {
-    private final Publisher<Order> billed;
+    private final Publisher<Order> billed; final List<Order> audited = new CopyOnWriteArrayList<>();
 
     Billing(PulsarMessaging messaging) {
       billed = messaging.publisher("billed", Schema.JSON(Order.class)).open();
@@ -68,6 +68,9 @@ final class BesideSpringPulsarTest {
     void bill(Order order) {
       billed.publish(order);
     }
+
+@FloatvalveListener(topicPattern = "bill.*", subscription = "audit")
+void audit(Order order) { audited.add(order); }
   }
 
   @Test
@@ -93,7 +96,7 @@ final class BesideSpringPulsarTest {
         order(service, "Ada");
       }
       try (var service = Applications.start(Billing.class, properties)) {
-        awaitBilled(service, "Ada");
+        awaitBilled(service, "Ada"); eventually().until(() -> service.getBean(Billing.class).audited.contains(new Order("Ada")));
       }
     }
   }

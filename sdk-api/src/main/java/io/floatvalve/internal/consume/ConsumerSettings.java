@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The immutable settings of one consumer, which all parts of the engine read. {@link
  * AbstractConsumerBuilder} has checked them and filled in the defaults.
  *
- * @param addresses the queue or topic; only Pulsar supports several
+ * @param addresses the queue or topic; only Pulsar supports several, or a pattern
  * @param group the name of the Pulsar subscription
  * @param keyOf the function of {@code orderedBy}
  * @param concurrency how many calls of the handler may run at once. For a pull consumer, how many

@@ -16,9 +16,11 @@ import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker;
+import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Observation;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,7 +56,8 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
 
   @Override
   public List<Address> addresses() {
-    return settings.addresses();
+    ReceiveLink link = engine.recovery.newest();
+    return Objects.requireNonNullElse(link == null ? null : link.matches(), settings.addresses());
   }
 
   @Override
@@ -195,9 +198,6 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
         Duration.ofNanos(timer.longestPause(now)),
         throttle,
         peaks,
-        timer
-            .statisticsReader()
-            .of(settings.addresses(), settings.group(), consumerName)
-            .orElse(null));
+        timer.statisticsReader().of(addresses(), settings.group(), consumerName).orElse(null));
   }
 }

@@ -277,7 +277,8 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
 
   @Override
   public String source() {
-    return settler.settings().addresses().get(received.addressIndex()).name();
+    String source = received.source();
+    return source == null ? settler.settings().addresses().get(0).name() : source;
   }
 
   @Override

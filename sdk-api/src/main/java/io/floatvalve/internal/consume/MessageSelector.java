@@ -353,10 +353,7 @@ final class MessageSelector {
 
   /** Names the partition as publishers do, which may share the rate limit. */
   private String partitionOf(InboundDelivery d) {
-    String name =
-        settings.addresses().get(d.received.addressIndex()).name()
-            + '#'
-            + d.received.partitionIndex();
+    String name = d.source() + '#' + d.received.partitionIndex();
     engine.prefetch.countPartition(name);
     return name;
   }

@@ -99,6 +99,11 @@ public interface ReceiveLink {
     return List.of();
   }
 
+  /** Returns the topics that match the consumer's pattern now; null if it has no pattern. */
+  default @Nullable List<Address> matches() {
+    return null;
+  }
+
   /** Returns the consumer's name at the broker, or a prefix of it; empty if unknown. */
   default String name() {
     return "";
@@ -381,9 +386,9 @@ public interface ReceiveLink {
     /** Returns the message object of the client library. */
     Object nativeMessage();
 
-    /** Returns which of the consumer's addresses the message was published to, from 0. */
-    default int addressIndex() {
-      return 0;
+    /** Returns the queue or topic of the message. May be null if the consumer has only one. */
+    default @Nullable String source() {
+      return null;
     }
 
     /** Returns the partition of the Pulsar topic, from 0; -1 if there are no partitions. */

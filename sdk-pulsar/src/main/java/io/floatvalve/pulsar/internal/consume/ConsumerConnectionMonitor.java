@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>It lets each {@link PartitionConsumer} detect a lost connection, repair its permits and
  *       resize its receive queue.
  *   <li>It lets {@link SourceTopics} subscribe to partitions that are new or have no Pulsar
- *       consumer. If no partition of any source topic has one left, it has the whole consumer
- *       closed and reported to the engine, and the checks end.
+ *       consumer. If all source topics have failed, it has the whole consumer closed and reported
+ *       to the engine, and the checks end.
  *   <li>It tells the engine when a partition is disconnected, and when all are connected again.
  *       Pulsar's client reconnects by itself, but reports neither event.
  *   <li>It runs the periodic tasks of {@link SubscriptionConsumer}.
@@ -54,9 +54,9 @@ final class ConsumerConnectionMonitor {
   /**
    * Creates a monitor that is not started.
    *
-   * @param afterCheck called after each check that found a consumer of a source topic. Returns
-   *     whether messages wait
-   * @param onClosed called with the reason if no source topic has a consumer any more
+   * @param afterCheck called after each check that has not ended the consumer. Returns whether
+   *     messages wait
+   * @param onClosed called with the reason if all source topics have failed
    */
   ConsumerConnectionMonitor(
       Partitions partitions,
@@ -113,7 +113,7 @@ final class ConsumerConnectionMonitor {
     }
     String lost = detectLoss(now);
     sources.check(now);
-    if (!sources.hasConsumers()) {
+    if (!sources.works()) {
       onClosed.accept(Failures.describe(sources.whyNoneWorks()));
       return false;
     }

@@ -7,43 +7,72 @@ import io.floatvalve.pulsar.internal.partition.Partitions;
 import io.floatvalve.pulsar.internal.partition.SubscribedTopic;
 import io.floatvalve.pulsar.internal.partition.Subscription;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The topics that the application has asked a consumer to read, as opposed to its retry topics.
  * This class subscribes to all of them, and combines their states. One subscribed partition of one
  * topic is enough for the consumer to work. Each topic that fails becomes a health finding and is
  * tried again, so that it does not stop the others. Only at the start can a single topic fail the
- * whole consumer: if the settings do not fit it, or another consumer has it exclusively.
+ * whole consumer: if the settings do not fit it, or another consumer has it exclusively. A consumer
+ * of a pattern also works without any topic.
  */
 final class SourceTopics {
-  private final List<SubscribedTopic> topics;
+  private static final Logger LOG = LoggerFactory.getLogger(SourceTopics.class);
+
+  private final Subscription subscription;
+  private final Partitions partitions;
+  private final List<SubscribedTopic> topics = new CopyOnWriteArrayList<>();
 
   SourceTopics(Subscription subscription, Partitions partitions) {
-    topics =
-        subscription.topics().stream()
-            .distinct()
-            .map(each -> new SubscribedTopic(each, subscription, partitions))
-            .toList();
+    this.subscription = subscription;
+    this.partitions = partitions;
+  }
+
+  /** Opens the subscription's new topics, and drops its former ones as soon as they are idle. */
+  void update() {
+    Set<String> wanted = new LinkedHashSet<>(subscription.topics());
+    for (SubscribedTopic each : topics) {
+      if (!wanted.remove(each.name()) && each.isIdle()) {
+        topics.remove(each);
+        LOG.info("Subscription '{}': {} no longer exists", subscription.name(), each.name());
+      }
+    }
+    for (String name : wanted) {
+      if (subscription.pattern() != null) {
+        LOG.info("Subscription '{}': {} matches the pattern", subscription.name(), name);
+      }
+      SubscribedTopic added = new SubscribedTopic(name, subscription, partitions);
+      var unused = added.open();
+      topics.add(added);
+    }
+  }
+
+  Stream<String> names() {
+    return topics.stream().map(SubscribedTopic::name);
   }
 
   /** The result completes when the first partition is subscribed, or when all have failed. */
   CompletableFuture<?> open() {
+    update();
     List<CompletableFuture<?>> ends = new ArrayList<>();
-    for (SubscribedTopic each : topics) {
-      var unused = each.open();
-      ends.add(each.firstConsumer());
-    }
+    topics.forEach(each -> ends.add(each.firstConsumer()));
     ends.add(attempts());
     return CompletableFuture.anyOf(ends.toArray(CompletableFuture[]::new))
         .thenCompose(
             nothing ->
-                hasConsumers()
+                works()
                     ? CompletableFuture.completedFuture(null)
                     : CompletableFuture.failedFuture(whyNoneWorks()));
   }
@@ -65,8 +94,10 @@ final class SourceTopics {
     }
   }
 
-  boolean hasConsumers() {
-    return topics.stream().anyMatch(SubscribedTopic::hasConsumers);
+  boolean works() {
+    return topics.stream().anyMatch(SubscribedTopic::hasConsumers)
+        || (subscription.pattern() != null
+            && (topics.isEmpty() || problems().size() < topics.size()));
   }
 
   /**

@@ -1,7 +1,9 @@
 package io.floatvalve.pulsar.internal.consume;
 
 import io.floatvalve.Health;
+import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.TopicPattern;
 import io.floatvalve.internal.util.Ticker;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.message.EntryId;
@@ -55,10 +57,10 @@ import org.slf4j.LoggerFactory;
  * buffer, which {@link #poll} serves first. It requests no redelivery for a part of a batch, nor,
  * until it stops, for a message that was redelivered before.
  *
- * <p>After each check of the {@link ConsumerConnectionMonitor}, it refreshes the {@link
- * FailureTopics}, divides the prefetch again, and drops the messages that a failover has given to
- * another consumer. It also collects the health findings of its parts. If no partition of any
- * source topic has a Pulsar consumer left, it closes and reports that to the engine.
+ * <p>After each check of the {@link ConsumerConnectionMonitor}, it runs the {@link PatternSearch},
+ * refreshes the {@link FailureTopics}, divides the prefetch again, and drops the messages that a
+ * failover has given to another consumer. It also collects the health findings of its parts. If all
+ * source topics have failed, it closes and reports that to the engine.
  */
 public final class SubscriptionConsumer implements ReceiveLink {
   private static final Logger LOG = LoggerFactory.getLogger(SubscriptionConsumer.class);
@@ -92,6 +94,7 @@ public final class SubscriptionConsumer implements ReceiveLink {
   private final Partitions partitions;
   private final ConsumerConnectionMonitor monitor;
   private final SourceTopics sources;
+  private final @Nullable PatternSearch search;
   private final Traits traits;
 
   private final Object polling = new Object();
@@ -123,6 +126,9 @@ public final class SubscriptionConsumer implements ReceiveLink {
     this.partitions = new Partitions(subscription, this::handleArrivingMessage);
     this.failureTopics = new FailureTopics(subscription, partitions, republisher, policies);
     this.sources = new SourceTopics(subscription, partitions);
+    TopicPattern pattern = subscription.pattern();
+    this.search =
+        pattern == null ? null : new PatternSearch(pattern, subscription, sources, failureTopics);
     this.monitor =
         new ConsumerConnectionMonitor(
             partitions, sources, listener, ticker, this::runPeriodicTasks, this::closeAndReport);
@@ -132,13 +138,13 @@ public final class SubscriptionConsumer implements ReceiveLink {
             Duration.ZERO,
             0,
             subscription.isSharedOrKeyShared(),
-            subscription.isShared(),
+            subscription.storesRetries(),
             subscription.resizable() ? "" : FIXED_PREFETCH);
   }
 
   /** The result completes when the first partition is subscribed. It fails if all have failed. */
   public CompletableFuture<?> open() {
-    return sources.open();
+    return search == null ? sources.open() : search.open().thenCompose(nothing -> sources.open());
   }
 
   /**
@@ -256,6 +262,9 @@ public final class SubscriptionConsumer implements ReceiveLink {
   }
 
   private boolean runPeriodicTasks() {
+    if (search != null && !stopped) {
+      search.check(System.nanoTime());
+    }
     failureTopics.refreshIfDue(System.nanoTime());
     if (subscription.isFailover()) {
       synchronized (polling) {
@@ -285,6 +294,11 @@ public final class SubscriptionConsumer implements ReceiveLink {
   @Override
   public Observation observe() {
     return partitions.observe(monitor.isConnected() && !closed, bufferedCount);
+  }
+
+  @Override
+  public @Nullable List<Address> matches() {
+    return search == null ? null : subscription.topics().stream().map(Address::topic).toList();
   }
 
   @Override
@@ -390,9 +404,9 @@ public final class SubscriptionConsumer implements ReceiveLink {
 
   @Override
   public int requeueWaiting(int keep) {
-    if (!subscription.isSharedOrKeyShared()
-        || closed
-        || (!stopped && policies.deletesRedelivered())) {
+    // After a reconnect, a non-durable subscription continues behind the returned messages.
+    boolean mayBeLost = policies.deletesRedelivered() || !subscription.keepsUnacknowledged();
+    if (!subscription.isSharedOrKeyShared() || closed || (!stopped && mayBeLost)) {
       return 0;
     }
     synchronized (polling) {
@@ -560,6 +574,9 @@ public final class SubscriptionConsumer implements ReceiveLink {
   public List<Health.Finding> findings() {
     List<Health.Finding> all = new ArrayList<>(failureTopics.findings());
     all.addAll(sources.findings());
+    if (search != null && monitor.isConnected()) {
+      search.finding().ifPresent(all::add);
+    }
     monitor.finding().ifPresent(all::add);
     OrderViolationDetector.finding(subscription.orderAtRisk(), partitions.all(), System.nanoTime())
         .ifPresent(all::add);

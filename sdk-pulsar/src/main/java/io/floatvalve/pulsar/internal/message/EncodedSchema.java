@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * schema versions of the topic in it.
  */
 public final class EncodedSchema implements Schema<byte[]> {
+  private static final Class<?> AUTO_CONSUME = Schema.AUTO_CONSUME().getClass();
   private static final SchemaInfo ANY =
       SchemaInfo.builder()
           .name("AutoConsume")
@@ -42,7 +43,16 @@ public final class EncodedSchema implements Schema<byte[]> {
   public static EncodedSchema of(@Nullable Schema<?> values) {
     return values == null
         ? new EncodedSchema(null, Schema.BYTES.getSchemaInfo())
-        : new EncodedSchema(values.clone(), values.getSchemaInfo());
+        : new EncodedSchema(copy(values), isAutoConsume(values) ? ANY : values.getSchemaInfo());
+  }
+
+  public static boolean isAutoConsume(Schema<?> schema) {
+    return AUTO_CONSUME.isInstance(schema);
+  }
+
+  /** A clone of AUTO_CONSUME would keep the schema versions of another topic. */
+  private static Schema<?> copy(Schema<?> values) {
+    return isAutoConsume(values) ? Schema.AUTO_CONSUME() : values.clone();
   }
 
   /**
@@ -51,7 +61,7 @@ public final class EncodedSchema implements Schema<byte[]> {
    * schema, as long as the topic has none.
    */
   public static EncodedSchema unregistered(@Nullable Schema<?> values) {
-    return new EncodedSchema(values == null ? null : values.clone(), ANY);
+    return new EncodedSchema(values == null ? null : copy(values), ANY);
   }
 
   /** Returns a schema for payloads of which only the {@link SchemaInfo} is known. */
@@ -67,6 +77,9 @@ public final class EncodedSchema implements Schema<byte[]> {
   @Nullable Object decodeValue(byte[] payload, byte @Nullable [] version) {
     if (values == null) {
       return payload;
+    }
+    if (version == null && isAutoConsume(values)) {
+      return values.decode(payload, new byte[0]); // the version of a message without a schema
     }
     return version == null || !values.supportSchemaVersioning()
         ? values.decode(payload)

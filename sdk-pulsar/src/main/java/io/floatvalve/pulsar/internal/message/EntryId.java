@@ -37,4 +37,11 @@ public record EntryId(
     throw new UnsupportedOperationException(
         "this id is only for acknowledgements and redelivery requests");
   }
+
+  /** Compares the entries of two IDs in the same partition. */
+  public static boolean isAfter(MessageIdAdv id, MessageIdAdv position) {
+    return id.getLedgerId() == position.getLedgerId()
+        ? id.getEntryId() > position.getEntryId()
+        : id.getLedgerId() > position.getLedgerId();
+  }
 }

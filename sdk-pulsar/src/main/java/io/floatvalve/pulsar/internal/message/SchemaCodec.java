@@ -19,10 +19,19 @@ public record SchemaCodec<T>(Schema<T> schema) implements Codec<T> {
           "key-value schemas with the encoding SEPARATED are not supported: use INLINE, or use a"
               + " schema for the value only and set the key with Message.Builder.key");
     }
-    if (schema.requireFetchingSchemaInfo()) {
+    if (isUndefined(schema) && !EncodedSchema.isAutoConsume(schema)) {
       throw new IllegalArgumentException(
-          "AUTO_CONSUME and AUTO_PRODUCE_BYTES are not supported: name the schema, or use"
-              + " Codec.bytes()");
+          "AUTO_PRODUCE_BYTES, and AUTO_CONSUME within a key-value schema, are not supported: name"
+              + " the schema, or use Codec.bytes()");
+    }
+  }
+
+  private static boolean isUndefined(Schema<?> schema) {
+    try {
+      var unused = schema.getSchemaInfo();
+      return schema.requireFetchingSchemaInfo();
+    } catch (IllegalStateException e) { // thrown by AUTO_PRODUCE_BYTES
+      return true;
     }
   }
 

@@ -2,12 +2,14 @@ package io.floatvalve.pulsar.internal.partition;
 
 import io.floatvalve.pulsar.internal.client.ConnectionState;
 import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.message.EntryId;
 import io.floatvalve.pulsar.internal.message.MessageMapper;
 import io.floatvalve.pulsar.internal.permits.ArrivalInterceptor;
 import io.floatvalve.pulsar.internal.permits.ArrivalTimes;
 import io.floatvalve.pulsar.internal.permits.ReceiveQueue;
 import io.floatvalve.pulsar.internal.permits.ResizableReceiveQueue;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -53,7 +55,7 @@ public final class PartitionConsumer {
   private final java.util.function.Consumer<ReceiveQueue> onArrival;
   private final boolean isRetryTopic;
   private final boolean canBeOvertaken;
-  private final int addressIndex;
+  private final String source;
   private final AtomicLong received = new AtomicLong();
   private final AtomicLong tracked = new AtomicLong(); // written by one thread at a time
   private final AtomicLong settled = new AtomicLong();
@@ -104,7 +106,7 @@ public final class PartitionConsumer {
     this.onArrival = onArrival;
     this.isRetryTopic = subscription.isRetryTopic(topic);
     this.canBeOvertaken = !subscription.isShared() && subscription.keepsUnacknowledged();
-    this.addressIndex = subscription.addressIndex(topic);
+    this.source = subscription.sourceOf(topic);
     this.acks = new AckSender(topic, subscription.ackReceiptsEnabled());
     this.order = new OrderViolationDetector(topic, subscription.orderAtRisk());
     this.prefetch = prefetch;
@@ -114,8 +116,8 @@ public final class PartitionConsumer {
     return topic;
   }
 
-  int addressIndex() {
-    return addressIndex;
+  String source() {
+    return source;
   }
 
   public boolean isRetryTopic() {
@@ -644,6 +646,18 @@ public final class PartitionConsumer {
     return queue instanceof ResizableReceiveQueue q && isUp()
         ? q.markDeletePosition()
         : CompletableFuture.failedFuture(new IllegalStateException("the position is unknown"));
+  }
+
+  /** Asks the broker whether the subscription has acknowledged all messages, also delayed ones. */
+  CompletableFuture<Boolean> isDrained() {
+    // In this order, because a retry is acknowledged only after the next one is stored.
+    return markDeletePosition()
+        .thenCompose(
+            position ->
+                Objects.requireNonNull(consumer)
+                    .getLastMessageIdsAsync()
+                    .thenApply(ids -> (MessageIdAdv) ids.get(0))
+                    .thenApply(last -> last.getEntryId() < 0 || !EntryId.isAfter(last, position)));
   }
 
   int partlyAcked() {

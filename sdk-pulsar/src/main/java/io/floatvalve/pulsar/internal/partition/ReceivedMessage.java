@@ -115,8 +115,8 @@ public final class ReceivedMessage implements ReceiveLink.Received {
   }
 
   @Override
-  public int addressIndex() {
-    return partition.addressIndex();
+  public String source() {
+    return partition.source();
   }
 
   @Override

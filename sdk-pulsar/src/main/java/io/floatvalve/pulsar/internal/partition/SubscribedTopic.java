@@ -6,6 +6,7 @@ import io.floatvalve.internal.util.Backoff;
 import io.floatvalve.pulsar.internal.client.Failures;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -48,6 +49,8 @@ public final class SubscribedTopic {
   private final Partitions partitions;
   private final boolean isRetryTopic;
   private final Map<String, PartitionConsumer> consumers = new ConcurrentHashMap<>();
+  // Removed consumers, as long as the engine has messages of them.
+  private final Set<PartitionConsumer> removed = ConcurrentHashMap.newKeySet();
   private final CompletableFuture<Void> firstConsumer = new CompletableFuture<>();
   private volatile CompletableFuture<Void> attempt = CompletableFuture.completedFuture(null);
   private volatile @Nullable Throwable failure;
@@ -69,7 +72,8 @@ public final class SubscribedTopic {
     this.subscription = subscription;
     this.partitions = partitions;
     this.isRetryTopic = subscription.isRetryTopic(name);
-    this.existedAtStart = isRetryTopic ? List.of() : null;
+    this.existedAtStart =
+        !isRetryTopic && subscription.history().isOriginal(name) ? null : List.of();
   }
 
   public String name() {
@@ -78,11 +82,10 @@ public final class SubscribedTopic {
 
   /** Starts an attempt. The result never fails: see {@link #problem}. */
   public CompletableFuture<Void> open() {
-    // Replayed dead letters return through the retry topic.
-    boolean create = isRequired() || subscription.hasDeadLetterTopic();
+
     CompletableFuture<Void> started =
         subscription
-            .partitions(name, create)
+            .partitions(name, isSubscribed())
             .thenCompose(this::subscribe)
             .handle(
                 (nothing, error) -> {
@@ -103,7 +106,8 @@ public final class SubscribedTopic {
     existedAtStart = old;
     partitionNames = found;
     remove(each -> !each.isUp() && !found.contains(each.topic()));
-    int share = subscription.firstPrefetch() / subscription.topics().size() / found.size();
+    int share =
+        subscription.firstPrefetch() / Math.max(1, subscription.topics().size()) / found.size();
     int prefetch = isRetryTopic ? 1 : Math.max(1, share);
     return CompletableFuture.allOf(
         found.stream()
@@ -121,6 +125,7 @@ public final class SubscribedTopic {
     for (PartitionConsumer each : List.copyOf(consumers.values())) {
       if (condition.test(each) && consumers.remove(each.topic(), each)) {
         partitions.remove(each);
+        removed.add(each);
       }
     }
   }
@@ -132,6 +137,7 @@ public final class SubscribedTopic {
     }
     if (kind == Kind.NOT_FOUND) {
       existedAtStart = List.of(); // whatever is published to it from now on is new
+      subscription.history().recordMissing(name);
     }
     if (kind == Kind.NOT_FOUND || kind == Kind.REFUSED) {
       remove(each -> !each.isUp());
@@ -157,6 +163,7 @@ public final class SubscribedTopic {
 
   /** Removes closed consumers, and starts an attempt if one is due. Does not wait. */
   public void check(long now) {
+    removed.removeIf(each -> each.unacknowledged() == 0);
     boolean allUp = true;
     for (PartitionConsumer each : consumers.values()) {
       String reason = each.closeReason();
@@ -207,6 +214,26 @@ public final class SubscribedTopic {
     return !consumers.isEmpty();
   }
 
+  /** Returns whether the topic has no consumer, no running attempt and no message in the engine. */
+  public boolean isIdle() {
+    return attempt.isDone() && consumers.isEmpty() && removed.isEmpty();
+  }
+
+  /** Asks the broker whether all messages are acknowledged. The result is false if that fails. */
+  public CompletableFuture<Boolean> isDrained() {
+    return consumers.values().stream()
+        .map(PartitionConsumer::isDrained)
+        .reduce(
+            CompletableFuture.completedFuture(isSubscribed()),
+            (all, each) -> all.thenCombine(each, Boolean::logicalAnd))
+        .exceptionally(unknown -> false);
+  }
+
+  /** Closes the consumers when the running attempt has ended. No {@link #check} may follow. */
+  public void close() {
+    var unused = attempt.thenRun(() -> remove(each -> true));
+  }
+
   /** Returns a future that completes when the first partition is subscribed. */
   public CompletableFuture<Void> firstConsumer() {
     return firstConsumer;
@@ -222,6 +249,12 @@ public final class SubscribedTopic {
     Throwable cause = failure;
     if (cause == null || isSubscribed() || isUnused(Failures.openFailureKind(cause))) {
       return null;
+    }
+    Kind kind = Failures.openFailureKind(cause);
+    if (subscription.pattern() != null
+        && !isRetryTopic
+        && (kind == Kind.NOT_FOUND || kind == Kind.CLOSED)) {
+      return null; // the topics of a pattern come and go
     }
     return isRequired() || !partitionNames.isEmpty() ? cause : null;
   }

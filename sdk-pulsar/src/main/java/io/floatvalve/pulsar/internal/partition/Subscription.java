@@ -5,6 +5,9 @@ import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.internal.spi.TopicPattern;
+import io.floatvalve.pulsar.internal.admin.Seek;
+import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.client.NativeSettings;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.message.EncodedSchema;
@@ -15,6 +18,8 @@ import io.floatvalve.pulsar.internal.permits.ReceiveQueue;
 import io.floatvalve.pulsar.internal.permits.ResizableReceiveQueue;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -33,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Translates the settings of one consumer into Pulsar's terms, and creates the Pulsar consumer of
- * each partition with them. Immutable.
+ * each partition with them. Thread-safe: only the topics of a pattern change.
  *
  * <p>It derives the names of the retry topics and the dead-letter topic, and the subscription type.
  * Unless the application sets a type, that is Shared, Key_Shared for {@code orderedBy}, and
@@ -62,7 +67,10 @@ public final class Subscription {
   private static final Duration ACKNOWLEDGEMENT_DELAY = Duration.ofMillis(100);
   private static final Duration PARTITION_SEARCH_INTERVAL = Duration.ofMinutes(1);
 
-  /** Pulsar's client logs a stack trace for each lookup of a missing topic. */
+  /** Short, because the broker may delete the messages of a topic that has no subscription yet. */
+  private static final Duration PATTERN_SEARCH_INTERVAL = Duration.ofSeconds(5);
+
+  /** Long, because a role that may not list topics gets a stack trace in its log each time. */
   private static final Duration RETRY_TOPIC_SEARCH_INTERVAL = Duration.ofHours(1);
 
   /** Looks up the partitions of a topic. Does not wait. */
@@ -72,12 +80,13 @@ public final class Subscription {
 
   private final PulsarClient client;
   private final Lookup lookup;
+  private final NamespaceTopics namespaces;
   private final ScheduledExecutorService scheduler;
   private final ReceiveRequest request;
   private final SubscriptionSettings settings;
   private final NativeSettings.Values values;
-  private final List<String> topics;
-  private final List<String> retryTopics; // of the topic with the same index
+  private volatile List<String> topics = List.of();
+  private volatile List<String> retryTopics = List.of(); // of the topic with the same index
   private final String name;
   private final SubscriptionType type;
   private final String consumerName;
@@ -93,17 +102,20 @@ public final class Subscription {
   public Subscription(
       PulsarClient client,
       Lookup lookup,
+      NamespaceTopics namespaces,
       ScheduledExecutorService scheduler,
       ReceiveRequest request,
       SubscriptionSettings settings,
       boolean resizable) {
     this.client = client;
     this.lookup = lookup;
+    this.namespaces = namespaces;
     this.scheduler = scheduler;
     this.request = request;
     this.settings = settings;
     this.resizable = resizable;
-    topics = request.addresses().stream().map(each -> TopicNames.persistent(each.name())).toList();
+    List<String> named =
+        request.addresses().stream().map(each -> TopicNames.persistent(each.name())).toList();
     String group = request.group();
     if (group == null) {
       throw invalid(
@@ -111,12 +123,14 @@ public final class Subscription {
               + " remembers what was acknowledged");
     }
     name = group;
-    retryTopics = topics.stream().map(each -> TopicNames.retryTopic(each, group)).toList();
+    if (settings.pattern() == null) {
+      setTopics(named);
+    }
     type = type(request.ordering(), settings.type());
     Address requested = request.deadLetter();
     deadLetterTopic =
         requested == null
-            ? TopicNames.deadLetterTopic(topics.get(0), name)
+            ? TopicNames.deadLetterTopic(named.get(0), name)
             : TopicNames.persistent(requested.name());
     values = settings.custom().applyTo(client.newConsumer());
     consumerName =
@@ -187,8 +201,12 @@ public final class Subscription {
 
   /** Returns whether the broker sends unacknowledged messages again after a consumer has ended. */
   public boolean keepsUnacknowledged() {
-    return values.find("subscriptionMode") != SubscriptionMode.NonDurable
-        && topics.stream().allMatch(each -> each.startsWith("persistent://"));
+    return values.find("subscriptionMode") != SubscriptionMode.NonDurable;
+  }
+
+  /** Returns whether failed messages wait in a retry topic, and not in memory. */
+  public boolean storesRetries() {
+    return isShared() && keepsUnacknowledged();
   }
 
   public boolean isFailover() {
@@ -201,6 +219,10 @@ public final class Subscription {
 
   public Duration partitionSearchInterval() {
     return values.duration("autoUpdatePartitionsInterval", PARTITION_SEARCH_INTERVAL);
+  }
+
+  public Duration patternSearchInterval() {
+    return values.duration("autoUpdatePartitionsInterval", PATTERN_SEARCH_INTERVAL);
   }
 
   /** Returns how often a consumer that stores no retries looks for a missing retry topic. */
@@ -238,20 +260,69 @@ public final class Subscription {
     return topics;
   }
 
+  public void setTopics(List<String> current) {
+    history().recordTopics(current);
+    retryTopics = current.stream().map(each -> TopicNames.retryTopic(each, name)).toList();
+    topics = current;
+  }
+
+  public @Nullable TopicPattern pattern() {
+    return settings.pattern();
+  }
+
+  TopicHistory history() {
+    return settings.history();
+  }
+
+  /** Lists all topics in the namespace of the pattern. */
+  public CompletableFuture<Set<String>> listNamespace() {
+    return namespaces.list(client, Objects.requireNonNull(pattern()).namespace());
+  }
+
+  /** Sends one request that shows whether the broker responds. */
+  public CompletableFuture<?> probe() {
+    return pattern() == null
+        ? client.getPartitionsForTopic(topics.get(0), mayCreate(topics.get(0)))
+        : listNamespace();
+  }
+
+  /** Asks the broker whether a topic has this subscription. */
+  public CompletableFuture<Boolean> existsOn(String topic) {
+    return Failures.recover(
+        Seek.requireSubscription(client, topic, name).thenApply(nothing -> true),
+        BrokerException.class,
+        () -> CompletableFuture.completedFuture(false));
+  }
+
   /**
    * Returns the topics in which failed messages wait for their next attempt. Each topic has its
-   * own, so that its retries are found after the list of topics has changed.
+   * own, so that its retries are found after the list of topics has changed. A non-durable
+   * subscription has none, because it would not keep them there.
    */
   public List<String> retryTopics() {
-    return retryTopics.stream().distinct().toList();
+    return keepsUnacknowledged() ? retryTopics.stream().distinct().toList() : List.of();
   }
 
   public String retryTopicOf(ReceivedMessage message) {
-    return retryTopics.get(message.addressIndex());
+    return TopicNames.retryTopic(TopicNames.full(message.source()), name);
   }
 
-  /** Returns the index of the topic to which a partition or a retry topic belongs. */
-  int addressIndex(String partition) {
+  /** Returns the application's name for the topic of a partition or a retry topic. */
+  public String sourceOf(String partition) {
+    TopicPattern pattern = pattern();
+    if (pattern == null) {
+      return request.addresses().get(addressIndex(partition)).name();
+    }
+    String topic = TopicNames.withoutPartition(partition);
+    int suffix = isRetryTopic(topic) ? retrySuffix().length() : 0;
+    return pattern.nameOf(topic.substring(0, topic.length() - suffix));
+  }
+
+  private String retrySuffix() {
+    return TopicNames.retryTopic("", name);
+  }
+
+  private int addressIndex(String partition) {
     if (topics.contains(partition)) {
       return topics.indexOf(partition);
     }
@@ -262,11 +333,47 @@ public final class Subscription {
   /**
    * Looks up the partitions of a topic, after its deferred declarations.
    *
-   * @param create whether the broker may create it. Brokers before 3.0.6 and 3.3.1 always may, and
-   *     do not report that it is missing
+   * @param subscribed false if the topic may be missing
    */
-  CompletableFuture<List<String>> partitions(String topic, boolean create) {
-    return lookup.partitions(topic, create);
+  CompletableFuture<List<String>> partitions(String topic, boolean subscribed) {
+    boolean create = mayCreate(topic);
+    if (pattern() == null && !isRetryTopic(topic)) {
+      return lookup
+          .partitions(topic, create)
+          .thenApply(
+              found -> {
+                if (!found.contains(topic)) {
+                  history().recordPartitioned(topic);
+                }
+                return found;
+              });
+    }
+    return create || subscribed ? lookup.partitions(topic, create) : partitionsIfListed(topic);
+  }
+
+  /**
+   * Avoids the lookup of a missing topic. Pulsar's client would log a stack trace, and brokers
+   * before 3.0.6 and 3.3.1 would create it.
+   */
+  private CompletableFuture<List<String>> partitionsIfListed(String topic) {
+    return namespaces
+        .isMissing(client, topic)
+        .thenCompose(
+            missing -> {
+              if (missing) {
+                throw new BrokerException(Kind.NOT_FOUND, "the topic does not exist", null);
+              }
+              return lookup.partitions(topic, false);
+            });
+  }
+
+  private boolean mayCreate(String topic) {
+    if (isRetryTopic(topic)) {
+      // Replayed dead letters return through the retry topic.
+      return (isShared() || hasDeadLetterTopic()) && retryTopics.contains(topic);
+    }
+    // The broker would create a deleted topic without its partitions.
+    return pattern() == null && !history().wasPartitioned(topic);
   }
 
   public List<Duration> retryDelays() {
@@ -325,12 +432,14 @@ public final class Subscription {
                 ? ConsumerCryptoFailureAction.CONSUME
                 : ConsumerCryptoFailureAction.FAIL)
         .intercept(interceptor)
-        .subscribeAsync();
+        .subscribeAsync()
+        .thenApply(c -> pattern() == null ? c : NamespaceTopics.withoutTopicCreation(c));
   }
 
   /** Returns whether this is a retry topic or a partition of it. */
   public boolean isRetryTopic(String topic) {
-    return retryTopics.contains(TopicNames.withoutPartition(topic));
+    String whole = TopicNames.withoutPartition(topic);
+    return pattern() == null ? retryTopics.contains(whole) : whole.endsWith(retrySuffix());
   }
 
   ReceiveQueue createReceiveQueue(Consumer<byte[]> consumer, int size, ArrivalTimes arrivals) {

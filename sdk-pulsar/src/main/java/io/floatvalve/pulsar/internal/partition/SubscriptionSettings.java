@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar.internal.partition;
 
+import io.floatvalve.internal.spi.TopicPattern;
 import io.floatvalve.pulsar.internal.client.NativeSettings;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -16,17 +17,23 @@ import org.jspecify.annotations.Nullable;
  * @param position where a new subscription begins
  * @param schema the schema of the messages, which the broker checks; null for none
  * @param custom the application's changes to the settings of Pulsar's consumer
+ * @param pattern chooses the topics; null if the application has named them
+ * @param history belongs to this consumer alone
  */
 public record SubscriptionSettings(
     @Nullable SubscriptionType type,
     SubscriptionInitialPosition position,
     @Nullable Schema<?> schema,
-    NativeSettings<ConsumerBuilder<?>> custom) {
+    NativeSettings<ConsumerBuilder<?>> custom,
+    @Nullable TopicPattern pattern,
+    TopicHistory history) {
   private static final Set<String> RESERVED =
       Set.of(
           "topic",
           "topics",
           "topicsPattern",
+          "patternAutoDiscoveryPeriod",
+          "subscriptionTopicsMode",
           "topicConfiguration",
           "subscriptionName",
           "subscriptionType",

@@ -34,6 +34,7 @@ public final class ProducerSettings {
   private final @Nullable Schema<?> schema;
   private final NativeSettings<ProducerBuilder<?>> custom;
   private volatile boolean opened;
+  private volatile boolean partitioned;
 
   /**
    * Creates settings.
@@ -68,8 +69,14 @@ public final class ProducerSettings {
   }
 
   /** Must be called when a producer was opened. Only the first one may fence other producers. */
-  public void producerOpened() {
+  public void producerOpened(int partitions) {
     opened = true;
+    partitioned = partitions > 0;
+  }
+
+  /** The broker would create a deleted topic without its partitions. */
+  public boolean mayCreateTopic() {
+    return !partitioned;
   }
 
   public ConfiguredBuilder configure(PulsarClient client, String topic) {

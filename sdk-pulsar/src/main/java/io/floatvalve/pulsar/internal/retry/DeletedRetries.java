@@ -51,6 +51,11 @@ final class DeletedRetries {
     }
   }
 
+  void forget(String topic) {
+    detectors.keySet().removeIf(each -> TopicNames.withoutPartition(each).equals(topic));
+    deletions.remove(topic);
+  }
+
   /** Asks the broker about the partitions whose check is due. Does not wait. */
   @SuppressWarnings("FutureReturnValueIgnored") // the next check repeats what has failed
   void check(PartitionConsumer[] partitions, long now) {

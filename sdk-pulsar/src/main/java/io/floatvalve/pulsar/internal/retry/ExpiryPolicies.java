@@ -7,12 +7,12 @@ import io.floatvalve.pulsar.internal.admin.AdminReader;
 import io.floatvalve.pulsar.internal.partition.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,9 +30,9 @@ public final class ExpiryPolicies {
   private final @Nullable AdminHttp admin;
   private final Subscription subscription;
   // The topics from which the consumer may ask the broker to redeliver a message.
-  private final List<String> redelivering = new ArrayList<>(); // never changed
+  private volatile List<String> redelivering = List.of();
   // The topics to which the consumer republishes failed messages.
-  private final List<String> failureTopics = new ArrayList<>(); // never changed
+  private volatile List<String> failureTopics = List.of();
 
   // 0 means that there is no such policy, or that it is unknown.
   private final Map<String, Long> ttlSeconds = new ConcurrentHashMap<>();
@@ -42,6 +42,12 @@ public final class ExpiryPolicies {
   public ExpiryPolicies(@Nullable AdminHttp admin, Subscription subscription) {
     this.admin = admin;
     this.subscription = subscription;
+  }
+
+  /** Returns the topics whose policies matter now, and forgets the others. */
+  private synchronized Set<String> updateTopics() {
+    List<String> redelivering = new ArrayList<>();
+    List<String> failureTopics = new ArrayList<>();
     if (subscription.isSharedOrKeyShared()) {
       redelivering.addAll(subscription.topics());
     }
@@ -52,6 +58,13 @@ public final class ExpiryPolicies {
     if (subscription.hasDeadLetterTopic()) {
       failureTopics.add(subscription.deadLetterTopic());
     }
+    this.redelivering = redelivering;
+    this.failureTopics = failureTopics;
+    Set<String> all = new HashSet<>(redelivering);
+    all.addAll(failureTopics);
+    ttlSeconds.keySet().retainAll(all);
+    evicting.retainAll(all);
+    return all;
   }
 
   /** Reads the policies. The result never fails: a policy that cannot be read keeps its value. */
@@ -60,8 +73,7 @@ public final class ExpiryPolicies {
       return CompletableFuture.completedFuture(null);
     }
     List<CompletableFuture<Void>> reading = new ArrayList<>();
-    for (String topic :
-        Stream.concat(redelivering.stream(), failureTopics.stream()).distinct().toList()) {
+    for (String topic : updateTopics()) {
       reading.add(readTtl(admin, topic));
       reading.add(readEviction(admin, topic));
     }

@@ -10,11 +10,10 @@ import io.floatvalve.pulsar.internal.partition.ReceivedMessage;
 import io.floatvalve.pulsar.internal.partition.SubscribedTopic;
 import io.floatvalve.pulsar.internal.partition.Subscription;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.PulsarClientException;
@@ -56,7 +55,7 @@ public final class FailureTopics {
   private final Republisher republisher;
   private final ExpiryPolicies policies;
   private final DeletedRetries deleted = new DeletedRetries();
-  private final Map<String, SubscribedTopic> retryTopics = new LinkedHashMap<>(); // never changed
+  private final Map<String, SubscribedTopic> retryTopics = new ConcurrentSkipListMap<>();
   private volatile CompletableFuture<Void> policiesRead = CompletableFuture.completedFuture(null);
   private volatile @Nullable Rejection rejectedDeadLetter;
   private volatile boolean deadLettersWereKept;
@@ -74,9 +73,6 @@ public final class FailureTopics {
     this.partitions = partitions;
     this.republisher = republisher;
     this.policies = policies;
-    for (String each : subscription.retryTopics()) {
-      retryTopics.put(each, new SubscribedTopic(each, subscription, partitions));
-    }
   }
 
   /**
@@ -84,10 +80,37 @@ public final class FailureTopics {
    * result never fails: a failure becomes a finding, and {@link #refreshIfDue} tries again.
    */
   public CompletableFuture<Void> open() {
-    List<CompletableFuture<Void>> opening = new ArrayList<>();
-    retryTopics.values().forEach(each -> opening.add(each.open()));
     keeping = keepDeadLetters();
-    opening.add(keeping);
+    return subscribe(subscription.retryTopics());
+  }
+
+  /** Subscribes to those of these retry topics that are new. Does not wait. */
+  public void addRetryTopics(List<String> topics) {
+    List<String> added = topics.stream().filter(each -> !retryTopics.containsKey(each)).toList();
+    if (!added.isEmpty()) {
+      var unused = subscribe(added);
+    }
+  }
+
+  public List<SubscribedTopic> retryTopics() {
+    return List.copyOf(retryTopics.values());
+  }
+
+  /** Closes the consumers and producers of a retry topic. */
+  public void removeRetryTopic(SubscribedTopic topic) {
+    retryTopics.remove(topic.name());
+    topic.close();
+    republisher.closeProducersOf(topic.name());
+    deleted.forget(topic.name());
+  }
+
+  private CompletableFuture<Void> subscribe(List<String> topics) {
+    List<CompletableFuture<Void>> opening = new ArrayList<>(List.of(keeping));
+    for (String name : topics) {
+      SubscribedTopic topic = new SubscribedTopic(name, subscription, partitions);
+      retryTopics.put(name, topic);
+      opening.add(topic.open());
+    }
     CompletableFuture<Void> opened =
         CompletableFuture.allOf(opening.toArray(CompletableFuture[]::new));
     // The admin API knows the policies of a topic only when it exists.
@@ -169,12 +192,16 @@ public final class FailureTopics {
       return republisher.send(original, copy).thenAccept(id -> {});
     }
     String topic = subscription.retryTopicOf(original);
-    return requireSubscription(Objects.requireNonNull(retryTopics.get(topic)))
+    return requireSubscription(retryTopics.get(topic))
         .thenCompose(nothing -> sendRetry(topic, original, copy));
   }
 
   /** Nobody would read a retry in a topic to which this consumer cannot subscribe. */
-  private static CompletableFuture<Void> requireSubscription(SubscribedTopic topic) {
+  private static CompletableFuture<Void> requireSubscription(@Nullable SubscribedTopic topic) {
+    if (topic == null) {
+      return CompletableFuture.failedFuture(
+          new CannotRepublishException("the topic of the message was deleted"));
+    }
     boolean isKnown = topic.isSubscribed() || topic.problem() != null;
     return (isKnown ? CompletableFuture.<Void>completedFuture(null) : topic.attempt())
         .thenCompose(

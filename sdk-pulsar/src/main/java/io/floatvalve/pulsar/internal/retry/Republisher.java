@@ -169,7 +169,8 @@ public final class Republisher {
     }
     CompletableFuture<MessageId> sent = sendWholeOrInChunks(original, copy, schema, maySubscribe);
     boolean mayMixSchemas =
-        subscription.topics().size() > 1 && EncodedSchema.isReadAsBytes(original.nativeMessage());
+        (subscription.pattern() != null || subscription.topics().size() > 1)
+            && EncodedSchema.isReadAsBytes(original.nativeMessage());
     if (!copy.deadLetter() || !mayMixSchemas) {
       return sent;
     }
@@ -359,6 +360,15 @@ public final class Republisher {
       b.eventTime(original.getEventTime());
     }
     return b;
+  }
+
+  void closeProducersOf(String topic) {
+    producers.forEach(
+        (target, producer) -> {
+          if (target.topic().equals(topic) && producers.remove(target, producer)) {
+            var unused = close(producer);
+          }
+        });
   }
 
   /** Closes all producers, including those that are still being created. Does not wait. */

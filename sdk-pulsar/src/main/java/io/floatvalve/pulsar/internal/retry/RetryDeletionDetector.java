@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar.internal.retry;
 
+import io.floatvalve.pulsar.internal.message.EntryId;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -70,7 +71,7 @@ final class RetryDeletionDetector {
   synchronized Optional<Duration> ageOfDeleted(MessageIdAdv markDeletePosition, long now) {
     forgetDueRetries(now);
     Optional<Duration> age = Optional.empty();
-    while (!samples.isEmpty() && !isAfter(samples.element().id(), markDeletePosition)) {
+    while (!samples.isEmpty() && !EntryId.isAfter(samples.element().id(), markDeletePosition)) {
       age = Optional.of(Duration.ofNanos(now - samples.remove().sentNanos()));
     }
     return age;
@@ -80,11 +81,5 @@ final class RetryDeletionDetector {
     while (!samples.isEmpty() && samples.element().remainingNanos(now) <= 0) {
       samples.remove();
     }
-  }
-
-  private static boolean isAfter(MessageIdAdv id, MessageIdAdv position) {
-    return id.getLedgerId() == position.getLedgerId()
-        ? id.getEntryId() > position.getEntryId()
-        : id.getLedgerId() > position.getLedgerId();
   }
 }

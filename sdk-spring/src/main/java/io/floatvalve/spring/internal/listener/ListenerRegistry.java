@@ -5,6 +5,7 @@ import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.MessagingException;
+import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.spring.FloatvalveListener;
 import io.floatvalve.spring.FloatvalveListeners;
 import io.floatvalve.spring.internal.argument.ListenerCodecs;
@@ -17,14 +18,17 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -127,8 +131,13 @@ public final class ListenerRegistry implements FloatvalveListeners {
   }
 
   private Listener read(String place, ListenerMethod handler, FloatvalveListener listener) {
+    Optional<Pattern> pattern = text(listener.topicPattern()).map(Pattern::compile);
+    if (pattern.isPresent() && text(listener.value()).isPresent()) {
+      throw new IllegalArgumentException("set a topic or topicPattern, not both");
+    }
     String source =
         text(listener.value())
+            .or(() -> pattern.map(Pattern::pattern))
             .orElseThrow(() -> new IllegalArgumentException("the queue or topic is empty"));
     String name = text(listener.name()).orElse(source);
     ConsumerProperties attributes = attributesOf(listener);
@@ -139,11 +148,24 @@ public final class ListenerRegistry implements FloatvalveListeners {
     Function<ConsumerBuilder<?>, MessageConsumer> start = startWith(handler, listener);
     Supplier<MessageConsumer> starter =
         () -> {
-          ConsumerBuilder<?> builder = beans.getBean(Messaging.class).consumer(source, codec);
+          ConsumerBuilder<?> builder =
+              pattern.isPresent()
+                  ? consumerOf(pattern.get(), codec)
+                  : beans.getBean(Messaging.class).consumer(source, codec);
           attributes.applyTo(builder.name(name), setting -> true);
           return start.apply(builder);
         };
     return new Listener(name, source, settings, () -> explained(place, starter));
+  }
+
+  private ConsumerBuilder<?> consumerOf(Pattern topics, Codec<?> codec) {
+    Messaging bean = beans.getBean(Messaging.class);
+    if (Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean)
+        instanceof BrokerMessaging own) {
+      return own.consumer(topics, codec);
+    }
+    throw new IllegalArgumentException(
+        "topicPattern needs a Messaging that Floatvalve has created");
   }
 
   private ConsumerProperties attributesOf(FloatvalveListener listener) {

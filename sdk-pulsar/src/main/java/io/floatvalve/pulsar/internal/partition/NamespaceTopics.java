@@ -1,0 +1,102 @@
+package io.floatvalve.pulsar.internal.partition;
+
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.pulsar.internal.client.Failures;
+import java.lang.reflect.Field;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.apache.pulsar.client.api.Consumer;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives a consumer of a pattern what Pulsar's client offers only to its own: the list of the topics
+ * in a namespace, and reconnects that do not create a deleted topic again. Both use internal
+ * classes of the client. Thread-safe.
+ */
+public final class NamespaceTopics {
+  private static final Logger LOG = LoggerFactory.getLogger(NamespaceTopics.class);
+
+  private final Map<String, CompletableFuture<Set<String>>> running = new ConcurrentHashMap<>();
+  private final Set<String> denied = ConcurrentHashMap.newKeySet();
+
+  /** Lists the full names of the persistent topics. Concurrent calls share one request. */
+  CompletableFuture<Set<String>> list(PulsarClient client, String namespace) {
+    var listing =
+        running.compute(
+            namespace,
+            (same, old) -> old == null || old.isDone() ? request(client, namespace) : old);
+    return listing.whenComplete(
+        (topics, failure) -> {
+          running.remove(namespace, listing);
+          if (failure != null
+              && Failures.openFailureKind(Failures.cause(failure)) == Kind.REFUSED) {
+            denied.add(namespace);
+          }
+        });
+  }
+
+  /** The result is false if the topic is listed, or if the list cannot be read. */
+  CompletableFuture<Boolean> isMissing(PulsarClient client, String topic) {
+    String namespace = topic.replaceAll("^.*://|/[^/]*$", "");
+    return denied.contains(namespace)
+        ? CompletableFuture.completedFuture(false)
+        : list(client, namespace).handle((all, failure) -> failure == null && !all.contains(topic));
+  }
+
+  private static CompletableFuture<Set<String>> request(PulsarClient client, String namespace) {
+    try {
+      Class<?> name = Class.forName("org.apache.pulsar.common.naming.NamespaceName");
+      Class<?> mode =
+          Class.forName("org.apache.pulsar.common.api.proto.CommandGetTopicsOfNamespace$Mode");
+      Object lookup = client.getClass().getMethod("getLookup").invoke(client);
+      Object parsed = name.getMethod("get", String.class).invoke(null, namespace);
+      Object result =
+          Class.forName("org.apache.pulsar.client.impl.LookupService")
+              .getMethod("getTopicsUnderNamespace", name, mode, String.class, String.class)
+              .invoke(lookup, parsed, mode.getField("PERSISTENT").get(null), null, null);
+      return ((CompletableFuture<?>) result).thenApply(NamespaceTopics::names);
+    } catch (ReflectiveOperationException e) {
+      return CompletableFuture.failedFuture(
+          Objects.requireNonNullElse(e.getCause(), unsupported(e)));
+    }
+  }
+
+  private static Set<String> names(Object result) {
+    try {
+      List<?> topics = (List<?>) result.getClass().getMethod("getTopics").invoke(result);
+      return topics.stream().map(String::valueOf).collect(Collectors.toSet());
+    } catch (ReflectiveOperationException e) {
+      throw unsupported(e);
+    }
+  }
+
+  private static BrokerException unsupported(Exception cause) {
+    return new BrokerException(
+        Kind.INVALID,
+        "this version of Pulsar's client cannot list topics: name them, or use pulsar-client 4",
+        cause);
+  }
+
+  /** Makes a consumer close when its topic is deleted. By default, its reconnect creates it. */
+  static Consumer<byte[]> withoutTopicCreation(Consumer<byte[]> consumer) {
+    try {
+      Field creates = consumer.getClass().getDeclaredField("createTopicIfDoesNotExist");
+      creates.setAccessible(true);
+      creates.setBoolean(consumer, false);
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      LOG.warn(
+          "If {} is deleted, Pulsar's client may create it again: {}",
+          consumer.getTopic(),
+          Failures.describe(e));
+    }
+    return consumer;
+  }
+}

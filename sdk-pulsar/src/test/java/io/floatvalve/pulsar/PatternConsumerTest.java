@@ -1,0 +1,184 @@
+package io.floatvalve.pulsar;
+
+import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.pulsar.BrokerFixture.backlog;
+import static io.floatvalve.pulsar.BrokerFixture.messaging;
+import static io.floatvalve.pulsar.BrokerFixture.send;
+import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.Codec;
+import io.floatvalve.Delivery;
+import io.floatvalve.Health;
+import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import org.apache.pulsar.client.api.Message;
+import org.apache.pulsar.client.api.SubscriptionInitialPosition;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Consumes all topics that match a pattern. */
+@NeedsPulsar
+final class PatternConsumerTest {
+  private final String namespace = "public/" + topic("pattern");
+  private final String prefix = "persistent://" + namespace + "/";
+  private final String eu = prefix + "orders-eu";
+  private final String us = prefix + "orders-us";
+  private final Queue<String> handled = new ConcurrentLinkedQueue<>();
+  private final PulsarNode node;
+  private final PulsarMessaging messaging;
+
+  PatternConsumerTest(PulsarNode node) {
+    this.node = node;
+    node.rest().createNamespace(namespace);
+    messaging = BrokerFixture.messagingWithAdmin(node);
+  }
+
+  @AfterEach
+  void close() {
+    messaging.close();
+  }
+
+  private PulsarConsumerBuilder<String> consumer() {
+    return messaging
+        .consumer(Pattern.compile(prefix + "orders.*"), Codec.text())
+        .subscription("s")
+        .configureConsumer(c -> c.autoUpdatePartitionsInterval(1, TimeUnit.SECONDS));
+  }
+
+  private void record(Delivery<String> delivery) {
+    handled.add(delivery.source() + ":" + delivery.value() + ":" + delivery.attempt());
+  }
+
+  private void awaitHandled(String... all) {
+    eventually().untilAsserted(() -> assertThat(handled).containsOnly(all));
+  }
+
+  @Test
+  void retriesAndDeadLetters_areNeverReadAsNewMessages() throws Exception {
+    String dead = prefix + "orders.dead";
+    for (String other : List.of("refunds", "orders-x-DLQ", "orders-x-RETRY", "orders-x-s-RETRY")) {
+      send(node, prefix + other, 9, 10);
+    }
+    send(node, eu, 0, 1);
+    consumer()
+        .retryDelays(Duration.ofMillis(10))
+        .maxAttempts(2)
+        .deadLetter(dead)
+        .start(
+            delivery -> {
+              record(delivery);
+              throw new IllegalStateException("fails");
+            });
+    eventually().until(() -> backlog(node, dead) == 1);
+
+    node.rest().createPartitionedTopic(us, 2);
+    send(node, us, 1, 2);
+
+    eventually().untilAsserted(() -> assertThat(stored(node, dead)).containsOnly("0", "1"));
+    awaitHandled(eu + ":0:1", eu + ":0:2", us + ":1:1", us + ":1:2");
+    assertThat(node.rest().topicStats(us + "-s-RETRY").number("msgInCounter")).isPositive();
+  }
+
+  @Test
+  void noMatch_isHealthy_andLaterTopicsKeepTheirOrder() throws Exception {
+    AtomicBoolean failed = new AtomicBoolean();
+    consumer()
+        .ordered()
+        .retryDelays(Duration.ofMillis(10))
+        .start(
+            delivery -> {
+              record(delivery);
+              if (!failed.getAndSet(true)) {
+                delivery.retry();
+              }
+            });
+    eventually().until(() -> messaging.health().status() == Health.Status.UP);
+    assertThat(messaging.explain().toString()).contains("orders.*");
+
+    send(node, eu, 0, 2);
+
+    eventually()
+        .untilAsserted(
+            () -> assertThat(handled).containsExactly(eu + ":0:1", eu + ":0:2", eu + ":1:1"));
+  }
+
+  @Test
+  void initialPosition_appliesOnlyToTheFirstTopics() throws Exception {
+    send(node, eu, 0, 1);
+    consumer()
+        .initialPosition(SubscriptionInitialPosition.Latest)
+        .orderedBy(message -> message.key())
+        .startBatch(10, Duration.ofMillis(10), batch -> batch.forEach(this::record));
+    eventually().until(() -> node.rest().topicStats(eu).has("subscriptions", "s"));
+
+    send(node, eu, 1, 2);
+    send(node, us, 2, 3);
+
+    awaitHandled(eu + ":1:1", us + ":2:1");
+  }
+
+  @Test
+  void laterTopic_sharesTheAdaptivePermits_andCountsInTheBacklog() throws Exception {
+    var consumer = consumer().pull();
+    send(node, eu, 0, 2000);
+
+    assertThat(consumer.poll(TIMEOUT)).isNotNull();
+
+    eventually()
+        .untilAsserted(
+            () ->
+                assertThat(messaging.metrics())
+                    .anyMatch(each -> each.name().endsWith("backlog") && each.value() == 2000));
+    assertThat(node.rest().topicStats(eu).number("subscriptions", "s", "unackedMessages"))
+        .isLessThan(1000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void deletedTopic_staysDeleted_andIsDroppedAfterItsRetries(boolean restart) throws Exception {
+    String retries = eu + "-s-RETRY";
+    send(node, eu, 0, 1);
+    var consumer = consumer().pull();
+    requireNonNull(consumer.poll(TIMEOUT)).retryAfter(Duration.ofSeconds(6));
+    eventually().until(() -> backlog(node, eu) == 0);
+    if (restart) {
+      consumer.close();
+    }
+
+    node.rest().deleteTopic(eu);
+
+    var next = restart ? consumer().pull() : consumer;
+    Delivery<String> retry = requireNonNull(next.poll(TIMEOUT));
+    record(retry);
+    retry.ack();
+    awaitHandled(eu + ":0:2");
+    eventually()
+        .untilAsserted(
+            () -> {
+              var stats = node.rest().topicStats(retries);
+              assertThat(stats.size("subscriptions", "s", "consumers")).isZero();
+              assertThat(stats.size("publishers")).isZero();
+            });
+    assertThat(backlog(node, retries)).isZero();
+    assertThat(node.rest().send("GET", "persistent/" + namespace, "")).doesNotContain(eu + '"');
+    eventually().until(() -> messaging.health().status() == Health.Status.UP);
+
+    send(node, eu, 1, 2);
+    requireNonNull(next.poll(TIMEOUT)).retryAfter(Duration.ofMillis(10));
+    assertThat(requireNonNull(next.poll(TIMEOUT)).unwrap(Message.class).getTopicName())
+        .endsWith(retries);
+  }
+}
