@@ -132,7 +132,6 @@ final class QuotaTest {
         .allMatch(each -> isThrottled(each) && each.advice().contains("RateLimit.bytesPerSecond("));
   }
 
-  /** One of a hundred neighbours shares the connection by chance. So one of two must continue. */
   @Test
   void throttledPublisher_doesNotDelayItsNeighbours(PulsarNode node) throws Exception {
     String topic = topic("throttled");
@@ -141,14 +140,14 @@ final class QuotaTest {
     PulsarMessaging messaging = BrokerFixture.messaging(node);
     try {
       Publisher<byte[]> throttled = messaging.publisher(topic).open();
-      var first = messaging.publisher(topic("first")).open();
-      var second = messaging.publisher(topic("second")).open();
+      var others =
+          Stream.generate(() -> messaging.publisher(topic("other")).open()).limit(3).toList();
       throttled.publish(new byte[1_000_000]);
       var waiting = throttled.publishAsync(new byte[1]);
 
-      var neighbours = List.of(first.publishAsync(new byte[1]), second.publishAsync(new byte[1]));
+      var neighbours = others.stream().map(each -> each.publishAsync(new byte[1])).toList();
 
-      eventually().until(() -> neighbours.stream().anyMatch(QuotaTest::isConfirmed));
+      eventually().until(() -> neighbours.stream().allMatch(QuotaTest::isConfirmed));
       assertThat(isConfirmed(waiting)).isFalse();
     } finally {
       messaging.close(Duration.ZERO);

@@ -76,10 +76,8 @@ public final class ClientSettings {
    * of their own.
    *
    * @param statistics whether its consumers count the messages that they could not read
-   * @param connectionsPerBroker applies unless the application sets another number
    */
-  public PulsarClient newClient(boolean statistics, int connectionsPerBroker)
-      throws PulsarClientException {
+  public PulsarClient newClient(boolean statistics) throws PulsarClientException {
     ClientBuilder b =
         PulsarClient.builder()
             .serviceUrl(serviceUrl)
@@ -88,7 +86,6 @@ public final class ClientSettings {
             .keepAliveInterval((int) KEEP_ALIVE_INTERVAL.toSeconds(), TimeUnit.SECONDS)
             .maxBackoffInterval(LONGEST_BACKOFF.toMillis(), TimeUnit.MILLISECONDS)
             .ioThreads(1)
-            .connectionsPerBroker(connectionsPerBroker)
             .enableTlsHostnameVerification(true)
             .allowTlsInsecureConnection(false);
     NativeSettings.Values applied = custom.applyTo(b, this::setToken);

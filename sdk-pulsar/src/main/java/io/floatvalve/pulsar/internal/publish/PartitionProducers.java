@@ -20,6 +20,11 @@ import org.jspecify.annotations.Nullable;
 final class PartitionProducers implements ProducerInterceptor {
   private final Map<String, Producer<?>> byName = new ConcurrentHashMap<>();
   private @Nullable Producer<?> last; // used only by the thread that sends
+  private volatile Runnable onClose = () -> {};
+
+  void onClose(Runnable action) {
+    onClose = action;
+  }
 
   /** Returns the producer of the message that the calling thread has just sent. */
   Producer<?> lastUsedOr(Producer<?> fallback) {
@@ -57,6 +62,9 @@ final class PartitionProducers implements ProducerInterceptor {
   public void onSendAcknowledgement(
       Producer producer, Message message, MessageId id, Throwable failure) {}
 
+  /** Called by {@link TopicProducer}, because Pulsar's client does not close interceptors. */
   @Override
-  public void close() {}
+  public void close() {
+    onClose.run();
+  }
 }

@@ -79,7 +79,8 @@ public final class ProducerSettings {
     return !partitioned;
   }
 
-  public ConfiguredBuilder configure(PulsarClient client, String topic) {
+  /** {@code onClosed} runs when the broker has closed the producer, or closing it has failed. */
+  public ConfiguredBuilder configure(PulsarClient client, String topic, Runnable onClosed) {
     ProducerBuilder<byte[]> b = client.newProducer(EncodedSchema.of(schema));
     b.batchingMaxPublishDelay(BATCH_DELAY.toMillis(), TimeUnit.MILLISECONDS)
         .batchingMaxMessages(BATCH_MESSAGES)
@@ -93,6 +94,7 @@ public final class ProducerSettings {
       b.accessMode(ProducerAccessMode.Exclusive);
     }
     PartitionProducers partitions = new PartitionProducers();
+    partitions.onClose(onClosed);
     b.intercept(partitions);
     boolean chunking = set.get("enableChunking", false);
     // Pulsar's client does not allow chunking together with batching.

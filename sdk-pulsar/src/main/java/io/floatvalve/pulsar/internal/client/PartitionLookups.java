@@ -1,0 +1,60 @@
+package io.floatvalve.pulsar.internal.client;
+
+import io.floatvalve.internal.spi.BrokerException.Kind;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.pulsar.client.api.PulsarClient;
+
+/**
+ * Looks up the partitions of topics, but only of one at a time while no broker answers. Pulsar's
+ * client repeats each lookup about seven times, and behind a proxy logs a stack trace each time.
+ *
+ * <p>Of the topics whose last lookup got no answer, one tries again and the others wait. If it gets
+ * no answer either, they fail with it. After an answer about any topic, or after 5 seconds without
+ * a result, each sends its own request. Other topics never wait. Thread-safe.
+ */
+public final class PartitionLookups {
+  private static final long MAX_WAIT_SECONDS = 5;
+
+  private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
+  private final AtomicReference<CompletableFuture<Void>> trial =
+      new AtomicReference<>(CompletableFuture.completedFuture(null));
+
+  public boolean isUnanswered(String topic) {
+    return unanswered.contains(topic);
+  }
+
+  public CompletableFuture<List<String>> lookUp(PulsarClient client, String topic, boolean create) {
+    CompletableFuture<Void> own = new CompletableFuture<>();
+    if (isUnanswered(topic)) {
+      CompletableFuture<Void> running = trial.updateAndGet(last -> last.isDone() ? own : last);
+      if (!running.equals(own)) {
+        return running.thenCompose(nothing -> send(client, topic, create, own));
+      }
+      var unused = own.completeOnTimeout(null, MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+    }
+    return send(client, topic, create, own);
+  }
+
+  private CompletableFuture<List<String>> send(
+      PulsarClient client, String topic, boolean create, CompletableFuture<Void> waiters) {
+    return client
+        .getPartitionsForTopic(topic, create)
+        .whenComplete(
+            (partitions, failure) -> {
+              if (failure != null
+                  && Failures.openFailureKind(Failures.cause(failure)) == Kind.UNREACHABLE) {
+                unanswered.add(topic);
+                waiters.completeExceptionally(failure);
+              } else {
+                unanswered.clear();
+                Objects.requireNonNull(trial.get()).complete(null);
+              }
+            });
+  }
+}
