@@ -24,24 +24,32 @@ import org.springframework.pulsar.core.PulsarTemplate;
 final class PulsarBulk implements AutoCloseable {
   private static final int LIST = 20_000;
   private static final List<String> KEYS =
-      IntStream.range(0, 10).mapToObj(i -> "key-" + i).toList();
+      IntStream.range(0, LIST).mapToObj(i -> "key-" + i).toList();
 
   private enum Case {
-    BATCHES("`publishAll` of 20,000 × 1 KB", 1_024),
-    NO_BATCHES("`publishAll` of 20,000 × 1 KB, without batches", 1_024),
-    WITH_KEYS("`publishAsync` of 20,000 × 100 B with 10 keys, batches by key", 100);
+    BATCHES("`publishAll` of 20,000 × 1 KB", 1_024, 1),
+    NO_BATCHES("`publishAll` of 20,000 × 1 KB, without batches", 1_024, 1),
+    FEW_KEYS("`publishAsync` of 20,000 × 100 B with 10 keys, batches by key", 100, 10),
+    MANY_KEYS("`publishAsync` of 20,000 × 300 B with 100 keys", 300, 100),
+    DIFFERENT_KEYS("`publishAsync` of 20,000 × 300 B with all different keys", 300, LIST);
 
     final String title;
     final int bytes;
+    final int keys;
 
-    Case(String title, int bytes) {
+    Case(String title, int bytes, int keys) {
       this.title = title;
       this.bytes = bytes;
+      this.keys = keys;
+    }
+
+    boolean setsKeys() {
+      return keys > 1;
     }
 
     void configure(ProducerBuilder<?> producer) {
       producer.enableBatching(this != NO_BATCHES);
-      if (this == WITH_KEYS) {
+      if (this == FEW_KEYS) {
         producer.batcherBuilder(BatcherBuilder.KEY_BASED);
       }
     }
@@ -82,8 +90,10 @@ final class PulsarBulk implements AutoCloseable {
     }
     measureLists(
         report,
-        Case.WITH_KEYS,
-        peers(Case.WITH_KEYS).add("a minimal wrapper", plain(Case.WITH_KEYS, this::sendWrapped)));
+        Case.FEW_KEYS,
+        peers(Case.FEW_KEYS).add("a minimal wrapper", plain(Case.FEW_KEYS, this::sendWrapped)));
+    measureLists(report, Case.MANY_KEYS, batchers(Case.MANY_KEYS));
+    measureLists(report, Case.DIFFERENT_KEYS, batchers(Case.DIFFERENT_KEYS));
     options.measure(
         report,
         "Pulsar: `publish` of 1 KB from 64 threads",
@@ -94,11 +104,23 @@ final class PulsarBulk implements AutoCloseable {
 
   private Comparison<BulkSender> peers(Case what) {
     Send send =
-        what == Case.WITH_KEYS
+        what.setsKeys()
             ? PulsarBulk::sendWithKey
             : (producer, payload, key) -> producer.sendAsync(payload);
     return new Comparison<BulkSender>("Pulsar's client", plain(what, send))
         .add("spring-pulsar", spring(what));
+  }
+
+  /** Each library also runs with the batcher that is the default of the other one. */
+  private Comparison<BulkSender> batchers(Case what) {
+    Send send = PulsarBulk::sendWithKey;
+    return new Comparison<BulkSender>("Pulsar's client", plain(what, send))
+        .add(
+            "Pulsar's client, `KEY_BASED`",
+            plain(what, send, producer -> producer.batcherBuilder(BatcherBuilder.KEY_BASED)))
+        .add(
+            "Floatvalve, `BatcherBuilder.DEFAULT`",
+            floatvalve(what, producer -> producer.batcherBuilder(BatcherBuilder.DEFAULT)));
   }
 
   private void measureLists(Report report, Case what, Comparison<BulkSender> others)
@@ -119,10 +141,10 @@ final class PulsarBulk implements AutoCloseable {
   }
 
   private static <R> List<CompletableFuture<R>> sendEach(
-      List<byte[]> list, BiFunction<byte[], String, CompletableFuture<R>> send) {
+      Case what, List<byte[]> list, BiFunction<byte[], String, CompletableFuture<R>> send) {
     List<CompletableFuture<R>> answers = new ArrayList<>(list.size());
     for (byte[] payload : list) {
-      answers.add(send.apply(payload, KEYS.get(answers.size() % KEYS.size())));
+      answers.add(send.apply(payload, KEYS.get(answers.size() % what.keys)));
     }
     return answers;
   }
@@ -152,12 +174,16 @@ final class PulsarBulk implements AutoCloseable {
   }
 
   private BulkSender plain(Case what, Send send) {
+    return plain(what, send, what::configure);
+  }
+
+  private BulkSender plain(Case what, Send send, Consumer<ProducerBuilder<?>> settings) {
     return (topic, lists) -> {
       ProducerBuilder<byte[]> builder = client.newProducer().topic(topic).blockIfQueueFull(true);
-      what.configure(builder);
+      settings.accept(builder);
       try (Producer<byte[]> producer = builder.create()) {
         for (List<byte[]> list : lists) {
-          var answers = sendEach(list, (payload, key) -> send.with(producer, payload, key));
+          var answers = sendEach(what, list, (payload, key) -> send.with(producer, payload, key));
           producer.flush();
           answers.forEach(CompletableFuture::join);
         }
@@ -174,9 +200,10 @@ final class PulsarBulk implements AutoCloseable {
       try {
         for (List<byte[]> list : lists) {
           sendEach(
+                  what,
                   list,
                   (payload, key) ->
-                      what == Case.WITH_KEYS
+                      what.setsKeys()
                           ? template
                               .newMessage(payload)
                               .withTopic(topic)
@@ -197,17 +224,19 @@ final class PulsarBulk implements AutoCloseable {
       try (Publisher<byte[]> publisher =
           messaging.publisher(topic).configureProducer(settings).open()) {
         lists.forEach(
-            what == Case.WITH_KEYS
-                ? list -> publishWithKeys(publisher, list)
+            what.setsKeys()
+                ? list -> publishWithKeys(what, publisher, list)
                 : publisher::publishAll);
       }
     };
   }
 
-  private static void publishWithKeys(Publisher<byte[]> publisher, List<byte[]> list) {
+  private static void publishWithKeys(Case what, Publisher<byte[]> publisher, List<byte[]> list) {
     for (var answer :
         sendEach(
-            list, (payload, key) -> publisher.publishAsync(payload, message -> message.key(key)))) {
+            what,
+            list,
+            (payload, key) -> publisher.publishAsync(payload, message -> message.key(key)))) {
       if (answer.join() instanceof PublishOutcome.Unconfirmed failed) {
         throw new IllegalStateException(failed.toString());
       }
