@@ -60,8 +60,9 @@ final class ConnectionCountTest {
           publisher.publish(new byte[1]);
           addresses.add(addressOfProducer(node, topic));
         }
-        var invalid = messaging.publisher(topic("invalid")).configureProducer(ProducerBuilder::clone);
-assertThatThrownBy(invalid::open).hasMessageContaining("cannot be used here");
+        var invalid =
+            messaging.publisher(topic("invalid")).configureProducer(ProducerBuilder::clone);
+        assertThatThrownBy(invalid::open).hasMessageContaining("cannot be used here");
       }
 
       assertThat(addresses).hasSize(1).doesNotContain(addressOfProducer(node, kept));

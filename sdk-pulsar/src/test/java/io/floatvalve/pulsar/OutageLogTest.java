@@ -15,11 +15,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Counts what an idle service with 20 publishers and 10 consumers logs and asks while the broker is
@@ -31,31 +34,35 @@ final class OutageLogTest {
   private static final Duration OUTAGE = Duration.ofSeconds(40);
   private static final String PLAIN = "Pulsar's client";
   private static final String FLOATVALVE = "Floatvalve";
+  private static final String LONGER_BACKOFF = "Floatvalve with a back-off of 5 s";
 
   @TempDir private Path folder;
 
-  @Test
-  void behindTheProxy_logAndLookupsStayNearThoseOfThePlainClient() throws Exception {
+  /** By default, each consumed partition reconnects once a second, so that it recovers quickly. */
+  @ParameterizedTest
+  @CsvSource({FLOATVALVE + ", 6, 4", LONGER_BACKOFF + ", 3, 3"})
+  void behindTheProxy_logAndLookupsStayNearThoseOfThePlainClient(
+      String library, int logFactor, int lookupFactor) throws Exception {
     PulsarTap plainTap = new PulsarTap();
     PulsarTap ourTap = new PulsarTap();
     try (PulsarNode node = PulsarNode.start();
         PulsarNode proxy = node.startPulsarProxy();
         FaultProxy plain = FaultProxy.to(proxy.host(), proxy.port()).tap(plainTap);
         FaultProxy ours = FaultProxy.to(proxy.host(), proxy.port()).tap(ourTap)) {
-      Outage outage = measure(node, plain.port(), ours.port());
+      Outage outage = measure(library, node, plain.port(), ours.port());
 
       long plainLookups = outage.lookups(plainTap);
       long ourLookups = outage.lookups(ourTap);
-      System.out.printf("Lookups: %s %d, %s %d%n", FLOATVALVE, ourLookups, PLAIN, plainLookups);
-      assertThat(outage.ourBytes()).isBetween(1L, 3 * outage.plainBytes());
-      assertThat(ourLookups).isBetween(1L, 3 * plainLookups);
+      System.out.printf("Lookups: %s %d, %s %d%n", library, ourLookups, PLAIN, plainLookups);
+      assertThat(outage.ourBytes()).isBetween(1L, logFactor * outage.plainBytes());
+      assertThat(ourLookups).isBetween(1L, lookupFactor * plainLookups);
     }
   }
 
   @Test
   void withoutAProxy_logStaysNearThatOfThePlainClient() throws Exception {
     try (PulsarNode node = PulsarNode.start()) {
-      Outage outage = measure(node, node.port(), node.port());
+      Outage outage = measure(FLOATVALVE, node, node.port(), node.port());
 
       assertThat(outage.ourBytes()).isBetween(1L, 3 * outage.plainBytes());
     }
@@ -71,10 +78,11 @@ final class OutageLogTest {
     }
   }
 
-  private Outage measure(PulsarNode node, int plainPort, int ourPort) throws Exception {
+  private Outage measure(String library, PulsarNode node, int plainPort, int ourPort)
+      throws Exception {
     LargeService service = LargeService.create(node, 20, 8);
     try (Instance plain = start(PLAIN, plainPort, service);
-        Instance ours = start(FLOATVALVE, ourPort, service)) {
+        Instance ours = start(library, ourPort, service)) {
       assertThat(List.of(plain.nextLine(), ours.nextLine())).containsOnly("open");
       long plainBefore = plain.logBytes();
       long ourBefore = ours.logBytes();
@@ -85,13 +93,12 @@ final class OutageLogTest {
 
       var outage = new Outage(start, plain.logBytes() - plainBefore, ours.logBytes() - ourBefore);
       System.out.printf(
-          "Bytes of log: %s %d, %s %d%n",
-          FLOATVALVE, outage.ourBytes(), PLAIN, outage.plainBytes());
+          "Bytes of log: %s %d, %s %d%n", library, outage.ourBytes(), PLAIN, outage.plainBytes());
       node.restart();
       plain.publish();
       ours.publish();
       String recovery = ours.nextLine();
-      System.out.printf("Restart: %s %s, %s %s%n", FLOATVALVE, recovery, PLAIN, plain.nextLine());
+      System.out.printf("Restart: %s %s, %s %s%n", library, recovery, PLAIN, plain.nextLine());
       assertThat(recovery).startsWith("20 confirmed");
       return outage;
     }
@@ -148,8 +155,12 @@ final class OutageLogTest {
           service.open(client, () -> {}),
           each -> each.sendAsync(new byte[1]).handle((id, failure) -> failure == null));
     } else {
+      var builder = PulsarMessaging.builder().serviceUrl(arguments[1]);
+      if (arguments[0].equals(LONGER_BACKOFF)) {
+        builder.client(client -> client.maxBackoffInterval(5, TimeUnit.SECONDS));
+      }
       publishAtTheEndOfInput(
-          service.open(PulsarMessaging.create(arguments[1]), () -> {}),
+          service.open(builder.build(), () -> {}),
           each -> each.publishAsync(new byte[1]).thenApply(Confirmed.class::isInstance));
     }
     Runtime.getRuntime().halt(0);
