@@ -70,7 +70,9 @@ class DocumentationTest {
       import java.time.*;
       import java.util.concurrent.RejectedExecutionException;
       import java.util.*;
+      import java.util.regex.Pattern;
       import org.apache.pulsar.client.api.BatcherBuilder;
+      import org.apache.pulsar.client.api.Schema;
       import org.slf4j.Logger;
       import org.springframework.amqp.rabbit.annotation.RabbitListener;
       import org.springframework.amqp.rabbit.connection.CorrelationData;

@@ -137,8 +137,16 @@ final class FromPulsarClientTest {
         .ignoreExceptions()
         .until(() -> pulsar.rest().topicStats(retries).has("subscriptions", "billing"));
 
-    client.newConsumer().topicsPattern(topic + ".*").subscriptionName("wide").subscribe();
-    client.newConsumer().topicsPattern(topic + "-[a-z0-9]+").subscriptionName("narrow").subscribe();
+    client
+        .newConsumer()
+        .topicsPattern("public/default/" + topic + ".*")
+        .subscriptionName("wide")
+        .subscribe();
+    client
+        .newConsumer()
+        .topicsPattern("public/default/" + topic + "-[a-z0-9]+")
+        .subscriptionName("narrow")
+        .subscribe();
 
     assertThat(pulsar.rest().topicStats(retries).names("subscriptions"))
         .containsOnly("billing", "wide");

@@ -6,6 +6,7 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.apache.pulsar.client.api.AuthenticationFactory;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.Schema;
@@ -188,6 +190,29 @@ final class FailureTopicsTest {
     send(retries, Map.of("RECONSUMETIMES", "1", "DELAY_TIME", "no number"));
 
     assertSecondAttempt(consumer);
+  }
+
+  @Test
+  void roleThatMayNotListTopics_findsItsRetries_butNoPattern() throws Exception {
+    Pattern pattern = Pattern.compile(namespace + "/refunds.*");
+    var unused =
+        messaging
+            .consumer(pattern, Codec.text())
+            .subscription("s")
+            .configureConsumer(c -> c.autoUpdatePartitionsInterval(1, TimeUnit.SECONDS))
+            .pull();
+    for (String each : List.of(topic, retries)) {
+      node.rest().createTopic(each);
+      node.rest().send("POST", path(each) + "/permissions/app", "[\"consume\"]");
+    }
+    send(retries, Map.of("RECONSUMETIMES", "1"));
+
+    node.rest().send("DELETE", "namespaces/" + namespace + "/permissions/app", "");
+
+    BrokerFixture.awaitFinding(messaging, "partition-unavailable", "new topics are not found");
+    assertThatThrownBy(() -> messaging.consumer(pattern, Codec.text()).subscription("s").pull())
+        .hasMessageContainingAll("refunds.*", "not authorized");
+    assertSecondAttempt(consumer().ordered().pull());
   }
 
   @Test

@@ -8,10 +8,12 @@ import static io.floatvalve.testkit.Readings.findings;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
+import java.util.regex.Pattern;
 import org.apache.pulsar.client.api.Schema;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,6 +43,19 @@ final class HttpServiceUrlTest {
       eventually().until(() -> BrokerFixture.backlog(node, topic + "-dead") == 1);
       assertThat(findings(messaging))
           .doesNotContain("not-connected", "restricted", "retries-in-process");
+    }
+  }
+
+  @Test
+  void pattern_findsItsTopics(PulsarNode node) throws Exception {
+    String topic = topic("http");
+    node.rest().createPartitionedTopic(topic + "-eu", 2);
+    try (PulsarMessaging messaging = watch(BrokerFixture.builder(node.adminUrl()).build())) {
+      var consumer =
+          messaging.consumer(Pattern.compile(topic + "-.*"), Codec.text()).subscription("s").pull();
+      BrokerFixture.send(node, topic + "-eu", 0, 1);
+
+      assertThat(requireNonNull(consumer.poll(TIMEOUT)).source()).isEqualTo(topic + "-eu");
     }
   }
 }

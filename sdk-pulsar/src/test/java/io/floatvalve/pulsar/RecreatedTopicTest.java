@@ -1,5 +1,7 @@
 package io.floatvalve.pulsar;
 
+import io.floatvalve.Event;
+import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
@@ -30,7 +32,7 @@ final class RecreatedTopicTest {
           .subscription("s")
           .initialPosition(SubscriptionInitialPosition.Latest)
           .start(delivery -> handled.add(delivery.value()));
-      var publisher = messaging.publisher(orders, Codec.text()).name("writer").open();
+      var publisher = messaging.publisher(orders, Codec.text()).name("writer").open(); eventually().until(() -> messaging.health().status() == Health.Status.UP);
 
       node.rest().deleteTopic(orders);
 
@@ -46,4 +48,20 @@ final class RecreatedTopicTest {
       eventually().untilAsserted(() -> assertThat(handled).containsOnly("0", "1"));
     }
   }
+
+@Test
+void idlePublisher_noticesAQuickReplacement(PulsarNode node) throws Exception {
+String orders = topic("recreated");
+node.rest().createPartitionedTopic(orders, 8);
+Queue<Event> events = new ConcurrentLinkedQueue<>();
+try (PulsarMessaging messaging = BrokerFixture.builder(node.serviceUrl()).onEvent(events::add).build()) { var publisher = messaging.publisher(orders, Codec.text()).open();
+publisher.publish("before");
+
+node.rest().deleteTopic(orders);
+node.rest().createPartitionedTopic(orders, 4);
+
+eventually().until(() -> events.stream().filter(each -> each.text().startsWith("connected to")).count() >= 2);
+for (int i = 0; i < 20; i++) { String key = "key-" + i; publisher.publish("after", message -> message.key(key)); }
+assertThat(stored(node, orders)).filteredOn("after"::equals).hasSize(20);
+} }
 }

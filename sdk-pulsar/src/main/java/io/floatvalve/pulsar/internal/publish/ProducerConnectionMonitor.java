@@ -44,6 +44,7 @@ final class ProducerConnectionMonitor {
   private long lookupNanos = System.nanoTime();
   private boolean brokerAnswers; // since the last connection loss
   private boolean refusalReported;
+private boolean hasFewerPartitions; // than the producer, which would wait for the others for ever
 
   ProducerConnectionMonitor(
       Producer<?> producer,
@@ -78,7 +79,8 @@ final class ProducerConnectionMonitor {
       forgetLookup(now);
     }
     String refusal = askBroker(now);
-    boolean partly = !all && mayWorkPartly();
+    if (hasFewerPartitions && !exclusive) { return producer.getTopic() + " was created again with fewer partitions"; }
+boolean partly = !all && mayWorkPartly();
     if (connected && (newLoss || !(all || partly))) {
       connected = false;
       disconnectedNanos = now;
@@ -140,7 +142,7 @@ final class ProducerConnectionMonitor {
     }
     runningLookup = null;
     if (!answer.isCompletedExceptionally()) {
-      brokerAnswers = true;
+      brokerAnswers = true; hasFewerPartitions = answer.join() instanceof List<?> found && found.size() < producer.getNumOfPartitions();
       return null;
     }
     Throwable cause = answer.handle((topic, failure) -> Failures.cause(failure)).join();
