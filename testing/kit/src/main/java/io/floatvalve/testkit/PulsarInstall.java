@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The jars of a Pulsar broker or proxy in a Maven repository on this machine.
  *
- * <p>The artifacts floatvalve-testing-pulsar-broker and -proxy each contain a list of them. The jars are not on the
- * class path of the tests, because they contain other versions of the classes of pulsar-client.
+ * <p>The artifacts floatvalve-testing-pulsar-broker and -proxy each contain a list of them. The
+ * jars are not on the class path of the tests, because they contain other versions of the classes
+ * of pulsar-client.
  */
 record PulsarInstall(List<Path> jars) {
   static final String ADDRESS = "FLOATVALVE_PULSAR";
@@ -55,7 +56,10 @@ record PulsarInstall(List<Path> jars) {
     environment.remove(CLASS_PATH);
     return Optional.ofNullable(resource(PROXY_LIST))
         .flatMap(list -> find(new String(list, UTF_8), environment, System::getProperty).install())
-        .orElseThrow(() -> new IllegalStateException("jars of Pulsar's proxy are missing; build testing/pulsar-proxy"));
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "jars of Pulsar's proxy are missing; build testing/pulsar-proxy"));
   }
 
   static Found find(
@@ -105,8 +109,8 @@ record PulsarInstall(List<Path> jars) {
   }
 
   /**
-   * Writes a main class into a folder and returns the class path to run it with. The
-   * class is copied because its jar may also contain classes of pulsar-client.
+   * Writes a main class into a folder and returns the class path to run it with. The class is
+   * copied because its jar may also contain classes of pulsar-client.
    */
   String classPath(String mainClass, Path folder) throws IOException {
     String file = mainClass.replace('.', '/') + ".class";

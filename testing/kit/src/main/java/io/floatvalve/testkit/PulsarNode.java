@@ -203,15 +203,21 @@ public final class PulsarNode implements AutoCloseable {
   }
 
   /**
-   * Starts Pulsar's own proxy in front of this broker, in a separate JVM. The result has the service
-   * URL and the process of the proxy, and the admin API of this broker. The caller must close it.
+   * Starts Pulsar's own proxy in front of this broker, in a separate JVM. The result has the
+   * service URL and the process of the proxy, and the admin API of this broker. The caller must
+   * close it.
    *
    * @throws IllegalStateException as {@link #start(List)} does
    */
   public PulsarNode startPulsarProxy() {
     try {
       Local proxy =
-          new Local(PulsarInstall.ofProxy(), RabbitNode.scratch(), 0, PulsarInstall.PROXY_MAIN, List.of());
+          new Local(
+              PulsarInstall.ofProxy(),
+              RabbitNode.scratch(),
+              0,
+              PulsarInstall.PROXY_MAIN,
+              List.of());
       proxy.commandLine.addAll(List.of(Integer.toString(proxy.port), serviceUrl()));
       return start(proxy, admin);
     } catch (IOException e) {
