@@ -147,18 +147,35 @@ final class PatternConsumerTest {
   }
 
   @Test
-void deletedTopic_isDropped_althoughAnOrderedMessageKeepsFailing() throws Exception {
-send(node, eu, 0, 5);
-consumer().ordered().deadLetter(prefix + "dead").maxAttempts(10_000).retryDelays(Duration.ofMillis(100)).start(delivery -> { record(delivery); if (delivery.source().equals(eu)) { delivery.retry(); } });
-eventually().until(() -> handled.size() > 1);
+  void deletedTopic_isDropped_althoughAnOrderedMessageKeepsFailing() throws Exception {
+    send(node, eu, 0, 5);
+    consumer()
+        .ordered()
+        .deadLetter(prefix + "dead")
+        .maxAttempts(10_000)
+        .retryDelays(Duration.ofMillis(100))
+        .start(
+            delivery -> {
+              record(delivery);
+              if (delivery.source().equals(eu)) {
+                delivery.retry();
+              }
+            });
+    eventually().until(() -> handled.size() > 1);
 
-node.rest().deleteTopic(eu);
+    node.rest().deleteTopic(eu);
 
-send(node, us, 5, 6);
-eventually().until(() -> handled.contains(us + ":5:1"));
-eventually().ignoreExceptions().until(() -> node.rest().topicStats(eu + "-s-RETRY").size("subscriptions", "s", "consumers") == 0); }
+    send(node, us, 5, 6);
+    eventually().until(() -> handled.contains(us + ":5:1"));
+    eventually()
+        .ignoreExceptions()
+        .until(
+            () ->
+                node.rest().topicStats(eu + "-s-RETRY").size("subscriptions", "s", "consumers")
+                    == 0);
+  }
 
-@ParameterizedTest
+  @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void deletedTopic_staysDeleted_andIsDroppedAfterItsRetries(boolean restart) throws Exception {
     String retries = eu + "-s-RETRY";

@@ -1,14 +1,14 @@
 package io.floatvalve.pulsar;
 
-import io.floatvalve.Event;
-import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.pulsar.PublisherIncidentsTest.stored;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
+import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
@@ -32,7 +32,8 @@ final class RecreatedTopicTest {
           .subscription("s")
           .initialPosition(SubscriptionInitialPosition.Latest)
           .start(delivery -> handled.add(delivery.value()));
-      var publisher = messaging.publisher(orders, Codec.text()).name("writer").open(); eventually().until(() -> messaging.health().status() == Health.Status.UP);
+      var publisher = messaging.publisher(orders, Codec.text()).name("writer").open();
+      eventually().until(() -> messaging.health().status() == Health.Status.UP);
 
       node.rest().deleteTopic(orders);
 
@@ -49,19 +50,29 @@ final class RecreatedTopicTest {
     }
   }
 
-@Test
-void idlePublisher_noticesAQuickReplacement(PulsarNode node) throws Exception {
-String orders = topic("recreated");
-node.rest().createPartitionedTopic(orders, 8);
-Queue<Event> events = new ConcurrentLinkedQueue<>();
-try (PulsarMessaging messaging = BrokerFixture.builder(node.serviceUrl()).onEvent(events::add).build()) { var publisher = messaging.publisher(orders, Codec.text()).open();
-publisher.publish("before");
+  @Test
+  void idlePublisher_noticesAQuickReplacement(PulsarNode node) throws Exception {
+    String orders = topic("recreated");
+    node.rest().createPartitionedTopic(orders, 8);
+    Queue<Event> events = new ConcurrentLinkedQueue<>();
+    try (PulsarMessaging messaging =
+        BrokerFixture.builder(node.serviceUrl()).onEvent(events::add).build()) {
+      var publisher = messaging.publisher(orders, Codec.text()).open();
+      publisher.publish("before");
 
-node.rest().deleteTopic(orders);
-node.rest().createPartitionedTopic(orders, 4);
+      node.rest().deleteTopic(orders);
+      node.rest().createPartitionedTopic(orders, 4);
 
-eventually().until(() -> events.stream().filter(each -> each.text().startsWith("connected to")).count() >= 2);
-for (int i = 0; i < 20; i++) { String key = "key-" + i; publisher.publish("after", message -> message.key(key)); }
-assertThat(stored(node, orders)).filteredOn("after"::equals).hasSize(20);
-} }
+      eventually()
+          .until(
+              () ->
+                  events.stream().filter(each -> each.text().startsWith("connected to")).count()
+                      >= 2);
+      for (int i = 0; i < 20; i++) {
+        String key = "key-" + i;
+        publisher.publish("after", message -> message.key(key));
+      }
+      assertThat(stored(node, orders)).filteredOn("after"::equals).hasSize(20);
+    }
+  }
 }

@@ -82,7 +82,7 @@ public final class SubscribedTopic {
 
   /** Starts an attempt. The result never fails: see {@link #problem}. */
   public CompletableFuture<Void> open() {
-CompletableFuture<Void> started =
+    CompletableFuture<Void> started =
         subscription
             .partitions(name, isSubscribed())
             .thenCompose(this::subscribe)

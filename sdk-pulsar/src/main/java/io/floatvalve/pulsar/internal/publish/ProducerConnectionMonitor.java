@@ -44,7 +44,7 @@ final class ProducerConnectionMonitor {
   private long lookupNanos = System.nanoTime();
   private boolean brokerAnswers; // since the last connection loss
   private boolean refusalReported;
-private boolean hasFewerPartitions; // than the producer, which would wait for the others for ever
+  private boolean hasFewerPartitions; // than the producer, which would wait for the others for ever
 
   ProducerConnectionMonitor(
       Producer<?> producer,
@@ -79,8 +79,10 @@ private boolean hasFewerPartitions; // than the producer, which would wait for t
       forgetLookup(now);
     }
     String refusal = askBroker(now);
-    if (hasFewerPartitions && !exclusive) { return producer.getTopic() + " was created again with fewer partitions"; }
-boolean partly = !all && mayWorkPartly();
+    if (hasFewerPartitions && !exclusive) {
+      return producer.getTopic() + " was created again with fewer partitions";
+    }
+    boolean partly = !all && mayWorkPartly();
     if (connected && (newLoss || !(all || partly))) {
       connected = false;
       disconnectedNanos = now;
@@ -142,7 +144,9 @@ boolean partly = !all && mayWorkPartly();
     }
     runningLookup = null;
     if (!answer.isCompletedExceptionally()) {
-      brokerAnswers = true; hasFewerPartitions = answer.join() instanceof List<?> found && found.size() < producer.getNumOfPartitions();
+      brokerAnswers = true;
+      hasFewerPartitions =
+          answer.join() instanceof List<?> found && found.size() < producer.getNumOfPartitions();
       return null;
     }
     Throwable cause = answer.handle((topic, failure) -> Failures.cause(failure)).join();
