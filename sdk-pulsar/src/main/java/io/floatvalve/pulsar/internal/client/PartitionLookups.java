@@ -2,12 +2,10 @@ package io.floatvalve.pulsar.internal.client;
 
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pulsar.client.api.PulsarClient;
 
 /**
@@ -22,8 +20,8 @@ public final class PartitionLookups {
   private static final long MAX_WAIT_SECONDS = 5;
 
   private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
-  private final AtomicReference<CompletableFuture<Void>> trial =
-      new AtomicReference<>(CompletableFuture.completedFuture(null));
+  // Two threads can start a trial at the same moment, which only costs a request.
+  private volatile CompletableFuture<Void> trial = CompletableFuture.completedFuture(null);
 
   public boolean isUnanswered(String topic) {
     return unanswered.contains(topic);
@@ -32,11 +30,11 @@ public final class PartitionLookups {
   public CompletableFuture<List<String>> lookUp(PulsarClient client, String topic, boolean create) {
     CompletableFuture<Void> own = new CompletableFuture<>();
     if (isUnanswered(topic)) {
-      CompletableFuture<Void> running = trial.updateAndGet(last -> last.isDone() ? own : last);
-      if (!running.equals(own)) {
+      CompletableFuture<Void> running = trial;
+      if (!running.isDone()) {
         return running.thenCompose(nothing -> send(client, topic, create, own));
       }
-      var unused = own.completeOnTimeout(null, MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+      trial = own.completeOnTimeout(null, MAX_WAIT_SECONDS, TimeUnit.SECONDS);
     }
     return send(client, topic, create, own);
   }
@@ -53,7 +51,8 @@ public final class PartitionLookups {
                 waiters.completeExceptionally(failure);
               } else {
                 unanswered.clear();
-                Objects.requireNonNull(trial.get()).complete(null);
+                waiters.complete(null);
+                trial.complete(null);
               }
             });
   }
