@@ -52,7 +52,8 @@ final class BesideSpringPulsarTest {
 
   @Import(Unchanged.class)
   static class Billing {
-    private final Publisher<Order> billed; final List<Order> audited = new CopyOnWriteArrayList<>();
+    private final Publisher<Order> billed;
+    final List<Order> audited = new CopyOnWriteArrayList<>();
 
     Billing(PulsarMessaging messaging) {
       billed = messaging.publisher("billed", Schema.JSON(Order.class)).open();
@@ -69,8 +70,10 @@ final class BesideSpringPulsarTest {
       billed.publish(order);
     }
 
-@FloatvalveListener(topicPattern = "bill.*", subscription = "audit")
-void audit(Order order) { audited.add(order); }
+    @FloatvalveListener(topicPattern = "bill.*", subscription = "audit")
+    void audit(Order order) {
+      audited.add(order);
+    }
   }
 
   @Test
@@ -96,7 +99,8 @@ void audit(Order order) { audited.add(order); }
         order(service, "Ada");
       }
       try (var service = Applications.start(Billing.class, properties)) {
-        awaitBilled(service, "Ada"); eventually().until(() -> service.getBean(Billing.class).audited.contains(new Order("Ada")));
+        awaitBilled(service, "Ada");
+        eventually().until(() -> service.getBean(Billing.class).audited.contains(new Order("Ada")));
       }
     }
   }

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 public final class TopicPattern {
   // Flags, anchors, quoting and "any character but a slash" do not change the namespace.
   private static final Pattern IGNORED =
-      Pattern.compile("^(\\(\\?[a-z]+\\))?\\^?|\\\\[QE]|\\\\(?=[-./:])|\\[\\^/]");
+      Pattern.compile("\\\\[QE]|\\\\(?=[-./:])|\\[\\^/]|^(\\(\\?[a-z]+\\))?\\^?");
   private static final Pattern FORM =
       Pattern.compile("((?:persistent://)?([-=:.\\w]+/[-=:.\\w]+)/)?[^/]+");
   private static final Pattern RESERVED =

@@ -201,7 +201,7 @@ public final class Subscription {
 
   /** Returns whether the broker sends unacknowledged messages again after a consumer has ended. */
   public boolean keepsUnacknowledged() {
-    return values.find("subscriptionMode") != SubscriptionMode.NonDurable;
+    return values.get("subscriptionMode", SubscriptionMode.Durable) == SubscriptionMode.Durable;
   }
 
   /** Returns whether failed messages wait in a retry topic, and not in memory. */
