@@ -10,8 +10,8 @@ import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.apache.pulsar.client.api.ProducerBuilder;
 import org.junit.jupiter.api.Test;
 
 /** Counts the connections that reach the broker. */
@@ -61,8 +61,10 @@ final class ConnectionCountTest {
           addresses.add(addressOfProducer(node, topic));
         }
         var invalid =
-            messaging.publisher(topic("invalid")).configureProducer(ProducerBuilder::clone);
-        assertThatThrownBy(invalid::open).hasMessageContaining("cannot be used here");
+            messaging
+                .publisher(topic("invalid"))
+                .configureProducer(each -> each.loadConf(Map.of("typo", 1)));
+        assertThatThrownBy(invalid::open).hasMessageContaining("typo");
       }
 
       assertThat(addresses).hasSize(1).doesNotContain(addressOfProducer(node, kept));
