@@ -43,7 +43,7 @@ final class SourceTopics {
   /** Opens the subscription's new topics, and drops its former ones as soon as they are idle. */
   void update() {
     Set<String> wanted = new LinkedHashSet<>(subscription.topics());
-    for (SubscribedTopic each : topics) {
+    for (SubscribedTopic each : List.copyOf(topics)) {
       if (!wanted.remove(each.name()) && each.isIdle()) {
         topics.remove(each);
         LOG.info("Subscription '{}': {} no longer exists", subscription.name(), each.name());
