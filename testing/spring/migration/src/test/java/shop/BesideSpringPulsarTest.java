@@ -53,6 +53,7 @@ final class BesideSpringPulsarTest {
   @Import(Unchanged.class)
   static class Billing {
     private final Publisher<Order> billed;
+    final List<Order> audited = new CopyOnWriteArrayList<>();
 
     Billing(PulsarMessaging messaging) {
       billed = messaging.publisher("billed", Schema.JSON(Order.class)).open();
@@ -67,6 +68,11 @@ final class BesideSpringPulsarTest {
     @FloatvalveListener(value = "orders", subscription = "billing")
     void bill(Order order) {
       billed.publish(order);
+    }
+
+    @FloatvalveListener(topicPattern = "bill.*", subscription = "audit")
+    void audit(Order order) {
+      audited.add(order);
     }
   }
 
@@ -94,6 +100,7 @@ final class BesideSpringPulsarTest {
       }
       try (var service = Applications.start(Billing.class, properties)) {
         awaitBilled(service, "Ada");
+        eventually().until(() -> service.getBean(Billing.class).audited.contains(new Order("Ada")));
       }
     }
   }

@@ -44,6 +44,7 @@ final class ProducerConnectionMonitor {
   private long lookupNanos = System.nanoTime();
   private boolean brokerAnswers; // since the last connection loss
   private boolean refusalReported;
+  private boolean hasFewerPartitions; // than the producer, which would wait for the others for ever
 
   ProducerConnectionMonitor(
       Producer<?> producer,
@@ -78,6 +79,9 @@ final class ProducerConnectionMonitor {
       forgetLookup(now);
     }
     String refusal = askBroker(now);
+    if (hasFewerPartitions && !exclusive) {
+      return producer.getTopic() + " was created again with fewer partitions";
+    }
     boolean partly = !all && mayWorkPartly();
     if (connected && (newLoss || !(all || partly))) {
       connected = false;
@@ -141,6 +145,8 @@ final class ProducerConnectionMonitor {
     runningLookup = null;
     if (!answer.isCompletedExceptionally()) {
       brokerAnswers = true;
+      hasFewerPartitions =
+          answer.join() instanceof List<?> found && found.size() < producer.getNumOfPartitions();
       return null;
     }
     Throwable cause = answer.handle((topic, failure) -> Failures.cause(failure)).join();

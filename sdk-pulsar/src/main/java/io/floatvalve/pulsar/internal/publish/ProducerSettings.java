@@ -34,6 +34,7 @@ public final class ProducerSettings {
   private final @Nullable Schema<?> schema;
   private final NativeSettings<ProducerBuilder<?>> custom;
   private volatile boolean opened;
+  private volatile boolean partitioned;
 
   /**
    * Creates settings.
@@ -68,11 +69,18 @@ public final class ProducerSettings {
   }
 
   /** Must be called when a producer was opened. Only the first one may fence other producers. */
-  public void producerOpened() {
+  public void producerOpened(int partitions) {
     opened = true;
+    partitioned = partitions > 0;
   }
 
-  public ConfiguredBuilder configure(PulsarClient client, String topic) {
+  /** The broker would create a deleted topic without its partitions. */
+  public boolean mayCreateTopic() {
+    return !partitioned;
+  }
+
+  /** {@code onClosed} runs when the broker has closed the producer, or closing it has failed. */
+  public ConfiguredBuilder configure(PulsarClient client, String topic, Runnable onClosed) {
     ProducerBuilder<byte[]> b = client.newProducer(EncodedSchema.of(schema));
     b.batchingMaxPublishDelay(BATCH_DELAY.toMillis(), TimeUnit.MILLISECONDS)
         .batchingMaxMessages(BATCH_MESSAGES)
@@ -86,6 +94,7 @@ public final class ProducerSettings {
       b.accessMode(ProducerAccessMode.Exclusive);
     }
     PartitionProducers partitions = new PartitionProducers();
+    partitions.onClose(onClosed);
     b.intercept(partitions);
     boolean chunking = set.get("enableChunking", false);
     // Pulsar's client does not allow chunking together with batching.
