@@ -123,10 +123,10 @@ final class QuotaTest {
       var loop = CompletableFuture.supplyAsync(() -> publish(publisher, 700, 50_000));
       watchUntil(messaging, loop::isDone);
 
-      // All fit into the send queue at once, but not into the timeout.
-      assertThat(loop.join()).containsOnly(Kind.CONFIRMED, Kind.NOT_SENT);
+      
+      assertThat(loop.join()).containsOnly(Kind.CONFIRMED);
     }
-    findings.removeIf(each -> each.code().equals("messages-not-confirmed"));
+    
     assertThat(findings)
         .isNotEmpty()
         .allMatch(each -> isThrottled(each) && each.advice().contains("RateLimit.bytesPerSecond("));

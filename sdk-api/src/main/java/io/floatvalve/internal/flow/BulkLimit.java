@@ -49,9 +49,7 @@ final class BulkLimit {
     return applies ? bytes : Long.MAX_VALUE;
   }
 
-  long baseLatency() {
-    return baseLatency;
-  }
+  
 
   /** Must be called at the end of an idle time. */
   void restart(long now, boolean fromTheMinimum) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The <i>rate</i> is the number of messages that the broker confirms per second. It is measured
- * in periods of at least a round trip, usually 1.2 s. The <i>horizon</i> is the time within which
+ * in periods of usually 1.2 s. The <i>horizon</i> is the time within which
  * the broker should be able to confirm the whole window, usually 6 s. The same formula limits the
  * unconfirmed bytes.
  *
@@ -132,27 +132,25 @@ public final class ConfirmWindow {
     lowestLatency = Math.min(lowestLatency, latency);
     horizon.record(latency, silence, waiting);
     // A period ends just before a confirm, so that it includes the pause after a burst.
-    if (now - periodBegan >= Math.max(horizon.period(), Math.min(latency, bulk.baseLatency()))) {
+    if (now - periodBegan >= horizon.period()) {
       endPeriod(now, latency, waiting);
     }
     bulk.record(now, count, size, latency, waiting, !hasQuotas && silence > horizon.period());
     backlog.record(now, latency, waiting);
-    double growth = waiting ? growth(now, count, latency, silence) : 0;
+    double growth = waiting ? growth( count, latency, silence) : 0;
     messages.confirmed(count, growth);
     bytes.confirmed(size, growth);
   }
 
   /** Returns how many places in the window each confirmed message justifies at once. */
-  private double growth(long now, int count, long latency, long silence) {
+  private double growth( int count, long latency, long silence) {
     long period = horizon.period();
     if (hasQuotas) {
-      return latency < period + lowestLatency ? 2 : 0;
+      return latency < period + Math.min(lowestLatency, period) ? 2 : 0;
     }
     // On a slow link, the first message after a silence may have needed all of it to arrive.
     double share = silence > period ? (count - 1.0) / count : 1;
-    return now - periodBegan < period && latency < horizon.nanos(true)
-        ? share * horizon.nanos(true) / period
-        : 0;
+    return share * horizon.nanos(true) / period;
   }
 
   private void endPeriod(long now, long latency, boolean waiting) {

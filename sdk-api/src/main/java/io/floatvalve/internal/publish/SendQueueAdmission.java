@@ -29,6 +29,8 @@ final class SendQueueAdmission {
   /** The number of messages at which the send queue is full. */
   static final int MAX_QUEUED = 1_000;
 
+private static final long USUAL_WAIT_NANOS = 1_000_000_000;
+
   // The rate of the application's own limit is certain, so more of the timeout can be used.
   private static final double LIMITED_SHARE = 0.75;
   private static final int LIMITED_FACTOR = 7; // about 75 % of the timeout instead of 10 %
@@ -101,7 +103,8 @@ final class SendQueueAdmission {
 
   private @Nullable NotSent waitOrReject(PendingPublish pending) {
     Message message = pending.message;
-    int ahead = waiters; // threads that are already waiting come first
+    int queuedAtFirst = queue.size();
+ int ahead = waiters; // threads that are already waiting come first
     while (true) {
       if (!engine.state().accepts()) {
         return new NotSent(message, Reason.CLOSED, engine + " is closed");
@@ -115,9 +118,7 @@ final class SendQueueAdmission {
       if (overdue == null && pending.queuedNanos - pending.calledNanos >= engine.timeoutNanos()) {
         overdue = pending;
       }
-      boolean hasTurn = overdue == null || overdue == pending;
-      if (hasSpace(pending.bytes, ahead)
-          && ((hasTurn && isInTime(ahead, pending.queuedNanos)) || !mayBlock())) {
+      if (hasSpace(pending.bytes, ahead) && (hasTurn(pending, ahead, queuedAtFirst) || !mayBlock())) {
         return null;
       }
       if (!mayBlock()) {
@@ -127,7 +128,7 @@ final class SendQueueAdmission {
       ahead = 0;
       waiters++;
       try {
-        long unused = space.awaitNanos(pending.deadlineNanos - System.nanoTime());
+        long unused = space.awaitNanos(Math.min(USUAL_WAIT_NANOS, pending.deadlineNanos - System.nanoTime()));
         pending.queuedNanos = System.nanoTime();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -137,6 +138,15 @@ final class SendQueueAdmission {
         waiters--;
       }
     }
+  }
+
+  /**
+   * A queue that a first burst has filled can need minutes to shrink. A message without a deadline
+   * can afford to join it, so its caller continues after a second if the queue still gets shorter.
+   */
+  private boolean hasTurn(PendingPublish pending, int ahead, int queuedAtFirst) {
+    boolean hasWaitedEnough = pending.timeoutRestarts && pending.queuedNanos - pending.calledNanos >= USUAL_WAIT_NANOS && queue.size() + 1 < queuedAtFirst;
+    return (overdue == null || overdue == pending) && (hasWaitedEnough || isInTime(ahead, pending.queuedNanos));
   }
 
   /**

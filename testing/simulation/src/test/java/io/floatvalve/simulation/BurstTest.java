@@ -1,5 +1,6 @@
 package io.floatvalve.simulation;
 
+import java.util.Collections;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.PublishOutcome.Kind;
@@ -56,6 +57,31 @@ final class BurstTest {
             .toList());
 
     assertThat(Time.now()).isLessThan(40);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"60, 1000000", "3000, 50000"})
+  void burstThatFillsTheMemory_isConfirmedByALateRabbitMq(int messages, int bytes) {
+    Sender sender = new Sender(broker, each -> each.timeout(Time.seconds(30)));
+    sender.steady(10, 3);
+    broker.delayConfirms(7);
+
+    sender.ofSize(bytes).burst(messages);
+
+    assertThat(sender.count(Kind.CONFIRMED)).isEqualTo(sender.sent);
+  }
+
+  @Test
+  void laterBurstToADistantBroker_needsOneRoundTrip() {
+    Sender sender = new Sender(broker);
+    sender.instance.network.setRoundTrip(0.25);
+    sender.publisher.publishAll(Collections.nCopies(6_000, new byte[1]));
+    Time.sleep(5);
+    double start = Time.now();
+
+    sender.publisher.publishAll(Collections.nCopies(2_000, new byte[1]));
+
+    assertThat(Time.now() - start).isLessThan(0.45);
   }
 
   private void assertBurstsAreConfirmed(

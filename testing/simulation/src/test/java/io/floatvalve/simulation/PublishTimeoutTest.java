@@ -63,6 +63,7 @@ final class PublishTimeoutTest {
     sender.burst(2_000);
 
     assertThat(sender.count(Kind.CONFIRMED)).isEqualTo(2_000);
+assertThat(sender.longestCall).isLessThan(10);
   }
 
   @ParameterizedTest
@@ -127,5 +128,15 @@ final class PublishTimeoutTest {
     assertThat(Time.now()).isLessThan(40);
     loop.join();
     assertThat(sender.count(Kind.CONFIRMED)).isEqualTo(sender.sent);
+  }
+
+  @Test
+  void largeMessagesOnASlowLink_leaveNothingUnknown() {
+    Sender sender = onASlowLink(each -> each.timeout(Time.seconds(30))).ofSize(4_000_000);
+
+    sender.burst(15);
+
+    assertThat(sender.count(Kind.UNKNOWN)).isZero();
+    assertThat(sender.count(Kind.CONFIRMED)).isGreaterThan(4);
   }
 }

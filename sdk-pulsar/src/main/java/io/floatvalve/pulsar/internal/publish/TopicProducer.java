@@ -314,7 +314,7 @@ public final class TopicProducer implements PublishLink {
 
   private CompletableFuture<Void> closeProducer() {
     connectionCheck.cancel();
-    return producer.closeAsync();
+    return producer.closeAsync().whenComplete((nothing, failure) -> partitions.close());
   }
 
   @Override
