@@ -27,7 +27,8 @@ import java.util.function.Consumer;
  *
  * <p>A message first enters a send queue in memory, which holds up to 1,000 messages. It waits
  * there while the connection is down, a rate limit delays it, or too many earlier messages are
- * unconfirmed. Every message gets exactly one {@link PublishOutcome}, at the latest when its {@linkplain PublisherBuilder#timeout timeout} ends.
+ * unconfirmed. Every message gets exactly one {@link PublishOutcome}, at the latest when its
+ * {@linkplain PublisherBuilder#timeout timeout} ends.
  *
  * <p>{@link #publish(Object)} waits for one confirm at a time. To send many messages quickly from
  * one thread, use {@link #publishAll} or {@link #publishAsync(Object)}.
@@ -67,9 +68,9 @@ public interface Publisher<T> extends AutoCloseable {
    * of Floatvalve, unless the future is already complete when they are added. They may block.
    *
    * <p>If the queue is full, or the broker has confirmed too slowly for some seconds, the call
-   * blocks until there is space, or until the {@linkplain PublisherBuilder#timeout timeout} ends. In a callback of a
-   * returned future, the call never blocks: if the queue is full, the outcome is {@code
-   * NotSent(QUEUE_FULL)}.
+   * blocks until there is space, or until the {@linkplain PublisherBuilder#timeout timeout} ends.
+   * In a callback of a returned future, the call never blocks: if the queue is full, the outcome is
+   * {@code NotSent(QUEUE_FULL)}.
    */
   CompletableFuture<PublishOutcome> publishAsync(T value);
 
@@ -103,7 +104,8 @@ public interface Publisher<T> extends AutoCloseable {
   Latency latency();
 
   /**
-   * Accepts no more messages, and waits for the outcomes of earlier ones. If you have set a timeout, it waits at most that long. Otherwise it gives up after 30 seconds without a confirm.
+   * Accepts no more messages, and waits for the outcomes of earlier ones. If you have set a
+   * timeout, it waits at most that long. Otherwise it gives up after 30 seconds without a confirm.
    */
   @Override
   void close();

@@ -12,9 +12,12 @@ public interface PublisherBuilder<T> {
   PublisherBuilder<T> name(String name);
 
   /**
-   * Sets the maximum time from the call of {@code publish} or {@code publishAsync} to the outcome, from 1 ms to 1 day.
+   * Sets the maximum time from the call of {@code publish} or {@code publishAsync} to the outcome,
+   * from 1 ms to 1 day.
    *
-   * <p>By default, {@code publish} has 30 s. A message of {@code publishAsync} waits for as long as the broker confirms earlier ones, and gives up after 30 s without a confirm. For {@code publishAll}, the timeout always counts from the last confirm.
+   * <p>By default, {@code publish} has 30 s. A message of {@code publishAsync} waits for as long as
+   * the broker confirms earlier ones, and gives up after 30 s without a confirm. For {@code
+   * publishAll}, the timeout always counts from the last confirm.
    */
   PublisherBuilder<T> timeout(Duration timeout);
 

@@ -123,10 +123,9 @@ final class QuotaTest {
       var loop = CompletableFuture.supplyAsync(() -> publish(publisher, 700, 50_000));
       watchUntil(messaging, loop::isDone);
 
-      
       assertThat(loop.join()).containsOnly(Kind.CONFIRMED);
     }
-    
+
     assertThat(findings)
         .isNotEmpty()
         .allMatch(each -> isThrottled(each) && each.advice().contains("RateLimit.bytesPerSecond("));

@@ -49,8 +49,6 @@ final class BulkLimit {
     return applies ? bytes : Long.MAX_VALUE;
   }
 
-  
-
   /** Must be called at the end of an idle time. */
   void restart(long now, boolean fromTheMinimum) {
     if (fromTheMinimum) {

@@ -43,6 +43,11 @@ final class ConfirmHorizon {
     return Math.min(MAX_PAUSE_NANOS, nanos(true));
   }
 
+  /** Returns the part of the latency that cannot be caused by the window. */
+  long certainDelay() {
+    return hasQuotas ? 0 : delay;
+  }
+
   /** Returns the shortest time over which the rate is measured. */
   long period() {
     return withBacklog / 5;

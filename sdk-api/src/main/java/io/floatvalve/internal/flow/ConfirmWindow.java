@@ -13,9 +13,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The <i>rate</i> is the number of messages that the broker confirms per second. It is measured
- * in periods of usually 1.2 s. The <i>horizon</i> is the time within which
- * the broker should be able to confirm the whole window, usually 6 s. The same formula limits the
- * unconfirmed bytes.
+ * in periods of usually 1.2 s. The <i>horizon</i> is the time within which the broker should be
+ * able to confirm the whole window, usually 6 s. The same formula limits the unconfirmed bytes.
  *
  * <p>For example, a service that publishes 100 messages per second has a window of 600, so confirms
  * can be 6 s late before a message has to wait. A loop under a quota of 20 messages per second has
@@ -137,16 +136,16 @@ public final class ConfirmWindow {
     }
     bulk.record(now, count, size, latency, waiting, !hasQuotas && silence > horizon.period());
     backlog.record(now, latency, waiting);
-    double growth = waiting ? growth( count, latency, silence) : 0;
+    double growth = waiting ? growth(count, latency, silence) : 0;
     messages.confirmed(count, growth);
     bytes.confirmed(size, growth);
   }
 
   /** Returns how many places in the window each confirmed message justifies at once. */
-  private double growth( int count, long latency, long silence) {
+  private double growth(int count, long latency, long silence) {
     long period = horizon.period();
     if (hasQuotas) {
-      return latency < period + Math.min(lowestLatency, period) ? 2 : 0;
+      return latency < period + Math.min(lowestLatency, horizon.nanos(true) / 2) ? 2 : 0;
     }
     // On a slow link, the first message after a silence may have needed all of it to arrive.
     double share = silence > period ? (count - 1.0) / count : 1;

@@ -58,7 +58,7 @@ public final class SendBacklog {
     long most = Math.max(timeoutNanos / 2, horizon.longestPause() / 4 * 5);
     return periods == 2 && exists
         ? Math.min(
-            most, Math.max(timeoutNanos / 10, 3 * lastingLatency ))
+            most, Math.max(timeoutNanos / 10, 3 * lastingLatency - 2 * horizon.certainDelay()))
         : 0;
   }
 

@@ -109,7 +109,8 @@ final class CodecPublisher<T> implements Publisher<T> {
    */
   private Iterator<Message> encodeAll(Iterable<? extends T> values) {
     if (codec.equals(Codec.bytes())
-        && values instanceof Collection<?> all && values.getClass().getClassLoader() == null) {
+        && values instanceof Collection<?> all
+        && values.getClass().getClassLoader() == null) {
       List<T> arrays = new ArrayList<>(all.size());
       values.forEach(each -> arrays.add(Objects.requireNonNull(each, "value")));
       return arrays.stream().map(this::encode).iterator();

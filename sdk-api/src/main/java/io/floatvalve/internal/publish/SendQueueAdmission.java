@@ -29,7 +29,7 @@ final class SendQueueAdmission {
   /** The number of messages at which the send queue is full. */
   static final int MAX_QUEUED = 1_000;
 
-private static final long USUAL_WAIT_NANOS = 1_000_000_000;
+  private static final long USUAL_WAIT_NANOS = 1_000_000_000;
 
   // The rate of the application's own limit is certain, so more of the timeout can be used.
   private static final double LIMITED_SHARE = 0.75;
@@ -104,7 +104,7 @@ private static final long USUAL_WAIT_NANOS = 1_000_000_000;
   private @Nullable NotSent waitOrReject(PendingPublish pending) {
     Message message = pending.message;
     int queuedAtFirst = queue.size();
- int ahead = waiters; // threads that are already waiting come first
+    int ahead = waiters; // threads that are already waiting come first
     while (true) {
       if (!engine.state().accepts()) {
         return new NotSent(message, Reason.CLOSED, engine + " is closed");
@@ -118,7 +118,8 @@ private static final long USUAL_WAIT_NANOS = 1_000_000_000;
       if (overdue == null && pending.queuedNanos - pending.calledNanos >= engine.timeoutNanos()) {
         overdue = pending;
       }
-      if (hasSpace(pending.bytes, ahead) && (hasTurn(pending, ahead, queuedAtFirst) || !mayBlock())) {
+      if (hasSpace(pending.bytes, ahead)
+          && (hasTurn(pending, ahead, queuedAtFirst) || !mayBlock())) {
         return null;
       }
       if (!mayBlock()) {
@@ -128,7 +129,8 @@ private static final long USUAL_WAIT_NANOS = 1_000_000_000;
       ahead = 0;
       waiters++;
       try {
-        long unused = space.awaitNanos(Math.min(USUAL_WAIT_NANOS, pending.deadlineNanos - System.nanoTime()));
+        long unused =
+            space.awaitNanos(Math.min(USUAL_WAIT_NANOS, pending.deadlineNanos - System.nanoTime()));
         pending.queuedNanos = System.nanoTime();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -145,8 +147,12 @@ private static final long USUAL_WAIT_NANOS = 1_000_000_000;
    * can afford to join it, so its caller continues after a second if the queue still gets shorter.
    */
   private boolean hasTurn(PendingPublish pending, int ahead, int queuedAtFirst) {
-    boolean hasWaitedEnough = pending.timeoutRestarts && pending.queuedNanos - pending.calledNanos >= USUAL_WAIT_NANOS && queue.size() + 1 < queuedAtFirst;
-    return (overdue == null || overdue == pending) && (hasWaitedEnough || isInTime(ahead, pending.queuedNanos));
+    boolean hasWaitedEnough =
+        pending.timeoutRestarts
+            && pending.queuedNanos - pending.calledNanos >= USUAL_WAIT_NANOS
+            && queue.size() + 1 < queuedAtFirst;
+    return (overdue == null || overdue == pending)
+        && (hasWaitedEnough || isInTime(ahead, pending.queuedNanos));
   }
 
   /**

@@ -80,7 +80,13 @@ final class PulsarBulk implements AutoCloseable {
     measureLists(
         report,
         Case.BATCHES,
-peers(Case.BATCHES).add("Pulsar's client, `KEY_BASED`, copied payloads", plain(Case.BATCHES, (producer, payload, key) -> producer.sendAsync(payload.clone()), producer -> producer.batcherBuilder(BatcherBuilder.KEY_BASED)))
+        peers(Case.BATCHES)
+            .add(
+                "Pulsar's client, `KEY_BASED`, copied payloads",
+                plain(
+                    Case.BATCHES,
+                    (producer, payload, key) -> producer.sendAsync(payload.clone()),
+                    producer -> producer.batcherBuilder(BatcherBuilder.KEY_BASED)))
             .add(
                 "Floatvalve, `BatcherBuilder.DEFAULT`",
                 floatvalve(

@@ -1,12 +1,12 @@
 package io.floatvalve.simulation;
 
-import java.util.Collections;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.simulation.broker.SimulatedBroker;
 import io.floatvalve.simulation.broker.SimulatedBroker.Style;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.function.UnaryOperator;
@@ -60,11 +60,12 @@ final class BurstTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"60, 1000000", "3000, 50000"})
-  void burstThatFillsTheMemory_isConfirmedByALateRabbitMq(int messages, int bytes) {
-    Sender sender = new Sender(broker, each -> each.timeout(Time.seconds(30)));
+  @CsvSource({"60, 1000000, 7, 30", "3000, 50000, 7, 30", "60, 1000000, 0.38, 2"})
+  void burstThatFillsTheMemory_isConfirmedByALateRabbitMq(
+      int messages, int bytes, double late, int timeout) {
+    Sender sender = new Sender(broker, each -> each.timeout(Time.seconds(timeout)));
     sender.steady(10, 3);
-    broker.delayConfirms(7);
+    broker.delayConfirms(late);
 
     sender.ofSize(bytes).burst(messages);
 

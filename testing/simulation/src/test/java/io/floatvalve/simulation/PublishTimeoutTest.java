@@ -63,7 +63,7 @@ final class PublishTimeoutTest {
     sender.burst(2_000);
 
     assertThat(sender.count(Kind.CONFIRMED)).isEqualTo(2_000);
-assertThat(sender.longestCall).isLessThan(10);
+    assertThat(sender.longestCall).isLessThan(10);
   }
 
   @ParameterizedTest

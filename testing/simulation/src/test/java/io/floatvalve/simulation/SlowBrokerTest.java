@@ -49,8 +49,18 @@ final class SlowBrokerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"RABBITMQ, 20, 2.5, 30","RABBITMQ, 100, 1, 30","RABBITMQ, 20, 2.5, 15","PULSAR, 20, 2.5, 30","PULSAR, 100, 1, 30","PULSAR, 20, 2.5, 15", "PULSAR, 8, 2.2, 10"})
-  void confirmsAreLateFromTheStart_andTheWindowCatchesUp(Style style, int perSecond, double late, int timeout) { broker.style(style).delayConfirms(late);
+  @CsvSource({
+    "RABBITMQ, 20, 2.5, 30",
+    "RABBITMQ, 100, 1, 30",
+    "RABBITMQ, 20, 2.5, 15",
+    "PULSAR, 20, 2.5, 30",
+    "PULSAR, 100, 1, 30",
+    "PULSAR, 20, 2.5, 15",
+    "PULSAR, 8, 2.2, 10"
+  })
+  void confirmsAreLateFromTheStart_andTheWindowCatchesUp(
+      Style style, int perSecond, double late, int timeout) {
+    broker.style(style).delayConfirms(late);
     Sender sender = new Sender(broker, each -> each.timeout(Duration.ofSeconds(timeout)));
 
     sender.steady(perSecond, 30);

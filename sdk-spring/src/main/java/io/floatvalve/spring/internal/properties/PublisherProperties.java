@@ -11,7 +11,8 @@ import org.springframework.util.unit.DataSize;
  * The properties {@code floatvalve.publishers.NAME.*} and {@code floatvalve.defaults.publisher.*}.
  * Null keeps what the code has set.
  *
- * @param timeout Longest time from a publish to its outcome. If it is not set, an asynchronous publish waits while the broker confirms earlier messages. The default is 30s.
+ * @param timeout Longest time from a publish to its outcome. If it is not set, an asynchronous
+ *     publish waits while the broker confirms earlier messages. The default is 30s.
  * @param resendUnconfirmed Whether a message without a confirm is sent again, so that it may be
  *     stored twice. The default is false.
  * @param maxInFlight Upper limit for messages that are sent and not yet confirmed. The default is
