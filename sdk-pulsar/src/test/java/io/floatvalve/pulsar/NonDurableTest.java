@@ -4,10 +4,13 @@ import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.Delivery;
+import io.floatvalve.MessagingException;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
@@ -47,6 +50,26 @@ final class NonDurableTest {
         next.ack();
       }
       assertThat(node.rest().send("GET", "persistent/" + namespace, "")).doesNotContain("-RETRY");
+    }
+  }
+
+  /** A replay returns messages through the retry topic, which this consumer does not read. */
+  @Test
+  void replay_isRejected_andKeepsTheDeadLetter(PulsarNode node) throws Exception {
+    String orders = topic("non-durable");
+    String dead = orders + "-dead";
+    try (PulsarMessaging messaging = messaging(node)) {
+      BrokerFixture.from(messaging, orders)
+          .configureConsumer(c -> c.subscriptionMode(SubscriptionMode.NonDurable))
+          .deadLetter(dead)
+          .start(each -> each.deadLetter("bad"));
+      send(node, orders, 0, 1);
+      eventually().until(() -> BrokerFixture.backlog(node, dead) == 1);
+
+      assertThatThrownBy(messaging.deadLetters(dead).subscription("s")::replay)
+          .isInstanceOf(MessagingException.class);
+
+      assertThat(BrokerFixture.backlog(node, dead)).isOne();
     }
   }
 }

@@ -63,8 +63,10 @@ final class ReplyConfirms {
             .thenAccept(
                 failure -> {
                   unconfirmedBytes.addAndGet(-sent.reply().size());
-                  maxReplies = Math.max(USUAL_REPLIES, 2 * replies);
-                  maxBytes = Math.max(USUAL_BYTES, 2 * bytes);
+                  if (failure == null) {
+                    maxReplies = Math.max(USUAL_REPLIES, 2 * replies);
+                    maxBytes = Math.max(USUAL_BYTES, 2 * bytes);
+                  }
                   timer.runSoon(() -> ended(request, sent, failure));
                 });
   }

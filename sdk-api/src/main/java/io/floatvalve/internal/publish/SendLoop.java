@@ -102,6 +102,7 @@ final class SendLoop {
     assert engine.holdsLock();
     ConfirmTracker current = engine.channel();
     if (!only.callerWaits
+        || Thread.currentThread().isInterrupted() // that closes some kinds of sockets
         || current == null
         || queue.size() + current.inFlight().size() > 1
         || !engine.publishers().sender().tryTakeTurn()
