@@ -90,6 +90,7 @@ final class ArchitectureTest {
       "io.floatvalve.internal.consume",
       "io.floatvalve.internal.publish",
       "io.floatvalve.internal.admin",
+      "io.floatvalve.internal.flow", // only for MoveWindow
       "io.floatvalve.internal.health", // only for BrokerStatistics
       "io.floatvalve.internal.spi",
       "io.floatvalve.internal.util"

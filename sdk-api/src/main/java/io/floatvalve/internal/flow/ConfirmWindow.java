@@ -225,7 +225,7 @@ public final class ConfirmWindow {
 
     void restart(long max) {
       size = Math.min(size, max);
-      justified = Math.min(justified, size);
+      justified = Math.min(justified, (double) size);
       hasGrown = false;
       inPeriod = 0;
       rate = 0;

@@ -115,8 +115,8 @@ final class RandomPublishing extends RandomSetUp {
           IntStream.range(number, number + oneOf(1, 2, 8)).mapToObj(i -> thread + " " + i).toList();
       number += some.size();
       switch (random.nextInt(6)) {
-        case 0 -> publishAndWait(some.subList(0, 1), () -> publisher.publish(some.get(0)));
-        case 1 -> publishAndWait(some, () -> publisher.publishAll(some));
+        case 0 -> publishAndWait(some.subList(0, 1), false, () -> publisher.publish(some.get(0)));
+        case 1 -> publishAndWait(some, true, () -> publisher.publishAll(some));
         default -> some.forEach(each -> publishAsync(each, random.nextInt(10) == 0));
       }
       if (random.nextInt(6) == 0 && publisher.flush(Time.seconds(oneOf(0.001, 1.0)))) {
@@ -130,7 +130,7 @@ final class RandomPublishing extends RandomSetUp {
     return outcomes.containsKey(message) && outcomes.get(message) == null;
   }
 
-  private void publishAndWait(List<String> messages, Runnable call) {
+  private void publishAndWait(List<String> messages, boolean isList, Runnable call) {
     double start = Time.now();
     messages.forEach(each -> outcomes.put(each, Kind.CONFIRMED));
     try {
@@ -138,7 +138,8 @@ final class RandomPublishing extends RandomSetUp {
     } catch (PublishException e) {
       e.unconfirmed().forEach(each -> outcomes.put(text(each.message()), each.kind()));
     }
-    require(Time.now() - start < messages.size() * timeout + SLACK, "a call ends in time");
+    double timeoutBegan = isList ? Math.max(start, instance.network.lastAnswer()) : start;
+    require(Time.now() - timeoutBegan < timeout + SLACK, "a call ends in time");
   }
 
   private void publishAsync(String message, boolean withAnotherInItsCallback) {

@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq.internal.connection;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +33,7 @@ public final class WriteBuffer extends OutputStream {
   private final ReentrantLock lock = new ReentrantLock();
   private final byte[] buffer = new byte[CAPACITY]; // guarded by lock
   private int count; // guarded by lock
-  private volatile long position; // changed under the lock
+  private final AtomicLong position = new AtomicLong();
   private volatile @Nullable Thread ignoredThread;
   private volatile long writeStartNanos; // 0 while no thread writes to the socket
 
@@ -62,7 +63,7 @@ public final class WriteBuffer extends OutputStream {
   public void write(byte[] bytes, int offset, int length) throws IOException {
     lock.lock();
     try {
-      position = position + length;
+      position.addAndGet(length);
       if (length > CAPACITY - count) {
         writeBufferedBytes();
       }
@@ -86,7 +87,7 @@ public final class WriteBuffer extends OutputStream {
 
   /** Returns how many bytes were passed to this stream so far. */
   public long position() {
-    return position;
+    return position.get();
   }
 
   /** Writes all buffered bytes. */

@@ -195,7 +195,7 @@ final class ConsumerLink implements ReceiveLink {
         unconfirmedCopies.add(done);
         copyConnection.toBroker(
             () -> {
-              atBroker.republish(original, copy, failure -> {});
+              atBroker.republish(((Arrived) original).sent, copy, failure -> {});
               copyConnection.confirm(0, copyConnection.store(queue, 0), () -> finish(done, null));
             });
         return;

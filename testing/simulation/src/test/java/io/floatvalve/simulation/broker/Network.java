@@ -18,6 +18,7 @@ public final class Network implements Broker {
   double latency = 0.000_2; // in one direction
   double bytesPerSecond = Double.POSITIVE_INFINITY;
   double stalledUntil;
+  double lastAnswer;
   private double busyUntil;
   private double downUntil;
   private final List<ConsumerLink> consumers = new ArrayList<>();
@@ -59,6 +60,11 @@ public final class Network implements Broker {
     synchronized (broker) {
       return consumers.stream().mapToInt(ConsumerLink::unacknowledged).sum();
     }
+  }
+
+  /** Returns when a publisher has last received a confirm or nack. */
+  public double lastAnswer() {
+    return lastAnswer;
   }
 
   boolean isUp() {

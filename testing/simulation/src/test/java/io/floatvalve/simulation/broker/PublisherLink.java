@@ -111,6 +111,7 @@ final class PublisherLink implements PublishLink {
 
   private void answer(List<Sent> group, boolean stored) {
     group.forEach(unconfirmed::remove);
+    network.lastAnswer = World.seconds();
     long last = group.get(group.size() - 1).sequence;
     if (stored) {
       listener.confirmed(last, group.size() > 1, null);
