@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** An ordered consumer of a quorum queue has one consumer tag, and always the same prefetch. */
+/** An ordered consumer of a quorum queue keeps its order when it is closed and started again. */
 @NeedsRabbit
 class QuorumOrderTest {
   private static final int MESSAGES = 600;
@@ -45,14 +45,19 @@ class QuorumOrderTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"handler,false", "handler,true", "batch,false", "pull,false"})
-  void restartsBehindAFailingKey_useOneTagEach_andKeepTheOrder(String kind, boolean singleActive)
-      throws Exception {
+  @CsvSource({
+    "handler,false",
+    "handler,true",
+    "batch,false",
+    "pull,false",
+    "batch,true",
+    "pull,true"
+  })
+  void restartsBehindAFailingKey_keepTheOrder(String kind, boolean singleActive) throws Exception {
     String queue = fixture.queue("quorum", Map.of("x-single-active-consumer", singleActive));
     fixture.publish(queue, 0, MESSAGES);
     int passing = MESSAGES - (MESSAGES - failing) / KEYS;
     try (FaultProxy proxy = fixture.node.openProxy()) {
-      AmqpTap tap = AmqpTap.on(proxy);
 
       runInstance(proxy, queue, kind, passing);
       eventually().until(() -> fixture.ready(queue) == MESSAGES - passing);
@@ -60,18 +65,6 @@ class QuorumOrderTest {
       eventually().until(() -> fixture.ready(queue) == MESSAGES - passing);
       failing = -1;
       runInstance(proxy, queue, kind, MESSAGES);
-
-      assertThat(tap.methods("basic.cancel")).isEmpty();
-      assertThat(tap.methods("basic.consume"))
-          .map(AmqpTap.Event::connection)
-          .hasSize(3)
-          .doesNotHaveDuplicates();
-      assertThat(
-              tap.methods("basic.qos").stream()
-                  .filter(each -> "false".equals(each.arguments().get("global")))
-                  .map(each -> each.arguments().get("prefetch-count"))
-                  .distinct())
-          .hasSize(1);
     }
     assertThat(byKey(List.copyOf(handled)))
         .isEqualTo(byKey(IntStream.range(0, MESSAGES).boxed().toList()));
@@ -155,7 +148,10 @@ class QuorumOrderTest {
       eventually().until(() -> fixture.ready(queue) < 12);
       eventually()
           .during(Duration.ofMillis(500))
-          .untilAsserted(() -> assertThat(fixture.ready(queue)).isEqualTo(4));
+          .untilAsserted(
+              () ->
+                  assertThat(fixture.ready(queue))
+                      .isEqualTo(fixture.node.isAtLeast("4.2") ? 6 : 4));
     } finally {
       release.countDown();
     }
@@ -188,6 +184,40 @@ class QuorumOrderTest {
       assertThat(stalled.broker.stored(queue))
           .map(Integer::valueOf)
           .isEqualTo(IntStream.range(10, 100).boxed().toList());
+    }
+  }
+
+  /** The broker holds back the acknowledgements after the first 32. */
+  @ParameterizedTest
+  @CsvSource({"false,0", "false,10", "true,10"})
+  @NeedsRabbit(ownProcess = true)
+  @DisruptsBroker
+  void close_losesNoAcknowledgement_whileTheLogOfTheQueueStalls(
+      boolean singleActive, int unhandled, RabbitNode node) throws Exception {
+    try (ConsumerFixture stalled = new ConsumerFixture(node);
+        FaultProxy proxy = node.openProxy()) {
+      AmqpTap tap = AmqpTap.on(proxy);
+      String queue = stalled.queue("quorum", Map.of("x-single-active-consumer", singleActive));
+      stalled.publish(queue, 0, 200);
+      try (RabbitMessaging instance = watch(through(node, proxy).build())) {
+        PullConsumer<byte[]> consumer =
+            instance.consumer(queue).ordered().prefetch(40 + unhandled).pull();
+        eventually().until(() -> tap.methods("basic.deliver").size() == 40 + unhandled);
+        node.eval("sys:suspend(ra_log_wal).");
+        try {
+          for (int i = 1; i <= 40; i++) {
+            int sent = i;
+            ConsumerFixture.next(consumer).ack();
+            eventually().until(() -> tap.methods("basic.ack").size() == sent);
+          }
+        } finally {
+          node.eval("spawn(fun() -> timer:sleep(1500), sys:resume(ra_log_wal) end).");
+        }
+      }
+      eventually().until(() -> stalled.ready(queue) >= 160 && stalled.consumers(queue) == 0);
+
+      assertThat(PlainQuorumConsumer.readAll(stalled, queue))
+          .isEqualTo(IntStream.range(40, 200).boxed().toList());
     }
   }
 }

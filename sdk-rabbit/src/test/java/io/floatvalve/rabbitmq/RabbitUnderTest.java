@@ -153,7 +153,7 @@ final class RabbitUnderTest implements BrokerUnderTest {
 
   @Override
   public boolean raisesOrderedPrefetch() {
-    return !type.equals("quorum");
+    return !type.equals("quorum") || node.isAtLeast("4.2");
   }
 
   @Override

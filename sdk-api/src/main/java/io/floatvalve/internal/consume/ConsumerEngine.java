@@ -425,10 +425,14 @@ final class ConsumerEngine {
         || pulls
         || isStopped()
         || backOff.rule().isReduced(now)) {
-      idleHandlers.sample(now, 0, 0);
+      idleHandlers.sample(now, 0, 0, false);
     } else {
+      ConsumerChannel open = channel();
       idleHandlers.sample(
-          now, settings.concurrency() - current.runningHandlers(), observation.waiting());
+          now,
+          settings.concurrency() - current.runningHandlers(),
+          observation.waiting(),
+          open != null && open.link().hasConstantPrefetch());
     }
   }
 

@@ -28,6 +28,7 @@ final class IdleHandlers {
   private final ConsumerSettings settings;
   private final MessageSelector selector;
   private final KeyOrder keys;
+  private boolean constantPrefetch;
   private long sinceNanos;
   private int free; // 0 if the handlers are not idle
 
@@ -38,7 +39,8 @@ final class IdleHandlers {
   }
 
   /** Records how many handlers could start now, and how many messages wait in the channel. */
-  void sample(long now, int freeHandlers, int buffered) {
+  void sample(long now, int freeHandlers, int buffered, boolean constantPrefetch) {
+    this.constantPrefetch = constantPrefetch || settings.prefetch() > 0;
     if (free == 0) {
       sinceNanos = now;
     }
@@ -73,7 +75,10 @@ final class IdleHandlers {
                     : "the messages that are in handlers or wait for a retry fill " + limit),
             evidence,
             busyKeys > 0
-                ? "make the handler faster for these keys, dead-letter a message that keeps failing, or"
+                ? (constantPrefetch
+                        ? "set a higher prefetch, so that other keys can pass; or "
+                        : "")
+                    + "make the handler faster for these keys, dead-letter a message that keeps failing, or"
                     + " use finer keys"
                 : "raise " + limit + " if the heap allows it"));
   }

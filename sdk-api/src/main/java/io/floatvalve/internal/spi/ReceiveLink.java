@@ -264,6 +264,11 @@ public interface ReceiveLink {
    */
   void close(Duration timeout);
 
+  /** Returns whether the prefetch cannot grow, however many messages are blocked. */
+  default boolean hasConstantPrefetch() {
+    return false;
+  }
+
   /**
    * The capabilities of a channel.
    *

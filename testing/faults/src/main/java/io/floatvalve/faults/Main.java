@@ -3,6 +3,7 @@ package io.floatvalve.faults;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
+import io.floatvalve.faults.backlog.GrowingPrefetchScenario;
 import io.floatvalve.faults.backlog.NodeCrashesScenario;
 import io.floatvalve.faults.backlog.OrderedRestartsScenario;
 import io.floatvalve.faults.backlog.PausedBatchesScenario;
@@ -195,6 +196,7 @@ final class Main implements Callable<Integer> {
       case PARTIAL ->
           rabbit ? new RabbitPartialScenario(seed) : new PulsarPartialScenario(seed, atOnce);
       case ORDERED_RESTARTS -> new OrderedRestartsScenario();
+      case GROWING_PREFETCH -> new GrowingPrefetchScenario();
       case NODE_CRASHES -> new NodeCrashesScenario();
       case PAUSED_INSTANCE -> new PausedInstanceScenario();
       case PAUSED_BATCHES -> new PausedBatchesScenario();

@@ -561,7 +561,12 @@ public final class RabbitNode implements AutoCloseable {
    * for it.
    */
   public boolean timesOutInQueues() {
-    return version().compareTo("4.3") >= 0;
+    return isAtLeast("4.3");
+  }
+
+  /** Compares the broker's version with one such as {@code "4.2"}. */
+  public boolean isAtLeast(String lowest) {
+    return version().compareTo(lowest) >= 0;
   }
 
   /** Returns the ids of the node's processes, the broker first. Empty if it is stopped. */

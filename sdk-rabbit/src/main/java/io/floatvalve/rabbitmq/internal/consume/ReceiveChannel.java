@@ -220,6 +220,11 @@ public final class ReceiveChannel implements ReceiveLink {
   }
 
   @Override
+  public boolean hasConstantPrefetch() {
+    return source.hasConstantPrefetch();
+  }
+
+  @Override
   public boolean limitsDeliveries() {
     return source.limitsDeliveries();
   }

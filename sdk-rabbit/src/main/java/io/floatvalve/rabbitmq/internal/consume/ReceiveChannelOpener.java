@@ -123,6 +123,8 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
               consumerArguments(type),
               properties,
               openConnection.majorVersion(),
+              openConnection.isAtLeast(4, 2),
+              openConnection.isAtLeast(4, 3),
               request.ordering() != Ordering.NONE,
               consumeConnection.hasOneConsumerPerChannel());
       DeliveryLimit limit = DeliveryLimit.of(properties, openConnection.majorVersion());
@@ -193,6 +195,12 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     if (settings.streamOffset() != null) {
       return QueueProperties.STREAM; // other queues reject this consumer
     }
+    QueueDeclaration own = confirmed != null ? confirmed : declared;
+    if (own != null && mayBeQuorumInstead(own)) {
+      return QueueType.of(openConnection, queue) == QueueType.QUORUM
+          ? QueueProperties.ask(openConnection, queue)
+          : QueueProperties.of(own);
+    }
     if (confirmed != null) {
       return QueueProperties.of(confirmed);
     }
@@ -203,6 +211,17 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
     // Somebody may have created the queue again, with a lower delivery limit.
     QueueProperties found = QueueProperties.ask(openConnection, queue);
     return expected == null || found.isComplete() ? found : expected;
+  }
+
+  /**
+   * With relaxed checks, the broker accepts the declaration of a quorum queue as a classic one. It
+   * logs each question about the type as an error, so only an ordered consumer asks.
+   */
+  private boolean mayBeQuorumInstead(QueueDeclaration own) {
+    return request.ordering() != Ordering.NONE
+        && !own.isAutoDelete()
+        && !own.flags().exclusive()
+        && QueueProperties.of(own).type() == QueueType.CLASSIC;
   }
 
   private Map<String, Object> consumerArguments(QueueType type) {

@@ -1,7 +1,9 @@
 package io.floatvalve.rabbitmq.internal.message;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -36,8 +38,9 @@ public final class DeliveryTracker {
 
   /** An unacknowledged delivery, as an entry of a linked list. */
   public static class Entry {
-    private final long tag;
-    private final ConsumerDeliveries consumer;
+    private long tag;
+    private ConsumerDeliveries consumer;
+    private int moves;
     private State state = State.UNSETTLED;
     private @Nullable Entry previous;
     private @Nullable Entry next;
@@ -54,13 +57,21 @@ public final class DeliveryTracker {
     public ConsumerDeliveries consumer() {
       return consumer;
     }
+
+    /** Returns how often the delivery was given to {@link #move}. */
+    public int moves() {
+      return moves;
+    }
   }
 
   private enum State {
     UNSETTLED,
     ACKED,
     REQUEUED,
-    SENT
+    SENT,
+    // The broker has the message again, but it stays with the application.
+    MOVING,
+    ACKED_WHILE_MOVING
   }
 
   private @Nullable Entry first;
@@ -96,6 +107,10 @@ public final class DeliveryTracker {
    * acknowledged or requeued.
    */
   public boolean ack(Entry entry) {
+    if (entry.state == State.MOVING) {
+      entry.state = State.ACKED_WHILE_MOVING;
+      return true;
+    }
     if (entry.state != State.UNSETTLED) {
       return false;
     }
@@ -116,6 +131,55 @@ public final class DeliveryTracker {
     entry.state = State.REQUEUED;
     requeued.add(entry);
     return true;
+  }
+
+  /** Returns the deliveries that the broker counts as unacknowledged, oldest first. */
+  public List<Entry> all() {
+    List<Entry> all = new ArrayList<>(outstanding);
+    for (Entry entry = first; entry != null; entry = entry.next) {
+      all.add(entry);
+    }
+    return all;
+  }
+
+  /**
+   * Requeues all deliveries, but lets them be acknowledged as before. Each returns to the list with
+   * {@link #continueAs}.
+   *
+   * @param entries the result of {@link #all}, in the order in which they should come back
+   * @param commands receives what the caller must send to the broker
+   */
+  public void move(List<? extends Entry> entries, Commands commands) {
+    for (int i = 0; i < entries.size(); i++) {
+      Entry entry = entries.get(i);
+      Entry following = i + 1 < entries.size() ? entries.get(i + 1) : null;
+      if (entry != first) {
+        commands.addCommand(Commands.REQUEUE, entry.tag);
+      } else if (following == null
+          || following != entry.next
+          || following.consumer != entry.consumer) {
+        commands.addCommand(Commands.REQUEUE_UP_TO, entry.tag);
+      }
+      State moving = entry.state == State.ACKED ? State.ACKED_WHILE_MOVING : State.MOVING;
+      removeFromList(entry);
+      entry.state = moving;
+      entry.moves++;
+    }
+    acked = 0;
+    leadingAcks = 0;
+    lastLeading = null;
+  }
+
+  /** Tracks a moved delivery again, with the tag and the consumer of its redelivery. */
+  public void continueAs(Entry moved, Entry redelivery) {
+    boolean wasAcked = moved.state == State.ACKED_WHILE_MOVING;
+    moved.tag = redelivery.tag;
+    moved.consumer = redelivery.consumer;
+    moved.state = State.UNSETTLED;
+    track(moved);
+    if (wasAcked) {
+      ack(moved);
+    }
   }
 
   private void findAcksForOneCommand() {
@@ -235,6 +299,7 @@ public final class DeliveryTracker {
     public static final int ACK = 0;
     public static final int ACK_UP_TO = 1;
     static final int REQUEUE = 2;
+    public static final int REQUEUE_UP_TO = 3;
     private static final int KIND_BITS = 2;
 
     private long[] commands = new long[16];

@@ -8,6 +8,7 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.zip.CRC32C;
@@ -201,13 +202,21 @@ public class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLin
     Map<String, Object> headers = Objects.requireNonNullElse(properties.getHeaders(), Map.of());
     return headers.entrySet().stream()
         .filter(each -> !MessageMapper.isDeliveryCount(each.getKey()))
-        .mapToLong(
-            each ->
-                (long) each.getKey().hashCode()
-                    * (each.getValue() instanceof byte[] bytes
-                        ? Arrays.hashCode(bytes)
-                        : Objects.hashCode(each.getValue())))
+        .mapToLong(each -> each.getKey().hashCode() * hashOfValue(each.getValue()))
         .sum();
+  }
+
+  /** The hash code of a byte array does not depend on its content, also in a list or a table. */
+  private static long hashOfValue(@Nullable Object value) {
+    if (value instanceof List<?> list) {
+      return list.stream().mapToLong(each -> hashOfValue(each)).reduce(1, (a, b) -> 31 * a + b);
+    }
+    if (value instanceof Map<?, ?> table) {
+      return table.entrySet().stream()
+          .mapToLong(each -> each.getKey().hashCode() * hashOfValue(each.getValue()))
+          .sum();
+    }
+    return value instanceof byte[] bytes ? Arrays.hashCode(bytes) : Objects.hashCode(value);
   }
 
   /** Returns the offset of the message in a stream. Meaningless for other queues. */

@@ -1,6 +1,7 @@
 package io.floatvalve.rabbitmq.internal.subscription;
 
 import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Method;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
@@ -9,6 +10,7 @@ import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker.Commands;
 import java.io.IOException;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +45,11 @@ public final class AckSender implements ConnectionTimer.Task {
     }
   }
 
+  /**
+   * Commands that the broker should get all or not at all, so they share one write to the socket.
+   */
+  record Group(Method first, Commands between, @Nullable Method last) {}
+
   private final Subscription subscription;
   private final Channel channel;
   private final ConnectionTimer timer;
@@ -51,6 +58,7 @@ public final class AckSender implements ConnectionTimer.Task {
   private final DeliveryTracker deliveries;
   private final Commands commands = new Commands(); // used by the thread of the timer
   private volatile long nextRunNanos = ConnectionTimer.NEVER; // written under lock
+  private @Nullable Group group; // until it is written
   private boolean sendingAll;
   private int writing; // how many acknowledgements are being written to the socket
 
@@ -86,6 +94,16 @@ public final class AckSender implements ConnectionTimer.Task {
     runAt(0);
   }
 
+  /** Writes the group ahead of all acknowledgements that are not collected yet. */
+  void send(Group next) {
+    group = next;
+    runAt(0);
+  }
+
+  boolean isGroupWritten() {
+    return group == null;
+  }
+
   /** Makes the timer call {@link #run} at this value of {@link ConnectionTimer#now}, or earlier. */
   public void runAt(long nanos) {
     if (nanos < nextRunNanos) {
@@ -101,11 +119,13 @@ public final class AckSender implements ConnectionTimer.Task {
 
   @Override
   public void run(WriteBuffer out) {
+    Group first;
     synchronized (lock) {
       nextRunNanos = ConnectionTimer.NEVER;
       if (subscription.isClosed()) {
         return;
       }
+      first = group;
       collectCommands();
       long nextStep = subscription.continuePrefetchChange();
       if (deliveries.unsent() > 0) {
@@ -113,8 +133,11 @@ public final class AckSender implements ConnectionTimer.Task {
       }
       runAt(Math.max(timer.now() + 1_000_000, nextStep));
     }
-    boolean written = commands.count() == 0 || write(out);
+    boolean written = (first == null && commands.count() == 0) || write(first, out);
     synchronized (lock) {
+      if (first != null) {
+        group = null;
+      }
       if (written) {
         writing = 0;
       }
@@ -138,18 +161,18 @@ public final class AckSender implements ConnectionTimer.Task {
    * Writes the collected commands to the socket. Returns false if the channel was closed before all
    * were written.
    */
-  private boolean write(WriteBuffer out) {
+  private boolean write(@Nullable Group first, WriteBuffer out) {
     boolean written = true;
     out.ignoreFlushes();
     try {
-      for (int i = 0; i < commands.count(); i++) {
-        long tag = commands.tag(i);
-        switch (commands.kind(i)) {
-          case Commands.ACK -> channel.basicAck(tag, false);
-          case Commands.ACK_UP_TO -> channel.basicAck(tag, true);
-          default -> channel.basicNack(tag, false, true);
+      if (first != null) {
+        channel.asyncRpc(first.first());
+        write(first.between());
+        if (first.last() != null) {
+          channel.asyncRpc(first.last());
         }
       }
+      write(commands);
     } catch (IOException | RuntimeException e) {
       // The shutdown listener reports the reason to the engine.
       LOG.debug("{} was closed: {}", this, BrokerErrors.detail(e));
@@ -165,6 +188,18 @@ public final class AckSender implements ConnectionTimer.Task {
       written = false;
     }
     return written;
+  }
+
+  private void write(Commands list) throws IOException {
+    for (int i = 0; i < list.count(); i++) {
+      long tag = list.tag(i);
+      switch (list.kind(i)) {
+        case Commands.ACK -> channel.basicAck(tag, false);
+        case Commands.ACK_UP_TO -> channel.basicAck(tag, true);
+        case Commands.REQUEUE_UP_TO -> channel.basicNack(tag, true, true);
+        default -> channel.basicNack(tag, false, true);
+      }
+    }
   }
 
   /** Returns how many acknowledgements were not written before this {@link System#nanoTime}. */

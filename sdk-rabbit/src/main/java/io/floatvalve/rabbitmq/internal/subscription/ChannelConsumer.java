@@ -8,7 +8,7 @@ import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
 /**
  * One AMQP consumer of the consumed queue, with its consumer tag and its prefetch. It passes the
  * broker's deliveries on to the subscription. AMQP cannot change the prefetch of a consumer, so
- * {@link PrefetchSwitcher} creates a new one for each change.
+ * {@link PrefetchSwitcher} normally creates a new one for each change.
  */
 final class ChannelConsumer extends DefaultConsumer {
   /** Is called on the reader thread of RabbitMQ's client, without the lock of the subscription. */
@@ -23,7 +23,7 @@ final class ChannelConsumer extends DefaultConsumer {
 
   private final Listener listener;
   private final String tag;
-  private final int prefetch;
+  private volatile int prefetch;
   private final DeliveryTracker.ConsumerDeliveries deliveries =
       new DeliveryTracker.ConsumerDeliveries();
   private long delivered; // guarded by the subscription's lock
@@ -47,6 +47,16 @@ final class ChannelConsumer extends DefaultConsumer {
 
   int prefetch() {
     return prefetch;
+  }
+
+  /** Must be called before the consumer subscribes again with its tag. */
+  void setPrefetch(int prefetch) {
+    this.prefetch = prefetch;
+  }
+
+  /** Returns whether the prefetch is used up. Caller must hold the subscription's lock. */
+  boolean isFull() {
+    return deliveries.outstanding() >= prefetch;
   }
 
   DeliveryTracker.ConsumerDeliveries deliveries() {

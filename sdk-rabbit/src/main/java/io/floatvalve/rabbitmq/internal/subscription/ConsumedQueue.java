@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.subscription;
 
+import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
@@ -14,6 +15,8 @@ import java.util.Map;
  * @param exclusive whether the consumer is exclusive
  * @param arguments the arguments of the consumers
  * @param majorVersion the major version of the broker
+ * @param version42 whether the broker is RabbitMQ 4.2 or later
+ * @param version43 whether it is 4.3 or later
  * @param oneConsumerPerChannel whether the broker has rejected a second consumer on a channel
  */
 public record ConsumedQueue(
@@ -22,6 +25,8 @@ public record ConsumedQueue(
     Map<String, Object> arguments,
     QueueProperties properties,
     int majorVersion,
+    boolean version42,
+    boolean version43,
     boolean ordered,
     boolean oneConsumerPerChannel) {
   public static final String PRIORITY = "x-priority";
@@ -32,6 +37,21 @@ public record ConsumedQueue(
 
   boolean isOrderedQuorum() {
     return ordered && properties.type() == QueueType.QUORUM;
+  }
+
+  boolean isSingleActive() {
+    return properties.singleActive() == Answer.YES;
+  }
+
+  /** Returns whether {@link OrderedPrefetch} has a safe way to change the prefetch here. */
+  boolean changesInOrder() {
+    return version42 && (isShared() || (isSingleActive() && !oneConsumerPerChannel));
+  }
+
+  /** Returns how often a quorum queue has taken the message back, for whatever reason. */
+  long requeuesOf(ReceivedMessage message) {
+    Object count = message.header(version43 ? "x-acquired-count" : "x-delivery-count");
+    return message.redelivered() && count instanceof Number number ? number.longValue() : 0;
   }
 
   boolean stream() {
@@ -64,9 +84,7 @@ public record ConsumedQueue(
     if (oneConsumerPerChannel || isOrderedQuorum()) {
       return ConsumerReplacement.NEVER;
     }
-    return properties.singleActive() == Answer.YES
-        ? replacementIfSingleActive()
-        : ConsumerReplacement.SIDE_BY_SIDE;
+    return isSingleActive() ? replacementIfSingleActive() : ConsumerReplacement.SIDE_BY_SIDE;
   }
 
   ConsumerReplacement replacementIfSingleActive() {

@@ -28,14 +28,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>So a quorum queue's consumers are normally cancelled just before the channel is closed. They
  * are cancelled earlier only if their prefetch is used up and fewer than 32 acknowledgements are
- * still to come. An ordered consumer of a quorum queue is never cancelled; {@link PrefetchSwitcher}
- * explains why.
+ * still to come. An ordered consumer of a quorum queue is not cancelled; see {@link PendingAcks}.
  *
  * <p>The methods are called without the lock of the subscription.
  */
 final class ConsumerCanceller {
   private static final Logger LOG = LoggerFactory.getLogger(ConsumerCanceller.class);
-  private static final int MAX_PENDING_COMMANDS = 32;
+  static final int MAX_PENDING_COMMANDS = 32;
 
   private final Channel channel;
   private final ConsumedQueue queue;

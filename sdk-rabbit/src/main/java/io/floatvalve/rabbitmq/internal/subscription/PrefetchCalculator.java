@@ -18,7 +18,7 @@ final class PrefetchCalculator {
    * The largest prefetch that AMQP supports. A prefetch of 0 is never used, because it means "no
    * limit".
    */
-  private static final int MAX_PREFETCH = 0xFFFF;
+  static final int MAX_PREFETCH = 0xFFFF;
 
   /** The assumed size of a message before the first one has arrived. */
   static final double ASSUMED_BYTES = 1 << 20;

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * counts each consumer separately.
  *
  * <p>If replacing the consumer is costly, as with a single active consumer, the prefetch starts
- * higher, grows in large steps, and falls only to protect the memory. An ordered consumer of a
- * quorum queue gets a constant prefetch.
+ * higher, grows in large steps, and falls only to protect the memory. For an ordered consumer of a
+ * quorum queue, {@link OrderedDemand} decides.
  *
  * <p>Not thread-safe.
  */
@@ -95,6 +95,24 @@ public final class PrefetchDemand {
     return maxUnacknowledged != Integer.MAX_VALUE;
   }
 
+  /** Returns the prefetch that would suit the handlers now, whatever the size of the messages. */
+  int wanted() {
+    return wanted(waiting);
+  }
+
+  /** Like {@link #wanted()}, without the space for a batch of acknowledgements. */
+  int needed() {
+    return waiting + handlers;
+  }
+
+  int handlers() {
+    return handlers;
+  }
+
+  int blocked() {
+    return blocked;
+  }
+
   private int wanted(int messages) {
     return Math.min(maxUnacknowledged, PrefetchCalculator.prefetch(messages, handlers));
   }
@@ -104,7 +122,7 @@ public final class PrefetchDemand {
     return (int) Math.max(1, blocked + (2.0 * maxBytes - blockedBytes) / Math.max(1, bytes));
   }
 
-  private int fitting() {
+  int fitting() {
     return fitting(sizeKnown || isLimited() ? peakBytes : PrefetchCalculator.ASSUMED_BYTES);
   }
 

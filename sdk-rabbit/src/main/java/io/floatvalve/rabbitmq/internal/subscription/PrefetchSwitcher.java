@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,12 +26,8 @@ import org.slf4j.LoggerFactory;
  * ConsumerReplacement} lists the other ways to replace a consumer. This class also unsubscribes
  * during a pause if {@link RequeueRule} says so, and subscribes again afterwards.
  *
- * <p><b>An ordered consumer of a quorum queue is never replaced or cancelled.</b> The queue
- * requeues the messages of each consumer tag separately, so a second tag would change the order,
- * and before 4.3 it does not requeue the messages of a cancelled tag when their node crashes. So
- * such a channel has one consumer, which ends only with the channel. Its prefetch is also the same
- * on every channel: a channel that receives only some of the requeued messages would return them
- * behind the others.
+ * <p>These changes would break the order of a quorum queue. So for an ordered consumer of such a
+ * queue, this class starts only the first consumer, and runs the steps of {@link OrderedPrefetch}.
  *
  * <p>Callers must hold the lock of the subscription, unless a method says otherwise. Invariants:
  *
@@ -80,12 +77,18 @@ final class PrefetchSwitcher {
   private static final long MAX_DRAIN_NANOS = 4_000_000_000L;
   private static final int REQUEUED_FOR_NEW_CONSUMER = 8;
 
-  /** Only {@link #isClosed} and {@link #expectMessages} need the lock. */
+  /**
+   * Only {@link #isClosed}, {@link #firstOrderedPrefetch} and {@link #expectMessages} need the
+   * lock.
+   */
   interface Subscription extends ChannelConsumer.Listener {
     /** Returns the value of {@link ConnectionTimer#now}. */
     long now();
 
     boolean isClosed();
+
+    /** See {@link OrderedDemand#first}. */
+    int firstOrderedPrefetch();
 
     /** Records that the broker may soon send messages. */
     void expectMessages();
@@ -148,6 +151,20 @@ final class PrefetchSwitcher {
     this.deliveries = deliveries;
     this.replacement = queue.replacement();
     this.shared = queue.isShared();
+  }
+
+  @Nullable ChannelConsumer current() {
+    return current;
+  }
+
+  /** Records that the current consumer receives no more messages, because another one follows. */
+  void replaceCurrent(ChannelConsumer next) {
+    draining.add(Objects.requireNonNull(current));
+    current = next;
+  }
+
+  boolean isStopped() {
+    return stopped;
   }
 
   /** Returns the prefetch of the newest consumer, or 0 if there is none. */
@@ -282,12 +299,12 @@ final class PrefetchSwitcher {
     ChannelConsumer oldConsumer = old;
     if (oldConsumer != null && isSideBySide()) {
       shared |= consumer == current;
-      if (shared && !waitingForBroker && isPrefetchExhausted(oldConsumer)) {
+      if (shared && !waitingForBroker && oldConsumer.isFull()) {
         nextAttemptNanos = 0; // this attempt cannot fail, and a further raise may wait for it
         continuePrefetchChange(subscription.now());
       }
     }
-    if (waitingForBroker && (consumer.delivered() == 1 || isPrefetchExhausted(consumer))) {
+    if (waitingForBroker && (consumer.delivered() == 1 || consumer.isFull())) {
       lock.notifyAll();
     }
   }
@@ -301,10 +318,6 @@ final class PrefetchSwitcher {
 
   private boolean isAllHandled() {
     return deliveries.unsent() == deliveries.outstanding();
-  }
-
-  private static boolean isPrefetchExhausted(ChannelConsumer consumer) {
-    return consumer.deliveries().outstanding() >= consumer.prefetch();
   }
 
   /**
@@ -361,7 +374,7 @@ final class PrefetchSwitcher {
 
   private int firstPrefetch() {
     if (queue.isOrderedQuorum()) {
-      return demand.constant();
+      return subscription.firstOrderedPrefetch();
     }
     return demand.first(queue.needsHighFirstPrefetch())
         - (demand.isLimited() ? deliveries.outstanding() : 0);
@@ -405,7 +418,7 @@ final class PrefetchSwitcher {
   }
 
   /** The reason is converted to a text only if debug logging is on. */
-  private void logChange(int to, Object reason) {
+  void logChange(int to, Object reason) {
     if (LOG.isDebugEnabled()) {
       LOG.debug("Queue '{}': prefetch {} -> {}, because {}", queue.name(), prefetch(), to, reason);
     }
@@ -417,14 +430,14 @@ final class PrefetchSwitcher {
     }
   }
 
-  private ChannelConsumer newConsumer(int prefetch) {
+  ChannelConsumer newConsumer(int prefetch) {
     subscription.expectMessages();
     // RabbitMQ 3 requeues the messages of a quorum queue's consumers in the order of their tags.
     return new ChannelConsumer(
         subscription, tagPrefix + String.format("%08x", ++consumersCreated), prefetch);
   }
 
-  private void startThread(String name, BrokerCommands commands) {
+  void startThread(String name, BrokerCommands commands) {
     waitingForBroker = true;
     Threads.run(
         name,
@@ -444,7 +457,7 @@ final class PrefetchSwitcher {
   }
 
   /** Subscribes a consumer. Called without the lock. */
-  private void consume(ChannelConsumer consumer, Map<String, Object> given) throws IOException {
+  void consume(ChannelConsumer consumer, Map<String, Object> given) throws IOException {
     Map<String, Object> arguments = new HashMap<>(given);
     Long offset = subscription.nextOffset();
     if (queue.stream() && offset != null) {
@@ -528,7 +541,7 @@ final class PrefetchSwitcher {
       }
       deliveries.resume(consumer.deliveries());
       // Without further messages, only a full consumer can show that it is the single active one.
-      receivedSinceAttempt = !shared && isSideBySide() && isPrefetchExhausted(consumer);
+      receivedSinceAttempt = !shared && isSideBySide() && consumer.isFull();
       nextAttemptNanos = subscription.now() + pauseNanos;
       pauseNanos = Math.min(MAX_PAUSE_NANOS, 2 * pauseNanos);
       return false;
@@ -536,7 +549,7 @@ final class PrefetchSwitcher {
   }
 
   private boolean mayCancel(ChannelConsumer consumer) {
-    boolean full = isPrefetchExhausted(consumer);
+    boolean full = consumer.isFull();
     return isSideBySide() ? shared && (full || cancelEarly || queue.classic()) : full;
   }
 
@@ -565,7 +578,7 @@ final class PrefetchSwitcher {
   }
 
   /** Returns false if the time has passed or the channel is closed. */
-  private boolean await(BooleanSupplier condition, long nanos) {
+  boolean await(BooleanSupplier condition, long nanos) {
     Threads.await(
         lock, () -> subscription.isClosed() || condition.getAsBoolean(), System.nanoTime() + nanos);
     return !subscription.isClosed() && condition.getAsBoolean();

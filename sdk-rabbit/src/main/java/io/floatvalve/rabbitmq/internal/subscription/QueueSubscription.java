@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,9 +33,9 @@ import org.slf4j.LoggerFactory;
  * connection if the broker sends far more than the prefetch allows. Before it closes the channel of
  * a quorum queue, it waits briefly for messages that are on their way.
  *
- * <p>It owns the lock that its helpers share: {@link PrefetchSwitcher} changes the prefetch, {@link
- * AckSender} writes the acknowledgements, {@link RequeueRule} decides what other consumers should
- * get, and {@link ConsumerCanceller} stops the deliveries.
+ * <p>It owns the lock that its helpers share: {@link PrefetchSwitcher} and {@link OrderedPrefetch}
+ * change the prefetch, {@link AckSender} writes the acknowledgements, {@link RequeueRule} decides
+ * what other consumers should get, and {@link ConsumerCanceller} stops the deliveries.
  */
 public final class QueueSubscription
     implements PrefetchSwitcher.Subscription, AckSender.Subscription {
@@ -77,6 +78,8 @@ public final class QueueSubscription
   private final PrefetchDemand demand;
   private final AckSender acks;
   private final RequeueRule requeues;
+  private final ChannelParts parts;
+  private final @Nullable OrderedPrefetch ordered; // only for an ordered consumer of a quorum queue
   private final WaitingMessages waiting = new WaitingMessages();
   private long received;
   // The messages that were polled, and neither acknowledged nor requeued.
@@ -137,13 +140,24 @@ public final class QueueSubscription
     this.acks =
         new AckSender(this, channel, timer, settings.acknowledgementDelay(), lock, deliveries);
     this.requeues = new RequeueRule(connection, consumed, switcher, demand, acks);
+    this.parts =
+        new ChannelParts(
+            channel, consumed, lock, switcher, deliveries, acks, new UnregisteredTags(this));
+    this.ordered = consumed.isOrderedQuorum() ? newOrderedPrefetch(history) : null;
     timer.add(acks);
     // RabbitMQ's client passes messages with an unknown consumer tag to this consumer. Without it,
     // the client would throw an exception.
-    channel.setDefaultConsumer(new ChannelConsumer(this, "", 0));
+    channel.setDefaultConsumer(parts.tags());
     // If the channel is already closed, RabbitMQ's client calls the listener at once.
     connection.addShutdownListener(
         channel, signal -> closeAfter(ChannelLoss.ofClose(signal, oldestUnsettled())));
+  }
+
+  private OrderedPrefetch newOrderedPrefetch(SubscriptionHistory history) {
+    OrderedDemand sizes =
+        new OrderedDemand(
+            demand, consumed.changesInOrder(), request.maxBytes(), history.unacknowledged());
+    return new OrderedPrefetch(parts, demand, sizes, waiting, notifier::messageAvailable);
   }
 
   public String queue() {
@@ -157,7 +171,8 @@ public final class QueueSubscription
   /** Returns what the next channel must know. Meaningless while this channel is open. */
   public SubscriptionHistory history() {
     synchronized (lock) {
-      return new SubscriptionHistory(firstOpened, nextOffset, demand.peakBytes());
+      return new SubscriptionHistory(
+          firstOpened, nextOffset, demand.peakBytes(), deliveries.outstanding());
     }
   }
 
@@ -187,6 +202,13 @@ public final class QueueSubscription
 
   public boolean isResizable() {
     return consumed.replacement() == ConsumerReplacement.SIDE_BY_SIDE;
+  }
+
+  /** Returns whether the prefetch cannot grow here, however many messages are blocked. */
+  public boolean hasConstantPrefetch() {
+    return ordered != null
+        ? !consumed.changesInOrder()
+        : consumed.replacement() == ConsumerReplacement.NEVER;
   }
 
   public boolean limitsDeliveries() {
@@ -243,11 +265,17 @@ public final class QueueSubscription
       if (closed) {
         return; // the broker redelivers the message
       }
-      deliveries.track(message);
-      waiting.add(message);
-      received++;
-      notifyNow = notifyNext;
-      notifyNext = false;
+      boolean moved = ordered != null && ordered.isMoved(message);
+      if (!moved) {
+        deliveries.track(message);
+        waiting.add(message);
+        received++;
+      }
+      if (ordered != null) {
+        ordered.received(consumer, message, moved);
+      }
+      notifyNow = notifyNext && waiting() > 0;
+      notifyNext &= !notifyNow;
       if (stream) {
         nextOffset = message.streamOffset() + 1;
       }
@@ -256,8 +284,8 @@ public final class QueueSubscription
       if (closing) {
         lock.notifyAll();
       }
-      if (demand.updateMessageSize(body.length)) {
-        switcher.continuePrefetchChange(now());
+      if (demand.updateMessageSize(body.length) || ordered != null) {
+        continuePrefetchChange();
       }
       acks.runAt(switcher.nextStepNanos());
       tooMany =
@@ -278,7 +306,7 @@ public final class QueueSubscription
   /** Returns the next message, or null. Never waits for the broker. */
   public @Nullable ReceivedMessage poll() {
     synchronized (lock) {
-      ReceivedMessage next = waiting.poll();
+      ReceivedMessage next = waiting() > 0 ? waiting.poll() : null;
       if (next == null) {
         notifyNext = true;
         writeAcksIfPrefetchIsNearlyExhausted();
@@ -290,8 +318,9 @@ public final class QueueSubscription
     }
   }
 
+  /** Returns how many messages can be polled. */
   public int waiting() {
-    return waiting.count();
+    return ordered != null && ordered.isCollecting() ? 0 : waiting.count();
   }
 
   private void writeAcksIfPrefetchIsNearlyExhausted() {
@@ -331,21 +360,30 @@ public final class QueueSubscription
     synchronized (lock) {
       int here = Math.min(blocked, polled); // the others came through other channels
       demand.setWaiting(messages, here, polledBytes / Math.max(1, polled) * here);
-      switcher.continuePrefetchChange(now());
+      continuePrefetchChange();
     }
   }
 
   public void limitUnacknowledged(int messages) {
     synchronized (lock) {
       demand.limitUnacknowledged(messages);
-      switcher.continuePrefetchChange(now());
+      continuePrefetchChange();
     }
   }
 
   @Override
   public long continuePrefetchChange() {
-    switcher.continuePrefetchChange(now());
+    long now = now();
+    switcher.continuePrefetchChange(now);
+    if (ordered != null && !closed) {
+      ordered.continueChange(now);
+    }
     return switcher.nextStepNanos();
+  }
+
+  @Override
+  public int firstOrderedPrefetch() {
+    return Objects.requireNonNull(ordered).first();
   }
 
   @Override
@@ -495,6 +533,9 @@ public final class QueueSubscription
    */
   public void close(long deadline) {
     boolean mayCancel = awaitIdle(deadline);
+    if (ordered != null) {
+      finishInOrder(ordered, deadline);
+    }
     if (!markClosed(null)) {
       return;
     }
@@ -509,6 +550,19 @@ public final class QueueSubscription
               AmqpConnection.abort(channel);
             });
     Threads.join(closer, Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
+  }
+
+  private void finishInOrder(OrderedPrefetch prefetch, long deadline) {
+    synchronized (lock) {
+      prefetch.awaitComplete(deadline);
+      acks.flush(deadline);
+      if (closed || received < ConsumerCanceller.MAX_PENDING_COMMANDS) {
+        return;
+      }
+    }
+    Threads.join(
+        Threads.start("floatvalve-rabbit-close", () -> PendingAcks.await(parts, deadline)),
+        Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
   }
 
   /**
@@ -551,7 +605,7 @@ public final class QueueSubscription
    */
   @Override
   public void cancelledByBroker() {
-    boolean mayTimeOut = connection.isAtLeast(4, 3) && limitsDeliveries();
+    boolean mayTimeOut = consumed.version43() && limitsDeliveries();
     closeAfter(ChannelLoss.ofCancel(queue, mayTimeOut ? oldestUnsettled() : null));
   }
 
@@ -592,7 +646,7 @@ public final class QueueSubscription
     synchronized (lock) {
       messages = switcher.unacknowledgedOfCancelled();
     }
-    if (messages > 0 && limitsDeliveries() && !connection.isAtLeast(4, 3)) {
+    if (messages > 0 && limitsDeliveries() && !consumed.version43() && !consumed.isSingleActive()) {
       LOG.warn(
           "Queue '{}': the connection was lost while {} messages of a cancelled consumer were"
               + " unacknowledged. If its node has crashed, RabbitMQ before 4.3 may not requeue them."

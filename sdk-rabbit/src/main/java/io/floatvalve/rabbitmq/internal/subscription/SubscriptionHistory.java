@@ -10,12 +10,16 @@ import org.jspecify.annotations.Nullable;
  * @param firstOpened when the first channel was opened
  * @param nextOffset where a stream continues; null if no message has shown an offset
  * @param peakBytes the estimated size of the largest messages; null before the first message
+ * @param unacknowledged how many messages the broker has requeued with the lost channel
  */
 public record SubscriptionHistory(
-    Instant firstOpened, @Nullable Long nextOffset, @Nullable Double peakBytes) {
+    Instant firstOpened,
+    @Nullable Long nextOffset,
+    @Nullable Double peakBytes,
+    int unacknowledged) {
 
   public static SubscriptionHistory beginningNow() {
-    return new SubscriptionHistory(Instant.now(), null, null);
+    return new SubscriptionHistory(Instant.now(), null, null, 0);
   }
 
   /** Returns where the next channel begins in a stream. */

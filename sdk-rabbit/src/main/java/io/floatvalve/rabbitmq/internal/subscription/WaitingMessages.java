@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq.internal.subscription;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,13 @@ final class WaitingMessages {
     }
     count = messages.size();
     return removed;
+  }
+
+  /** Messages that the comparator finds equal keep their order. */
+  void sort(Comparator<ReceivedMessage> order) {
+    List<ReceivedMessage> sorted = messages.stream().sorted(order).toList();
+    messages.clear();
+    messages.addAll(sorted);
   }
 
   void clear() {

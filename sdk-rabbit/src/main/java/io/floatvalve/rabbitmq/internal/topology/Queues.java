@@ -46,7 +46,7 @@ public final class Queues {
   }
 
   /** The broker answers in order, and closes the channel if it has rejected an earlier command. */
-  static boolean awaitEarlierCommands(Channel channel) throws IOException {
+  public static boolean awaitEarlierCommands(Channel channel) throws IOException {
     try {
       channel.rpc(new AMQP.Channel.Flow.Builder().active().build());
       return true;

@@ -1,0 +1,212 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
+import io.floatvalve.rabbitmq.internal.topology.Queues;
+import java.io.IOException;
+
+/**
+ * Adapts the prefetch of an ordered consumer of a quorum queue. {@link OrderedDemand} decides the
+ * value, this class the moment, and an {@link OrderedChange} sends the commands. The order rests on
+ * three rules, whose reasons are in {@code docs/internals/quorum-order.md}:
+ *
+ * <ol>
+ *   <li>A consumer is cancelled only when no message is on its way to it. The queue would requeue
+ *       that message ahead of the older ones.
+ *   <li>No handler starts before all {@link RequeuedMessages} have arrived. The prefetch grows for
+ *       them, even while the channel is being closed.
+ *   <li>No other single active consumer takes over while a message is unhandled here.
+ * </ol>
+ *
+ * <p>Callers hold the lock of the subscription, unless a method says otherwise.
+ */
+final class OrderedPrefetch {
+  // The pauses between attempts to fill a consumer that gets few messages.
+  private static final long MIN_PAUSE_NANOS = 500_000_000L;
+  private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
+  // After a raise, the engine needs some time to learn what its handlers want.
+  private static final long LOWER_AFTER_NANOS = 1_000_000_000L;
+
+  private final ChannelParts parts;
+  private final PrefetchSwitcher switcher;
+  private final PrefetchDemand demand;
+  private final OrderedDemand sizes;
+  private final RequeuedMessages requeued;
+  private final MovedMessages moved;
+  private final OrderedChange way;
+  private final Runnable onRelease;
+
+  private long received;
+  private long receivedAtAttempt;
+  private long attemptNanos;
+  private long pauseNanos;
+  private boolean suspendedToLower;
+
+  /** {@code onRelease} is called without the lock when requeued messages can be polled. */
+  OrderedPrefetch(
+      ChannelParts parts,
+      PrefetchDemand demand,
+      OrderedDemand sizes,
+      WaitingMessages waiting,
+      Runnable onRelease) {
+    this.parts = parts;
+    this.switcher = parts.switcher();
+    this.demand = demand;
+    this.sizes = sizes;
+    this.onRelease = onRelease;
+    this.requeued = new RequeuedMessages(parts.queue(), waiting);
+    this.moved = new MovedMessages(parts);
+    this.way =
+        parts.queue().isShared()
+            ? new SameTagChange(parts)
+            : new SingleActiveChange(parts, demand, sizes, requeued, moved);
+  }
+
+  int first() {
+    return sizes.first();
+  }
+
+  /** Returns whether no message may be polled yet. Needs no lock. */
+  boolean isCollecting() {
+    return requeued.isCollecting();
+  }
+
+  /** Returns whether the engine has this message already, under an earlier delivery tag. */
+  boolean isMoved(ReceivedMessage message) {
+    boolean known = moved.recognise(message);
+    if (known && parts.deliveries().unsent() > 0) {
+      parts.acks().acknowledged(switcher.isChanging());
+    }
+    return known;
+  }
+
+  /** Must be called after each delivery, when a new message is among the waiting ones. */
+  void received(ChannelConsumer consumer, ReceivedMessage message, boolean isMoved) {
+    received++;
+    if (!isMoved) {
+      boolean wasCollecting = isCollecting();
+      requeued.received(message.redelivered());
+      if (!message.redelivered() && consumer == switcher.current()) {
+        moved.stopExpecting();
+      }
+      if (wasCollecting && !isCollecting()) {
+        parts.lock().notifyAll();
+      }
+    }
+  }
+
+  /** Starts the next step, if one is needed and possible. */
+  void continueChange(long now) {
+    ChannelConsumer current = switcher.current();
+    if (current == null || switcher.isChanging()) {
+      return;
+    }
+    if (suspendedToLower) {
+      suspendedToLower = false;
+      parts.deliveries().resume(current.deliveries()); // until adapt has decided again
+    }
+    if (way.continueEarlier(current, now)) {
+      return;
+    }
+    if (isCollecting()) {
+      collect(current, now);
+    } else if (sizes.adapts() && !switcher.isStopped()) {
+      adapt(current, now);
+    }
+  }
+
+  private void collect(ChannelConsumer current, long now) {
+    if (!current.isFull()) {
+      long before = received;
+      parts.startStep(() -> releaseIfQuiet(current, before));
+      return;
+    }
+    int further = sizes.furtherRequeued(parts.deliveries().outstanding(), requeued.bytes());
+    if (further == 0) {
+      requeued.release(true);
+      parts.startStep(onRelease::run);
+    } else {
+      int prefetch = way.addsUp() ? further : current.prefetch() + further;
+      raise(current, prefetch, "the queue may have more requeued messages", now);
+    }
+  }
+
+  /** On a slow link, the response follows the messages that are on their way. Without the lock. */
+  private void releaseIfQuiet(ChannelConsumer current, long before) throws IOException {
+    if (parts.await(() -> !isCollecting() || current.isFull(), ChannelParts.QUIET_NANOS / 2)) {
+      return;
+    }
+    Queues.awaitEarlierCommands(parts.channel());
+    synchronized (parts.lock()) {
+      if (received != before || moved.areExpected()) {
+        return;
+      }
+      requeued.release(false);
+    }
+    onRelease.run();
+  }
+
+  private void adapt(ChannelConsumer current, long now) {
+    int others = parts.deliveries().outstanding() - current.deliveries().outstanding();
+    int higher = sizes.raised(current.prefetch() + others, way.addsUp());
+    if (higher > 0) {
+      boolean mayFill =
+          received > receivedAtAttempt && now - attemptNanos >= pauseNanos && !moved.areExpected();
+      if (current.isFull() || mayFill) {
+        raise(current, higher, demand, now);
+      }
+    } else if (current.isFull()) {
+      int lower = sizes.lowered(current.prefetch());
+      if (lower > 0 && now - attemptNanos < LOWER_AFTER_NANOS) {
+        parts.acks().runAt(attemptNanos + LOWER_AFTER_NANOS);
+      } else if (lower > 0) {
+        lower(current, lower);
+      }
+    }
+  }
+
+  /** Only messages that are acknowledged during the change are not replaced by further ones. */
+  private void lower(ChannelConsumer current, int prefetch) {
+    parts.deliveries().suspend(current.deliveries());
+    suspendedToLower = parts.deliveries().unsent() == 0;
+    if (!suspendedToLower) {
+      parts.startStep(
+          () -> {
+            parts.await(() -> parts.unhandled() <= prefetch, ChannelParts.QUIET_NANOS);
+            way.lowerTowards(current, prefetch);
+          });
+    }
+  }
+
+  private void raise(ChannelConsumer current, int prefetch, Object reason, long now) {
+    attemptNanos = now;
+    parts.deliveries().suspend(current.deliveries());
+    parts.startStep(
+        () -> {
+          boolean full = parts.awaitFull(current);
+          synchronized (parts.lock()) {
+            receivedAtAttempt = received;
+            if (!full) {
+              pauseNanos = Math.max(MIN_PAUSE_NANOS, Math.min(MAX_PAUSE_NANOS, 2 * pauseNanos));
+              parts.resume(current);
+              return;
+            }
+            pauseNanos = 0;
+            switcher.logChange(prefetch, reason);
+          }
+          way.change(current, prefetch);
+        });
+  }
+
+  /**
+   * Waits until the channel has the requeued and the moved messages, or for a {@link
+   * System#nanoTime}.
+   */
+  void awaitComplete(long deadline) {
+    parts.await(
+        () ->
+            !isCollecting()
+                && !switcher.isChanging()
+                && (moved.areExpected() ? switcher.isPrefetchExhausted() : !way.isMoving()),
+        deadline - System.nanoTime());
+  }
+}

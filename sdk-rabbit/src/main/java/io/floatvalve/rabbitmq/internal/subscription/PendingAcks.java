@@ -1,0 +1,58 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import java.io.IOException;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Waits until a quorum queue has the acknowledgements of an ordered consumer that is closing. The
+ * broker holds them back while 32 commands of the channel are pending, and loses them with the
+ * channel. Other consumers prevent that with a cancel, but then the queue would requeue the
+ * messages that it sends meanwhile ahead of the older ones.
+ */
+final class PendingAcks {
+  private static final Logger LOG = LoggerFactory.getLogger(PendingAcks.class);
+
+  private PendingAcks() {}
+
+  /** Waits for the broker. Called without the lock. */
+  static void await(ChannelParts parts, long deadline) {
+    ConsumedQueue queue = parts.queue();
+    ChannelConsumer current;
+    ChannelConsumer lastInLine;
+    boolean holdsMessages;
+    synchronized (parts.lock()) {
+      current = parts.switcher().current();
+      if (current == null || current.isFull() || parts.switcher().isChanging()) {
+        return; // a full consumer has received a message for each acknowledgement
+      }
+      lastInLine = parts.switcher().newConsumer(1);
+      holdsMessages = parts.deliveries().outstanding() > 0;
+    }
+    try {
+      // The broker responds to a subscription when the queue has applied the earlier commands.
+      if (queue.isSingleActive() && !queue.oneConsumerPerChannel()) {
+        parts.switcher().consume(lastInLine, Map.of(ConsumedQueue.PRIORITY, Integer.MIN_VALUE));
+      } else if (queue.isShared() && queue.changesInOrder() && !holdsMessages) {
+        new SameTagChange(parts).change(current, current.prefetch());
+      } else if (queue.isShared()) {
+        awaitRefill(parts, current, deadline);
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("{} may not have all acknowledgements: {}", queue.name(), BrokerErrors.detail(e));
+    }
+  }
+
+  /** A queue that has messages and does not send them is still waiting for acknowledgements. */
+  private static void awaitRefill(ChannelParts parts, ChannelConsumer current, long deadline)
+      throws IOException {
+    boolean full = false;
+    while (!full
+        && deadline - System.nanoTime() > 0
+        && parts.channel().messageCount(parts.queue().name()) > 0) {
+      full = parts.await(current::isFull, ChannelParts.QUIET_NANOS);
+    }
+  }
+}

@@ -1,0 +1,57 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import java.util.Comparator;
+
+/**
+ * Keeps the requeued messages of a quorum queue from an ordered consumer's handlers until all have
+ * arrived, and restores their order.
+ *
+ * <p>The queue sends requeued messages first, in the order in which it has taken them back. So if
+ * it has taken back 1 to 40, and a channel receives 1 to 6 and ends, the next one gets 7 to 40 and
+ * then 1 to 6. But the queue also counts each requeue. A message can get behind a younger one only
+ * by being requeued more often, and a younger one never gets a higher count. So a stable sort by
+ * that count finds the original order.
+ *
+ * <p>Guarded by the lock of the subscription, except {@link #isCollecting}.
+ */
+final class RequeuedMessages {
+  private final ConsumedQueue queue;
+  private final WaitingMessages waiting;
+  private volatile boolean collecting;
+  private boolean tooMany; // whether the queue has more of them than the channel can receive
+
+  RequeuedMessages(ConsumedQueue queue, WaitingMessages waiting) {
+    this.queue = queue;
+    this.waiting = waiting;
+  }
+
+  /** The first message that is not redelivered shows that all requeued ones have arrived. */
+  void received(boolean redelivered) {
+    if (redelivered) {
+      collecting = !tooMany;
+    } else {
+      release(false);
+    }
+  }
+
+  /** Lets the handlers have the messages that have arrived. */
+  void release(boolean othersRemain) {
+    tooMany = othersRemain;
+    if (collecting) {
+      waiting.sort(Comparator.comparingLong(queue::requeuesOf).reversed());
+      collecting = false;
+    }
+  }
+
+  boolean isCollecting() {
+    return collecting;
+  }
+
+  boolean areTooMany() {
+    return tooMany;
+  }
+
+  long bytes() {
+    return waiting.bytes();
+  }
+}

@@ -1,0 +1,218 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import com.rabbitmq.client.AMQP;
+import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
+import java.io.IOException;
+import java.util.Map;
+
+/**
+ * Changes the prefetch of the single active consumer of a quorum queue. A cancel lets the next
+ * consumer in line take over, so a new tag must subscribe first.
+ *
+ * <p>If all messages are handled, it does not matter who takes over, and the new tag gets the
+ * application's priority. Otherwise it gets a priority above all others. On 4.2, the old tag keeps
+ * its messages. 4.3 requeues the tags of a crashed node in any order, so there the messages
+ * {@linkplain MovedMessages move} to the new tag.
+ *
+ * <p>The top priority keeps a preferred consumer from taking over, so an idle consumer steps down
+ * from it. Only a full tag can be replaced by one with a lower priority, so a tag with a prefetch
+ * of 1 comes in between.
+ */
+final class SingleActiveChange implements OrderedChange {
+  private static final long QUICK_HANDLER_NANOS = 20_000_000L;
+  private static final long MIN_PAUSE_NANOS = 1_000_000_000L;
+  private static final long MAX_PAUSE_NANOS = 60_000_000_000L;
+
+  private final ChannelParts parts;
+  private final PrefetchSwitcher switcher;
+  private final DeliveryTracker deliveries;
+  private final PrefetchDemand demand;
+  private final OrderedDemand sizes;
+  private final RequeuedMessages requeued;
+  private final MovedMessages moved;
+
+  private long topPriority; // 0 while the current tag has the application's priority
+  private long changedNanos;
+  private long pauseNanos = MIN_PAUSE_NANOS; // from a change until the next step down
+  private boolean steppingDown; // whether the current tag is the one with a prefetch of 1
+  private boolean mayBeUnsorted; // whether the order of moved messages is still to be checked
+
+  SingleActiveChange(
+      ChannelParts parts,
+      PrefetchDemand demand,
+      OrderedDemand sizes,
+      RequeuedMessages requeued,
+      MovedMessages moved) {
+    this.parts = parts;
+    this.switcher = parts.switcher();
+    this.deliveries = parts.deliveries();
+    this.demand = demand;
+    this.sizes = sizes;
+    this.requeued = requeued;
+    this.moved = moved;
+  }
+
+  /** Moved messages go behind the requeued ones that the queue still has, so all must fit. */
+  @Override
+  public boolean addsUp() {
+    return !parts.queue().version43() || requeued.areTooMany();
+  }
+
+  @Override
+  public void change(ChannelConsumer old, int prefetch) throws IOException {
+    parts.await(() -> isAllHandled() || isAnyBlocked(), QUICK_HANDLER_NANOS);
+    replace(old, prefetch);
+  }
+
+  private boolean isAllHandled() {
+    return parts.unhandled() == 0 && !moved.areExpected();
+  }
+
+  private boolean isAnyBlocked() {
+    return demand.blocked() > 0 || requeued.isCollecting();
+  }
+
+  @Override
+  public void lowerTowards(ChannelConsumer old, int prefetch) throws IOException {
+    int next;
+    synchronized (parts.lock()) {
+      int held = parts.unhandled();
+      next = addsUp() ? Math.max(1, prefetch - held) : Math.max(prefetch, held);
+      switcher.logChange(next, demand);
+    }
+    replace(old, next);
+  }
+
+  /** Replaces a tag whose acknowledgements are suspended. Called without the lock. */
+  private void replace(ChannelConsumer old, int prefetch) throws IOException {
+    parts.channel().basicQos(prefetch, false);
+    ChannelConsumer next;
+    boolean full;
+    synchronized (parts.lock()) {
+      next = switcher.newConsumer(prefetch);
+      full = old.isFull();
+      sendReplacement(old, next, full);
+    }
+    parts.awaitGroup();
+    parts.resume(old);
+    if (!full) {
+      // The higher priority has stopped the deliveries, but the last ones may be on their way.
+      parts.await(() -> next.delivered() > 0, ChannelParts.QUIET_NANOS);
+      parts.channel().rpc(new AMQP.Basic.Cancel.Builder().consumerTag(old.tag()).build());
+    }
+    parts.tags().remove(old);
+  }
+
+  /**
+   * The commands go together because of a fault of 4.3: if a channel ends while its tag is
+   * outranked and has messages, the queue keeps that tag and sends further messages to it.
+   *
+   * <p>The top priority is the time, because the queue briefly revives the tags of a crashed node
+   * when it returns. They must not outrank those of their successor.
+   */
+  private void sendReplacement(ChannelConsumer old, ChannelConsumer next, boolean full) {
+    boolean mayHandOver = full && isAllHandled() && !steppingDown;
+    topPriority = mayHandOver ? 0 : Math.max(topPriority + 1, System.currentTimeMillis());
+    Map<String, Object> arguments =
+        mayHandOver ? parts.queue().arguments() : Map.of(ConsumedQueue.PRIORITY, topPriority);
+    DeliveryTracker.Commands nacks = new DeliveryTracker.Commands();
+    if (steppingDown) {
+      deliveries.suspend(next.deliveries());
+    } else if (!mayHandOver && !addsUp()) {
+      move(old, nacks);
+    }
+    parts.tags().add(next);
+    switcher.replaceCurrent(next);
+    changedNanos = System.nanoTime();
+    parts
+        .acks()
+        .send(
+            new AckSender.Group(
+                parts.consumeWithoutResponse(next, arguments),
+                nacks,
+                full ? ChannelParts.cancelWithoutResponse(old) : null));
+  }
+
+  /** With several tags, handled messages move too, or the new tag could become active too early. */
+  private void move(ChannelConsumer old, DeliveryTracker.Commands commands) {
+    if (hasAllMessages(old)) {
+      deliveries.resume(old.deliveries());
+      deliveries.collectCommands(true, commands);
+    }
+    moved.moveAll(commands);
+    mayBeUnsorted = true;
+  }
+
+  private boolean hasAllMessages(ChannelConsumer consumer) {
+    return deliveries.outstanding() == consumer.deliveries().outstanding();
+  }
+
+  @Override
+  public boolean isMoving() {
+    return mayBeUnsorted && topPriority != 0;
+  }
+
+  @Override
+  public boolean continueEarlier(ChannelConsumer current, long now) {
+    if (steppingDown && switcher.isStopped()) {
+      steppingDown = false;
+      parts.resume(current);
+    }
+    if (steppingDown) {
+      if (current.isFull()) {
+        parts.startStep(() -> finishSteppingDown(current));
+      }
+      return true;
+    }
+    if (topPriority == 0 || requeued.isCollecting() || moved.areExpected()) {
+      return false;
+    }
+    if (!addsUp() && (!hasAllMessages(current) || (mayBeUnsorted && !moved.areInOrder()))) {
+      moveToOneTagInOrder(current);
+    } else if (deliveries.outstanding() == 0 && !switcher.isStopped()) {
+      stepDownIfDue(current, now);
+    }
+    mayBeUnsorted = false;
+    return switcher.isChanging();
+  }
+
+  /** So any consumer finds the messages in their order when this channel has ended. */
+  private void moveToOneTagInOrder(ChannelConsumer current) {
+    int all = Math.min(switcher.maxUnacknowledged(), PrefetchCalculator.MAX_PREFETCH);
+    deliveries.suspend(current.deliveries());
+    parts.startStep(
+        () -> {
+          parts.awaitFull(current);
+          replace(current, all);
+        });
+  }
+
+  private void stepDownIfDue(ChannelConsumer current, long now) {
+    long left = changedNanos + pauseNanos - System.nanoTime();
+    if (left > 0) {
+      parts.acks().runAt(now + left);
+      return;
+    }
+    steppingDown = true;
+    pauseNanos = Math.min(MAX_PAUSE_NANOS, 2 * pauseNanos);
+    deliveries.suspend(current.deliveries());
+    parts.startStep(() -> replace(current, 1));
+  }
+
+  /**
+   * Waits for the one message, unless others could be handled meanwhile. Called without the lock.
+   */
+  private void finishSteppingDown(ChannelConsumer current) throws IOException {
+    boolean ends =
+        parts.await(() -> isAllHandled() || isAnyBlocked(), ChannelParts.QUIET_NANOS)
+            || (demand.handlers() > 1 && parts.channel().messageCount(parts.queue().name()) > 0);
+    int prefetch;
+    synchronized (parts.lock()) {
+      steppingDown = !ends;
+      prefetch = Math.max(sizes.suitable(), addsUp() ? 1 : deliveries.outstanding());
+    }
+    if (ends) {
+      replace(current, prefetch);
+    }
+  }
+}

@@ -1,0 +1,40 @@
+package io.floatvalve.rabbitmq.internal.subscription;
+
+import com.rabbitmq.client.AMQP.BasicProperties;
+import com.rabbitmq.client.DefaultConsumer;
+import com.rabbitmq.client.Envelope;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The default consumer of a channel. RabbitMQ's client does not know a tag that has subscribed
+ * without waiting for the response, so this class finds its consumer. Thread-safe.
+ */
+final class UnregisteredTags extends DefaultConsumer {
+  private final Map<String, ChannelConsumer> consumers = new ConcurrentHashMap<>();
+  private final ChannelConsumer unknown;
+
+  UnregisteredTags(ChannelConsumer.Listener listener) {
+    super(null); // the superclass only stores the channel
+    this.unknown = new ChannelConsumer(listener, "", 0);
+  }
+
+  void add(ChannelConsumer consumer) {
+    consumers.put(consumer.tag(), consumer);
+  }
+
+  void remove(ChannelConsumer consumer) {
+    consumers.remove(consumer.tag());
+  }
+
+  @Override
+  public void handleDelivery(
+      String tag, Envelope envelope, BasicProperties properties, byte[] body) {
+    consumers.getOrDefault(tag, unknown).handleDelivery(tag, envelope, properties, body);
+  }
+
+  @Override
+  public void handleCancel(String tag) {
+    unknown.handleCancel(tag);
+  }
+}
