@@ -48,7 +48,7 @@ public final class AckSender implements ConnectionTimer.Task {
   /**
    * Commands that the broker should get all or not at all, so they share one write to the socket.
    */
-  record Group(Method first, Commands between, @Nullable Method last) {}
+  record Group(@Nullable Method first, Commands between, @Nullable Method last) {}
 
   private final Subscription subscription;
   private final Channel channel;
@@ -166,11 +166,9 @@ public final class AckSender implements ConnectionTimer.Task {
     out.ignoreFlushes();
     try {
       if (first != null) {
-        channel.asyncRpc(first.first());
+        write(first.first());
         write(first.between());
-        if (first.last() != null) {
-          channel.asyncRpc(first.last());
-        }
+        write(first.last());
       }
       write(commands);
     } catch (IOException | RuntimeException e) {
@@ -188,6 +186,12 @@ public final class AckSender implements ConnectionTimer.Task {
       written = false;
     }
     return written;
+  }
+
+  private void write(@Nullable Method command) throws IOException {
+    if (command != null) {
+      channel.asyncRpc(command);
+    }
   }
 
   private void write(Commands list) throws IOException {

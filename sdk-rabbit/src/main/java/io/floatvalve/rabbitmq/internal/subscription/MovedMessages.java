@@ -50,13 +50,14 @@ final class MovedMessages {
     return oldestFirst().equals(held().toList());
   }
 
-  /** Adds the nacks to {@code commands}, which the caller must send. */
-  void moveAll(DeliveryTracker.Commands commands) {
+  /**
+   * Adds the nacks to {@code commands}, which the caller must send. Without sorting, one for each
+   * tag is enough.
+   */
+  void moveAll(DeliveryTracker.Commands commands, boolean sorts) {
     if (System.nanoTime() - lastNanos > REMEMBERED_NANOS) {
       away.clear();
     }
-    // The broker can swap many nacks for different tags. Without sorting, one for each is enough.
-    boolean sorts = held().map(ReceivedMessage::consumer).distinct().count() == 1;
     List<ReceivedMessage> messages = sorts ? oldestFirst() : held().toList();
     for (ReceivedMessage each : messages) {
       away.computeIfAbsent(
@@ -84,6 +85,10 @@ final class MovedMessages {
     }
     lastNanos = System.nanoTime();
     return true;
+  }
+
+  boolean areAllBack() {
+    return away.isEmpty();
   }
 
   /** Records that a later message has arrived. The missing ones have expired, or are delayed. */

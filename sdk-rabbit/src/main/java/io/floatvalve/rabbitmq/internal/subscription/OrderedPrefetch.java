@@ -76,6 +76,9 @@ final class OrderedPrefetch {
     if (known && parts.deliveries().unsent() > 0) {
       parts.acks().acknowledged(switcher.isChanging());
     }
+    if (known && moved.areAllBack()) {
+      parts.lock().notifyAll();
+    }
     return known;
   }
 

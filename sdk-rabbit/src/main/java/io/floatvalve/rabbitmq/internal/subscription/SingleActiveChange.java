@@ -20,6 +20,8 @@ import java.util.Map;
  */
 final class SingleActiveChange implements OrderedChange {
   private static final long QUICK_HANDLER_NANOS = 20_000_000L;
+  private static final long MAX_SUSPENSION_NANOS = 2_000_000_000L;
+  private static final int MAX_SORTS = 3; // new messages can get between the sorted ones
   private static final long MIN_PAUSE_NANOS = 1_000_000_000L;
   private static final long MAX_PAUSE_NANOS = 60_000_000_000L;
 
@@ -35,7 +37,7 @@ final class SingleActiveChange implements OrderedChange {
   private long changedNanos;
   private long pauseNanos = MIN_PAUSE_NANOS; // from a change until the next step down
   private boolean steppingDown; // whether the current tag is the one with a prefetch of 1
-  private boolean mayBeUnsorted; // whether the order of moved messages is still to be checked
+  private int sortsLeft; // 0 when the moved messages were found in order
 
   SingleActiveChange(
       ChannelParts parts,
@@ -74,6 +76,13 @@ final class SingleActiveChange implements OrderedChange {
 
   @Override
   public void lowerTowards(ChannelConsumer old, int prefetch) throws IOException {
+    // Each step moves all messages, so the steps should be few.
+    parts.await(
+        () ->
+            addsUp()
+                || switcher.isStopped()
+                || parts.unhandled() <= Math.max(prefetch, demand.blocked() + demand.handlers()),
+        MAX_SUSPENSION_NANOS);
     int next;
     synchronized (parts.lock()) {
       int held = parts.unhandled();
@@ -104,8 +113,8 @@ final class SingleActiveChange implements OrderedChange {
   }
 
   /**
-   * The commands go together because of a fault of 4.3: if a channel ends while its tag is
-   * outranked and has messages, the queue keeps that tag and sends further messages to it.
+   * The commands are few and go together, because of a fault of 4.3: if a channel ends while its
+   * tag is outranked and has messages, the queue keeps that tag and sends further messages to it.
    *
    * <p>The top priority is the time, because the queue briefly revives the tags of a crashed node
    * when it returns. They must not outrank those of their successor.
@@ -139,8 +148,8 @@ final class SingleActiveChange implements OrderedChange {
       deliveries.resume(old.deliveries());
       deliveries.collectCommands(true, commands);
     }
-    moved.moveAll(commands);
-    mayBeUnsorted = true;
+    moved.moveAll(commands, false);
+    sortsLeft = MAX_SORTS;
   }
 
   private boolean hasAllMessages(ChannelConsumer consumer) {
@@ -149,7 +158,7 @@ final class SingleActiveChange implements OrderedChange {
 
   @Override
   public boolean isMoving() {
-    return mayBeUnsorted && topPriority != 0;
+    return sortsLeft > 0 && topPriority != 0;
   }
 
   @Override
@@ -167,17 +176,36 @@ final class SingleActiveChange implements OrderedChange {
     if (topPriority == 0 || requeued.isCollecting() || moved.areExpected()) {
       return false;
     }
-    if (!addsUp() && (!hasAllMessages(current) || (mayBeUnsorted && !moved.areInOrder()))) {
-      moveToOneTagInOrder(current);
+    sortsLeft = sortsLeft > 0 && !addsUp() && !moved.areInOrder() ? sortsLeft : 0;
+    if (!addsUp() && !hasAllMessages(current)) {
+      moveToOneTag(current);
+    } else if (sortsLeft > 0) {
+      sortsLeft--;
+      deliveries.suspend(current.deliveries());
+      parts.startStep(() -> sortAtBroker(current));
     } else if (deliveries.outstanding() == 0 && !switcher.isStopped()) {
       stepDownIfDue(current, now);
     }
-    mayBeUnsorted = false;
     return switcher.isChanging();
   }
 
-  /** So any consumer finds the messages in their order when this channel has ended. */
-  private void moveToOneTagInOrder(ChannelConsumer current) {
+  /**
+   * Requeues all messages in their original order, in which the same tag then receives them. So any
+   * consumer finds them in order when this channel has ended. Called without the lock.
+   */
+  private void sortAtBroker(ChannelConsumer current) throws IOException {
+    parts.awaitFull(current);
+    synchronized (parts.lock()) {
+      DeliveryTracker.Commands nacks = new DeliveryTracker.Commands();
+      moved.moveAll(nacks, true);
+      parts.acks().send(new AckSender.Group(null, nacks, null));
+    }
+    parts.awaitGroup();
+    parts.await(moved::areAllBack, MAX_SUSPENSION_NANOS);
+    parts.resume(current);
+  }
+
+  private void moveToOneTag(ChannelConsumer current) {
     int all = Math.min(switcher.maxUnacknowledged(), PrefetchCalculator.MAX_PREFETCH);
     deliveries.suspend(current.deliveries());
     parts.startStep(

@@ -67,6 +67,8 @@ public final class GrowingPrefetchScenario extends Scenario {
       throws Exception {
     Map<String, Object> arguments =
         new HashMap<>(Map.of("x-queue-type", "quorum", "x-single-active-consumer", true));
+    // On 4.3, a cut can leave a dead tag active until this timeout: see quorum-order.md.
+    arguments.put("x-consumer-timeout", 40_000);
     if (index % 3 > 0) {
       arguments.put("x-delivery-limit", index % 3 == 1 ? -1 : 100);
     }
@@ -101,6 +103,9 @@ public final class GrowingPrefetchScenario extends Scenario {
     try {
       failing = false;
       for (RabbitBacklog each : backlogs) {
+        if (!each.awaitLeft(0, Duration.ofSeconds(10))) {
+          ledger.count("queues that stood still for over 10 s");
+        }
         if (!each.awaitLeft(0, PATIENCE)) {
           ledger.violation(each.left() + " wait for the killed node in " + each.queue);
         }
