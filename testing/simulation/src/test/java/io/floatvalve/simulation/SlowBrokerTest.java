@@ -95,6 +95,19 @@ final class SlowBrokerTest {
     assertThat(sender.slowestOutcome).isLessThan(8.1);
   }
 
+  /** The window takes the messages of 6 s, and the send queue the others. */
+  @ParameterizedTest
+  @EnumSource
+  void steadyTrafficMeetsAStall(Style style) {
+    Sender sender = new Sender(broker.style(style));
+    sender.steady(200, 5);
+
+    sender.instance.network.stall(8);
+    sender.steady(200, 15);
+
+    assertAllConfirmedWithoutAWait(sender);
+  }
+
   @Test
   void onePartitionOfFourIsFrozen() {
     Sender sender = new Sender(broker.style(Style.PULSAR).partitions(4));
