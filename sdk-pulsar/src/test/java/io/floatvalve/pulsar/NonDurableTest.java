@@ -67,7 +67,8 @@ final class NonDurableTest {
       eventually().until(() -> BrokerFixture.backlog(node, dead) == 1);
 
       assertThatThrownBy(messaging.deadLetters(dead).subscription("s")::replay)
-          .isInstanceOf(MessagingException.class);
+          .isInstanceOf(MessagingException.class)
+          .hasMessageContaining("the subscription does not exist");
 
       assertThat(BrokerFixture.backlog(node, dead)).isOne();
     }
