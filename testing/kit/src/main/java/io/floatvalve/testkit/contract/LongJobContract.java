@@ -7,7 +7,7 @@ import io.floatvalve.Publisher;
 import io.floatvalve.testkit.FaultProxy.Direction;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Bursts and long jobs fail no message while the broker keeps confirming. */
@@ -22,6 +22,18 @@ interface LongJobContract {
     assertThat(fixture.stored()).hasSize(120);
   }
 
+  /** The finding for such a link needs a steady rate, so it is tested in simulated time. */
+  @Test
+  default void loopOnASlowLink_isConfirmed(Fixture fixture) throws Exception {
+    Publisher<byte[]> publisher = fixture.publisher().open();
+    fixture.proxy.rate(Direction.TO_BROKER, 1_000_000);
+
+    assertLoopIsConfirmed(publisher, 2_000, 10_000);
+
+    assertThat(fixture.stored().size()).isEqualTo(2_000);
+  }
+
+  /** Tiny messages would pass even a window that has fallen to a few bytes. */
   @Test
   default void burstAfterAQuietSecond_isConfirmed_althoughConfirmsAreLate(Fixture fixture)
       throws Exception {
@@ -29,13 +41,17 @@ interface LongJobContract {
     publisher.publish(new byte[1]);
     Thread.sleep(1_000);
     fixture.proxy.delay(Direction.FROM_BROKER, Duration.ofMillis(2_500));
-    Load load = new Load();
 
-    load.publish(publisher, "m", 70).forEach(CompletableFuture::join);
+    assertLoopIsConfirmed(publisher, 70, 1_000);
 
     fixture.proxy.delay(Direction.FROM_BROKER, Duration.ZERO);
     publisher.close();
-    load.assertAllOutcomes(Kind.CONFIRMED, 70);
     assertThat(fixture.stored()).hasSize(71);
+  }
+
+  private static void assertLoopIsConfirmed(Publisher<byte[]> publisher, int messages, int bytes) {
+    var outcomes =
+        Stream.generate(() -> publisher.publishAsync(new byte[bytes])).limit(messages).toList();
+    assertThat(outcomes).map(each -> each.join().kind()).containsOnly(Kind.CONFIRMED);
   }
 }

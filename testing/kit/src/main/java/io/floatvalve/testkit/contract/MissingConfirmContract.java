@@ -149,23 +149,4 @@ interface MissingConfirmContract {
     load.assertAllOutcomes(Kind.CONFIRMED, 100);
     fixture.proxy.delay(Direction.FROM_BROKER, Duration.ZERO);
   }
-
-  @Test
-  default void loopOnASlowLink_slowsDown_andNamesTheRate(Fixture fixture) throws Exception {
-    Publisher<byte[]> publisher = fixture.publisher().open();
-    fixture.proxy.rate(Direction.TO_BROKER, 1_000_000);
-    List<CompletableFuture<PublishOutcome>> outcomes = new ArrayList<>();
-    long end = System.nanoTime() + LIMIT.toNanos();
-    boolean named = false;
-
-    while ((!named || outcomes.size() < 1_500) && System.nanoTime() - end < 0) {
-      outcomes.add(publisher.publishAsync(new byte[10_000]));
-      named |=
-          fixture.messaging().health().findings().stream()
-              .anyMatch(each -> each.advice().contains("RateLimit.bytesPerSecond("));
-    }
-
-    assertThat(outcomes).allMatch(each -> each.join().kind() == Kind.CONFIRMED);
-    assertThat(named).isTrue();
-  }
 }
