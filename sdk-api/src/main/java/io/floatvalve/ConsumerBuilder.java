@@ -85,6 +85,7 @@ public interface ConsumerBuilder<T> {
 
   /**
    * Sets the queue or topic to which a message is moved after {@code maxAttempts} failed attempts.
+   * On a RabbitMQ quorum queue, a message that keeps crashing the process is moved there too.
    * Default: none, the message is retried until a handler succeeds.
    */
   ConsumerBuilder<T> deadLetter(String destination);

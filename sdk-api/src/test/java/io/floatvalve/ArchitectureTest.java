@@ -86,6 +86,7 @@ final class ArchitectureTest {
               "ConsumerLatency",
               "ConsumerMetricsSource",
               "ConsumerTimer",
+              "CrashGuard",
               "DeliveryHandler",
               "EarlierAttempts",
               "FailureStreak",

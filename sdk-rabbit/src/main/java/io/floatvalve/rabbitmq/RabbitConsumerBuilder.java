@@ -31,7 +31,7 @@ public interface RabbitConsumerBuilder<T> extends ConsumerBuilder<T> {
   /**
    * Sets where failed messages wait for the next attempt. If true, they wait in the queue {@code
    * <source>.retry}, which is created if it does not exist. If false, they stay unacknowledged in
-   * memory. Default: true.
+   * memory, and the consumer does not count crashes, because that needs queues too. Default: true.
    */
   RabbitConsumerBuilder<T> declareRetryQueues(boolean declare);
 

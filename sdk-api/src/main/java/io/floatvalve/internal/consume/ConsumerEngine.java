@@ -107,6 +107,7 @@ final class ConsumerEngine {
   private final IdleHandlers idleHandlers;
   final SlowHandlers slowHandlers;
   final ChannelRecovery recovery;
+  final CrashGuard crashes;
   final ConsumerCloser closer;
   final Suspension suspension;
   final HandlerTimeout handlerTimeout;
@@ -132,7 +133,7 @@ final class ConsumerEngine {
     this.pulls = pulls;
     this.ticks = timer.entry(this::runTimerTasks);
     this.checkedNanos = now;
-    this.suspension = new Suspension(this, recoveryThreads);
+    this.suspension = new Suspension(this, timer, recoveryThreads);
     this.rateLimits = new RateLimits(settings.rateLimits());
     LimitChangeLog log = new LimitChangeLog(name(), timer);
     this.backOff = new BackOffController(settings, log, now);
@@ -152,6 +153,7 @@ final class ConsumerEngine {
     this.slowHandlers = new SlowHandlers(unsettled, settings.timeouts().handlerWarning());
     this.statusReader = new ConsumerStatusReader(this, broker, timer, now);
     this.recovery = new ChannelRecovery(this, broker, timer, recoveryThreads, startup);
+    this.crashes = new CrashGuard(settings, lock, unsettled, recovery.session, this::isStopped);
     this.closer = new ConsumerCloser(this, unsettled);
     this.handlerTimeout = new HandlerTimeout(this, recoveryThreads);
   }
@@ -378,6 +380,7 @@ final class ConsumerEngine {
     statistics.detectThrottling(now, channel);
     failures.startDueAttempts(now);
     handlerTimeout.check(now);
+    runLocked(() -> crashes.endCalls(now));
     Receiver current = receiver;
     if (current != null) {
       current.replaceBusyPoller(now);

@@ -251,7 +251,8 @@ final class Dispatcher implements ConsumerEngine.Receiver {
   private boolean call(List<InboundDelivery> messages) {
     Throwable failure = null;
     try {
-      CompletionStage<?> stage = handler.handle(messages);
+      CompletionStage<?> stage =
+          engine.crashes.admit(messages) ? handler.handle(messages) : DeliveryHandler.DONE;
       if (stage != DeliveryHandler.DONE) {
         settleWhenStageCompletes(stage, messages);
         return false;

@@ -113,6 +113,10 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   private @Nullable OutageFailure lastOutageFailure; // written under the engine's lock
   boolean failedWithBatch; // written by BatchCall
 
+  // Whether this attempt, or the next one, must be the only call: see CrashGuard.
+  boolean runsAlone;
+  boolean runsAloneNext;
+
   // Written by TimedCall.
   @Nullable TimedCall call;
   volatile boolean timedOut;
@@ -157,6 +161,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     this.localAttempts = last.localAttempts + (attemptCounts ? 1 : 0);
     this.lastOutageFailure = last.lastOutageFailure;
     this.needsOwnCall = last.needsOwnCall;
+    this.runsAlone = last.runsAloneNext;
     this.key = last.key;
     this.ownsKey = last.ownsKey;
     last.ownsKey = false;

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>No earlier message may hold its key. Without ordering, a redelivered message waits while
  *       its earlier delivery is still in a handler.
  *   <li>The rate limits must allow it, and a retry must be due.
+ *   <li>The {@link CrashGuard} must not be running another message alone.
  * </ul>
  *
  * <p>It polls no new messages while too many wait for their key, their retry, the confirm of their
@@ -104,6 +105,7 @@ final class MessageSelector {
     unsettled.clearReady();
     engine.backOff().clear();
     keys.clearWaiting();
+    engine.crashes.endCalls(System.nanoTime());
   }
 
   /**
@@ -203,6 +205,7 @@ final class MessageSelector {
    */
   @Nullable List<InboundDelivery> next(long now) {
     assert engine.lock.isHeldByCurrentThread();
+    engine.crashes.endCalls(now);
     long pause = engine.backOff().rule().pauseLeft(now);
     if (pause > 0) {
       wakeAt(now + pause, now);
@@ -233,6 +236,9 @@ final class MessageSelector {
   private @Nullable List<InboundDelivery> nextBatch(long now) {
     for (InboundDelivery d = nextStartable(now); d != null; d = nextStartable(now)) {
       batch.add(d);
+      if (d.runsAlone) {
+        batch.skipWait();
+      }
       offerToBatch(d.key);
     }
     if (batch.messages().isEmpty() || engine.isStopped()) {
@@ -339,6 +345,11 @@ final class MessageSelector {
    * together.
    */
   private boolean isAdmitted(InboundDelivery d, long now) {
+    if (!engine.crashes.mayStart(d, inOpenBatch(), now)) {
+      batch.skipWait();
+      wakeAt(now + CrashGuard.CHECK_NANOS, now);
+      return false;
+    }
     if (engine.rateLimits.isEmpty()) {
       return true;
     }

@@ -4,6 +4,7 @@ import io.floatvalve.Delivery;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.internal.util.Bounds;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +32,9 @@ final class RunningPullConsumer<T> extends RunningConsumer implements PullConsum
       if (received == null) {
         return null;
       }
-      Delivery<T> delivery = decoder.apply(received);
-      if (delivery != null) { // null if decoding failed; then poll the next message
+      Delivery<T> delivery =
+          queue.engine.crashes.admit(List.of(received)) ? decoder.apply(received) : null;
+      if (delivery != null) { // otherwise poll the next message
         return delivery;
       }
     }

@@ -1,6 +1,7 @@
 package io.floatvalve.internal.consume;
 
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
+import io.floatvalve.internal.util.Backoff;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Suspension {
   private final ConsumerEngine engine;
+  private final ConsumerTimer timer;
   private final Executor threads;
 
   // Guarded by the engine's lock.
@@ -27,8 +29,9 @@ final class Suspension {
 
   private volatile CountDownLatch closed = new CountDownLatch(0);
 
-  Suspension(ConsumerEngine engine, Executor threads) {
+  Suspension(ConsumerEngine engine, ConsumerTimer timer, Executor threads) {
     this.engine = engine;
+    this.timer = timer;
     this.threads = threads;
   }
 
@@ -98,7 +101,19 @@ final class Suspension {
     } finally {
       engine.lock.unlock();
     }
-    threads.execute(() -> close(channel, done));
+    closeInBackground(channel, done, 1);
+  }
+
+  private void closeInBackground(ConsumerChannel channel, CountDownLatch done, int attempt) {
+    if (engine.isClosing() || channel.isLost()) {
+      done.countDown();
+      return;
+    }
+    try {
+      threads.execute(() -> close(channel, done));
+    } catch (Throwable e) { // such as an OutOfMemoryError, if no thread can be started
+      timer.runAfter(() -> closeInBackground(channel, done, attempt + 1), Backoff.nanos(attempt));
+    }
   }
 
   private void close(ConsumerChannel channel, CountDownLatch done) {

@@ -1,6 +1,7 @@
 package io.floatvalve.internal.spi;
 
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /** Opens the channels of one consumer, and owns what outlives a channel. Thread-safe. */
 public interface ReceiveSession {
@@ -18,6 +19,16 @@ public interface ReceiveSession {
    */
   ReceiveLink open(Broker.ReceiveRequest request, ReceiveLink.Listener listener)
       throws BrokerException;
+
+  /**
+   * Raises the crash counter of a message in the background. Returns null if it has none.
+   *
+   * @param alsoAfterCrash false if a counter that is not 0 must only be read
+   */
+  default @Nullable CrashCounter raiseCrashCounter(
+      ReceiveLink.Received message, boolean alsoAfterCrash) {
+    return null;
+  }
 
   /**
    * Closes what was kept for the next channel. Called when the consumer ends or is suspended, after

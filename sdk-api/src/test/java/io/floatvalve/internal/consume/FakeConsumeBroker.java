@@ -3,6 +3,7 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.CrashCounter;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveSession;
@@ -12,9 +13,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +75,11 @@ public final class FakeConsumeBroker implements Broker {
   /** If true, the timer of the consumer does not see that messages are waiting. */
   volatile boolean hideWaitingFromTimer;
 
+  /** The crash counters, by the id of their message. */
+  final Map<Integer, Integer> crashes = new ConcurrentHashMap<>();
+
+  final AtomicInteger countedCalls = new AtomicInteger();
+
   private int nextId;
 
   private volatile @Nullable CountDownLatch timersResumed;
@@ -94,7 +103,37 @@ public final class FakeConsumeBroker implements Broker {
 
   @Override
   public ReceiveSession newReceiveSession() {
-    return this::openReceive;
+    return new ReceiveSession() {
+      @Override
+      public ReceiveLink open(ReceiveRequest request, ReceiveLink.Listener listener) {
+        return openReceive(request, listener);
+      }
+
+      @Override
+      public CrashCounter raiseCrashCounter(ReceiveLink.Received message, boolean alsoAfterCrash) {
+        countedCalls.incrementAndGet();
+        Integer id = (Integer) message.nativeMessage();
+        int earlier = crashes.getOrDefault(id, 0);
+        if (earlier > 0 && !alsoAfterCrash) {
+          return new FakeCounter(CompletableFuture.completedFuture(earlier), () -> {});
+        }
+        crashes.put(id, earlier + 1);
+        return new FakeCounter(
+            CompletableFuture.completedFuture(earlier), () -> crashes.remove(id));
+      }
+    };
+  }
+
+  private record FakeCounter(CompletableFuture<Integer> earlierCrashes, Runnable onReset)
+      implements CrashCounter {
+    @Override
+    public CompletableFuture<?> reset() {
+      return CompletableFuture.runAsync(onReset, Runnable::run);
+    }
+  }
+
+  synchronized void setEarlierDeliveries(int count) {
+    backlog.values().forEach(each -> each.deliveries = count);
   }
 
   private ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {

@@ -3,11 +3,13 @@ package io.floatvalve.rabbitmq.internal.consume;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.CrashCounter;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveSession;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import io.floatvalve.rabbitmq.internal.management.QueuePolicies;
+import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
 import io.floatvalve.rabbitmq.internal.retry.FailureQueues;
 import io.floatvalve.rabbitmq.internal.retry.RetrySubscription;
@@ -45,6 +47,8 @@ public final class ConsumerSession implements ReceiveSession {
   private volatile @Nullable QueueSubscription source;
   private volatile @Nullable RetrySubscription retries;
 
+  private volatile @Nullable CrashQueues crashQueues; // null with declareRetryQueues(false)
+
   /** If the broker rejects the first attempt, the engine continues only if its caller has left. */
   private volatile boolean refused;
 
@@ -72,7 +76,11 @@ public final class ConsumerSession implements ReceiveSession {
     if (error != null) {
       throw new BrokerException(BrokerException.Kind.INVALID, error, null);
     }
-    SharedConnection connection = connectionOfQueue.apply(request.addresses().get(0).name());
+    String queue = request.addresses().get(0).name();
+    if (crashQueues == null && settings.retryQueues()) {
+      crashQueues = new CrashQueues(retryConnection, queue);
+    }
+    SharedConnection connection = connectionOfQueue.apply(queue);
     QueueSubscription lost = source;
     if (lost != null && lost.wasLostBy(ChannelLoss.Cause.TOO_MANY_CONSUMERS)) {
       connection.limitToOneConsumerPerChannel();
@@ -157,13 +165,25 @@ public final class ConsumerSession implements ReceiveSession {
   }
 
   @Override
+  public @Nullable CrashCounter raiseCrashCounter(
+      ReceiveLink.Received message, boolean alsoAfterCrash) {
+    CrashQueues queues = crashQueues;
+    return queues == null ? null : queues.raise((ReceivedMessage) message, alsoAfterCrash);
+  }
+
+  @Override
   public void close(Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
     // Also if they close in the background, or a channel that is being opened has taken them: the
     // connection may be closed next.
     RetrySubscription last = retries;
     if (last != null) {
-      last.close(System.nanoTime() + timeout.toNanos());
+      last.close(deadline);
       last.warnOfUnsavedRetries();
+    }
+    CrashQueues queues = crashQueues;
+    if (queues != null) {
+      queues.resetAll(Duration.ofNanos(deadline - System.nanoTime()));
     }
   }
 

@@ -1,0 +1,226 @@
+package io.floatvalve.internal.consume;
+
+import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
+import io.floatvalve.internal.spi.CrashCounter;
+import io.floatvalve.internal.spi.ReceiveSession;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Lock;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Dead-letters a message that keeps crashing the process. Its delivery count does not prove that,
+ * because restarts and lost connections raise it too, and for all prefetched messages. So the count
+ * only decides which calls get a {@link CrashCounter}:
+ *
+ * <ol>
+ *   <li>From its fourth delivery on, a message is a suspect, and its call gets a counter. It still
+ *       runs beside other calls, and in a whole batch. Only the first such calls after a start are
+ *       counted, because a counter costs round trips, and a message that was in a handler returns
+ *       near the head of the queue.
+ *   <li>If the counter shows a crash, the messages of the call are postponed, and then run alone.
+ *   <li>If it shows four, the message is dead-lettered without a call.
+ * </ol>
+ *
+ * <p>After a minute, a call is no longer counted and holds up no others, so that a long job neither
+ * stalls the consumer nor is dead-lettered because deployments kill it.
+ *
+ * <p>Callers hold the engine's lock, except for {@link #admit}.
+ */
+final class CrashGuard {
+  /** How soon to ask again if {@link #mayStart} has returned false. */
+  static final long CHECK_NANOS = 10_000_000L;
+
+  private static final int SUSPECT_DELIVERY = 4;
+  private static final int MAX_CRASHES = 4;
+  private static final int UNSENT_ACKNOWLEDGEMENTS = 32;
+  private static final int MAX_COUNTED_CALLS = 128;
+  private static final long WATCH_NANOS = 60_000_000_000L;
+  private static final long BROKER_SECONDS = 5;
+  private static final FailureDecision CRASHES =
+      FailureDecision.deadLetter(
+          "the process crashed " + MAX_CRASHES + " times in a row while it handled this message");
+
+  /** Static, because a crash ends the calls of all consumers, and must count for only one. */
+  private static final Semaphore TURN = new Semaphore(1);
+
+  private final Lock lock;
+  private final UnsettledDeliveries unsettled;
+  private final ReceiveSession session;
+  private final BooleanSupplier stopped;
+  private final AtomicInteger callsToCount;
+  private final List<Call> calls = new ArrayList<>(0);
+  private volatile @Nullable Call alone; // has the TURN
+  private volatile long firstGeneration; // of the channel of the first call
+  private volatile boolean enabled;
+
+  /** A call that is counted or runs alone. Its fields are guarded by the engine's lock. */
+  private static final class Call {
+    final InboundDelivery message;
+    final long sinceNanos = System.nanoTime();
+    @Nullable CrashCounter counter;
+    boolean deadLettered;
+
+    Call(InboundDelivery message) {
+      this.message = message;
+    }
+
+    boolean isOver(long now) {
+      Stage stage = message.stage();
+      boolean runs = stage == Stage.WAITING || stage == Stage.HANDLING;
+      return !(runs || (deadLettered && stage == Stage.FAILED))
+          || message.channel.isLost()
+          || now - sinceNanos > WATCH_NANOS;
+    }
+  }
+
+  CrashGuard(
+      ConsumerSettings settings,
+      Lock lock,
+      UnsettledDeliveries unsettled,
+      ReceiveSession session,
+      BooleanSupplier stopped) {
+    this.lock = lock;
+    this.unsettled = unsettled;
+    this.session = session;
+    this.stopped = stopped;
+    enabled = settings.deadLetter() != null;
+    callsToCount =
+        new AtomicInteger(
+            Math.min(MAX_COUNTED_CALLS, 2 * settings.concurrency() + UNSENT_ACKNOWLEDGEMENTS));
+  }
+
+  /** Returns false while another message runs alone, or this one must wait to do so. */
+  boolean mayStart(InboundDelivery d, int inOpenBatch, long now) {
+    Call current = alone;
+    if (current != null) {
+      return current.message == d;
+    }
+    if (!d.runsAlone) {
+      return true;
+    }
+    boolean waits = unsettled.count(Stage.HANDLING) > 0 && now - d.receivedNanos < WATCH_NANOS;
+    if (waits || inOpenBatch > 0 || !TURN.tryAcquire()) {
+      return false;
+    }
+    Call call = new Call(d);
+    calls.add(call);
+    alone = call;
+    return true;
+  }
+
+  /**
+   * Must be called before the messages of a call are decoded. Returns false if the application must
+   * not get them. Waits for the broker if the call is counted.
+   */
+  boolean admit(List<InboundDelivery> messages) {
+    if (!enabled) {
+      return true;
+    }
+    long generation = messages.get(0).channel.generation;
+    if (firstGeneration == 0) {
+      firstGeneration = generation;
+    }
+    // What a later channel redelivers comes from a lost connection, which this process survived.
+    for (int i = 0; i < messages.size() && generation == firstGeneration; i++) {
+      InboundDelivery d = messages.get(i);
+      if (d.runsAlone || isSuspect(d)) {
+        // Handled messages must not return after a crash, or they would use up the counted calls.
+        int unused = d.channel.link().flush(Duration.ZERO);
+        boolean counted = d.runsAlone || callsToCount.getAndUpdate(n -> Math.max(0, n - 1)) > 0;
+        return !counted || admitCounted(d, messages);
+      }
+    }
+    return true;
+  }
+
+  private static boolean isSuspect(InboundDelivery d) {
+    return d.received.redelivered()
+        && d.received.deliveryCount() >= SUSPECT_DELIVERY
+        && d.channel.link().limitsDeliveries();
+  }
+
+  private boolean admitCounted(InboundDelivery d, List<InboundDelivery> messages) {
+    Call current = alone;
+    Call call = current != null && current.message == d ? current : new Call(d);
+    boolean isAlone = call == current;
+    CrashCounter counter = session.raiseCrashCounter(d.received, isAlone);
+    int crashes = counter == null ? 0 : await(counter);
+    boolean deadly = isAlone && crashes >= MAX_CRASHES;
+    watch(call, counter, deadly);
+    if (deadly) {
+      d.decide(CRASHES);
+      return false;
+    }
+    if (crashes > 0 && !isAlone) {
+      for (InboundDelivery each : messages) {
+        // The first crash is counted for a whole batch, and later ones for one message.
+        each.runsAloneNext = each == d || crashes == 1;
+        each.decide(FailureDecision.POSTPONED);
+      }
+      return false;
+    }
+    return !d.channel.isLost();
+  }
+
+  /** If the broker cannot count, the consumer continues without counters. */
+  private int await(CrashCounter counter) {
+    try {
+      return counter.earlierCrashes().get(BROKER_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException e) {
+      enabled = false;
+    }
+    var unused = counter.reset();
+    return 0;
+  }
+
+  private void watch(Call call, @Nullable CrashCounter counter, boolean deadLettered) {
+    lock.lock();
+    try {
+      call.counter = counter;
+      call.deadLettered = deadLettered;
+      if (!calls.contains(call)) {
+        calls.add(call);
+      }
+      endCalls(System.nanoTime());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Resets the counters of the calls that are over, and all of them if the consumer stops. */
+  void endCalls(long now) {
+    for (int i = calls.size() - 1; i >= 0; i--) {
+      if (calls.get(i).isOver(now) || stopped.getAsBoolean()) {
+        end(calls.remove(i));
+      }
+    }
+  }
+
+  /** The next message waits for the reset, so that its crash does not count for this one. */
+  private void end(Call call) {
+    CompletableFuture<?> reset =
+        call.counter == null ? CompletableFuture.completedFuture(null) : call.counter.reset();
+    if (call == alone) {
+      var unused =
+          reset
+              .copy()
+              .orTimeout(BROKER_SECONDS, TimeUnit.SECONDS)
+              .whenComplete(
+                  (result, failure) -> {
+                    alone = null;
+                    TURN.release();
+                  });
+    }
+  }
+}

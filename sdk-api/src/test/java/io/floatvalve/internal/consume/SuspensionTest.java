@@ -1,0 +1,45 @@
+package io.floatvalve.internal.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.internal.spi.StartupWait;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class SuspensionTest extends ConsumerFixture {
+  @Test
+  void threadThatCannotStart_isStartedLater_soTheConsumerCanResume() throws Exception {
+    AtomicInteger failures = new AtomicInteger();
+    Executor threads =
+        task -> {
+          if (failures.getAndDecrement() > 0) {
+            throw new OutOfMemoryError("unable to create native thread");
+          }
+          new Thread(task).start();
+        };
+    ConsumerSettings settings = ((AbstractConsumerBuilder<?, ?>) consumer()).settings();
+    ConsumerTimer timer = new ConsumerTimer();
+    ConsumerEngine engine =
+        new ConsumerEngine(
+            event -> {}, closed -> {}, broker, settings, true, timer, threads, new StartupWait());
+    try {
+      PullQueue queue = new PullQueue(engine);
+      engine.open();
+      engine.start(queue);
+
+      failures.set(2);
+      engine.suspension.begin();
+      engine.suspension.await(System.nanoTime() + LIMIT.toNanos());
+      assertThat(engine.channel()).isNull();
+
+      engine.resume();
+      broker.publish(1);
+      assertThat(queue.poll(LIMIT)).isNotNull();
+    } finally {
+      engine.closer.closeWithin(Duration.ZERO);
+      timer.close();
+    }
+  }
+}
