@@ -174,6 +174,7 @@ class CrashTest {
     instance
         .consumer(queue)
         .deadLetter(dead)
+        .maxAttempts(1)
         .prefetch(1)
         .startNonBlocking(
             delivery -> {
