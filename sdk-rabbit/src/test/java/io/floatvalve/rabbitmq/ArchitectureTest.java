@@ -55,6 +55,7 @@ class ArchitectureTest {
         "consume",
         "retry",
         "subscription",
+        "prefetch",
         "deadletter",
         "publish",
         "topology",

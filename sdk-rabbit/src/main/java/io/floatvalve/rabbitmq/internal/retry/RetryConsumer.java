@@ -6,7 +6,7 @@ import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerCommands;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
-import io.floatvalve.rabbitmq.internal.subscription.OtherConsumers;
+import io.floatvalve.rabbitmq.internal.prefetch.OtherConsumers;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.io.IOException;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.floatvalve.rabbitmq.internal.subscription;
 
 import io.floatvalve.rabbitmq.internal.management.QueuePolicies;
+import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
 import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.util.OptionalLong;

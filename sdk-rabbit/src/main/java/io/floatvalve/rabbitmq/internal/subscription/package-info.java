@@ -1,4 +1,4 @@
-/** Consumes one queue on one channel: prefetch, acknowledgements and requeues. */
+/** Consumes one queue on one channel, and says why that has ended. */
 @NullMarked
 package io.floatvalve.rabbitmq.internal.subscription;
 

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import org.jspecify.annotations.Nullable;
 
@@ -52,19 +52,19 @@ public final class PrefetchDemand {
    * @param maxWaiting the most messages that wait although they could start
    * @param maxBytes the memory limit for waiting messages, in bytes
    */
-  PrefetchDemand(int handlers, int maxWaiting, long maxBytes) {
+  public PrefetchDemand(int handlers, int maxWaiting, long maxBytes) {
     this.handlers = handlers;
     this.maxWaiting = maxWaiting;
     this.maxBytes = maxBytes;
   }
 
   /** Returns the estimated size of the largest messages, or null before the first message. */
-  @Nullable Double peakBytes() {
+  public @Nullable Double peakBytes() {
     return sizeKnown ? peakBytes : null;
   }
 
   /** Begins with the {@link #peakBytes} of an earlier channel. */
-  void continueWith(@Nullable Double earlierPeakBytes) {
+  public void continueWith(@Nullable Double earlierPeakBytes) {
     sizeKnown = earlierPeakBytes != null;
     peakBytes = earlierPeakBytes == null ? 0 : earlierPeakBytes;
   }
@@ -73,7 +73,7 @@ public final class PrefetchDemand {
    * Updates the estimated message size after a message has arrived. Returns whether the message is
    * the first, or much larger than expected.
    */
-  boolean updateMessageSize(int size) {
+  public boolean updateMessageSize(int size) {
     boolean grows = !sizeKnown || size > 2 * peakBytes;
     peakBytes = sizeKnown ? PrefetchCalculator.updatePeakBytes(peakBytes, size) : size;
     sizeKnown = true;
@@ -81,13 +81,13 @@ public final class PrefetchDemand {
   }
 
   /** Sets how many messages should wait for a handler, and how many of them are blocked now. */
-  void setWaiting(int waiting, int blocked, long blockedBytes) {
+  public void setWaiting(int waiting, int blocked, long blockedBytes) {
     this.waiting = waiting;
     this.blocked = blocked;
     this.blockedBytes = blockedBytes;
   }
 
-  void limitUnacknowledged(int messages) {
+  public void limitUnacknowledged(int messages) {
     maxUnacknowledged = messages;
   }
 
@@ -222,12 +222,12 @@ public final class PrefetchDemand {
   }
 
   /** Returns the part of a prefetch that was added for acknowledgements. A fixed limit has none. */
-  int reservedForAcks(int prefetch) {
+  public int reservedForAcks(int prefetch) {
     return prefetch == maxUnacknowledged ? 0 : ackBatch(prefetch);
   }
 
   /** Returns how many acknowledgements may be sent together. */
-  int ackBatch(int prefetch) {
+  public int ackBatch(int prefetch) {
     // If the limit of unacknowledged messages is not higher than the number of handlers, a handler
     // is idle until the broker has received its acknowledgement. So each acknowledgement is sent at
     // once.
@@ -240,7 +240,7 @@ public final class PrefetchDemand {
    *
    * @param unused how many more messages the broker can send without an acknowledgement
    */
-  boolean needsAcksNow(int unused) {
+  public boolean needsAcksNow(int unused) {
     return 2 * unused < Math.max(1, waiting - blocked);
   }
 

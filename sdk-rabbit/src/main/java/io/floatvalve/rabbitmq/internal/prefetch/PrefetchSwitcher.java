@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import com.rabbitmq.client.Channel;
 import io.floatvalve.rabbitmq.internal.connection.BrokerCommands;
@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  *   <li>A cancelled consumer stays in {@code draining} until its messages are settled.
  * </ol>
  */
-final class PrefetchSwitcher {
+public final class PrefetchSwitcher {
   /*
    * The messages of a cancelled consumer can still be acknowledged, because delivery tags belong to
    * the channel.
@@ -81,7 +81,7 @@ final class PrefetchSwitcher {
    * Only {@link #isClosed}, {@link #firstOrderedPrefetch} and {@link #expectMessages} need the
    * lock.
    */
-  interface Subscription extends ChannelConsumer.Listener {
+  public interface Subscription extends ChannelConsumer.Listener {
     /** Returns the value of {@link ConnectionTimer#now}. */
     long now();
 
@@ -132,7 +132,7 @@ final class PrefetchSwitcher {
   private long nextAttemptNanos; // the earliest time of the next attempt
   private long pauseNanos = MIN_PAUSE_NANOS;
 
-  PrefetchSwitcher(
+  public PrefetchSwitcher(
       Subscription subscription,
       Channel channel,
       Subscriber subscriber,
@@ -168,13 +168,13 @@ final class PrefetchSwitcher {
   }
 
   /** Returns the prefetch of the newest consumer, or 0 if there is none. */
-  int prefetch() {
+  public int prefetch() {
     ChannelConsumer now = current;
     return now == null ? 0 : now.prefetch();
   }
 
   /** Returns how many unacknowledged messages all consumers of the channel can have in total. */
-  int maxUnacknowledged() {
+  public int maxUnacknowledged() {
     int limit = unacknowledgedOfDraining();
     for (ChannelConsumer each : subscribed()) {
       limit += each.prefetch();
@@ -183,7 +183,7 @@ final class PrefetchSwitcher {
   }
 
   /** Includes the consumers whose cancel the broker may not have answered yet. */
-  int unacknowledgedOfCancelled() {
+  public int unacknowledgedOfCancelled() {
     return unsubscribed ? deliveries.outstanding() : unacknowledgedOfDraining();
   }
 
@@ -196,7 +196,7 @@ final class PrefetchSwitcher {
   }
 
   /** Returns how many more messages the broker can send without receiving an acknowledgement. */
-  int unusedPrefetch() {
+  public int unusedPrefetch() {
     return unused(old) + (old == null || isSideBySide() ? unused(current) : 0);
   }
 
@@ -219,7 +219,7 @@ final class PrefetchSwitcher {
     }
   }
 
-  boolean hasUnsubscribed() {
+  public boolean hasUnsubscribed() {
     return unsubscribed && current == null;
   }
 
@@ -283,17 +283,17 @@ final class PrefetchSwitcher {
   }
 
   /** Returns whether the broker needs an acknowledgement before it can send more messages. */
-  boolean isPrefetchExhausted() {
+  public boolean isPrefetchExhausted() {
     return unusedPrefetch() == 0;
   }
 
   /** Returns whether the prefetch is being changed. Some acknowledgements are then sent later. */
-  boolean isChanging() {
+  public boolean isChanging() {
     return waitingForBroker;
   }
 
   /** Must be called when a consumer has received a message. */
-  void handleDelivery(ChannelConsumer consumer) {
+  public void handleDelivery(ChannelConsumer consumer) {
     consumer.countDelivery();
     receivedSinceAttempt = true;
     ChannelConsumer oldConsumer = old;
@@ -310,7 +310,7 @@ final class PrefetchSwitcher {
   }
 
   /** Must be called when a polled message was acknowledged or requeued. */
-  void handleSettled() {
+  public void handleSettled() {
     if (waitingForBroker && isAllHandled()) {
       lock.notifyAll();
     }
@@ -324,7 +324,7 @@ final class PrefetchSwitcher {
    * Returns the time at which {@link #continuePrefetchChange} must be called, measured with {@link
    * ConnectionTimer#now}, or {@link ConnectionTimer#NEVER}.
    */
-  long nextStepNanos() {
+  public long nextStepNanos() {
     boolean open = !waitingForBroker && !stopped && receivedSinceAttempt;
     return open && old != null ? nextAttemptNanos : ConnectionTimer.NEVER;
   }
@@ -334,7 +334,7 @@ final class PrefetchSwitcher {
    *
    * @param now the current value of {@link ConnectionTimer#now}
    */
-  void continuePrefetchChange(long now) {
+  public void continuePrefetchChange(long now) {
     if (draining.removeIf(each -> each.deliveries().outstanding() == 0)) {
       drainedNanos = System.nanoTime();
     }

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
@@ -31,20 +31,20 @@ public record ConsumedQueue(
     boolean oneConsumerPerChannel) {
   public static final String PRIORITY = "x-priority";
 
-  boolean classic() {
+  public boolean classic() {
     return properties.type() == QueueType.CLASSIC;
   }
 
-  boolean isOrderedQuorum() {
+  public boolean isOrderedQuorum() {
     return ordered && properties.type() == QueueType.QUORUM;
   }
 
-  boolean isSingleActive() {
+  public boolean isSingleActive() {
     return properties.singleActive() == Answer.YES;
   }
 
   /** Returns whether {@link OrderedPrefetch} has a safe way to change the prefetch here. */
-  boolean changesInOrder() {
+  public boolean changesInOrder() {
     return version42 && (isShared() || (isSingleActive() && !oneConsumerPerChannel));
   }
 
@@ -54,7 +54,7 @@ public record ConsumedQueue(
     return message.redelivered() && count instanceof Number number ? number.longValue() : 0;
   }
 
-  boolean stream() {
+  public boolean stream() {
     return properties.type() == QueueType.STREAM;
   }
 
@@ -64,7 +64,7 @@ public record ConsumedQueue(
   }
 
   /** False for a quorum queue, and if another consumer could take over while handlers run. */
-  boolean isCancellableAtAnyTime() {
+  public boolean isCancellableAtAnyTime() {
     return (classic() && isShared()) || stream();
   }
 
@@ -74,7 +74,7 @@ public record ConsumedQueue(
   }
 
   /** If the broker did not say whether the queue has a single active consumer, assumes not. */
-  ConsumerReplacement replacement() {
+  public ConsumerReplacement replacement() {
     if (properties.type() == QueueType.UNKNOWN) {
       return ConsumerReplacement.NEVER; // a stream would send its messages to both consumers
     }

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  * <p>A paused consumer unsubscribes only while the queue has other consumers, and never from an
  * auto-delete queue. The lock of the subscription guards this object.
  */
-final class RequeueRule {
+public final class RequeueRule {
   private final ConsumedQueue queue;
   private final PrefetchSwitcher switcher;
   private final PrefetchDemand demand;
@@ -29,7 +29,7 @@ final class RequeueRule {
   private final OtherConsumers others;
   private boolean paused;
 
-  RequeueRule(
+  public RequeueRule(
       AmqpConnection connection,
       ConsumedQueue queue,
       PrefetchSwitcher switcher,
@@ -43,7 +43,7 @@ final class RequeueRule {
         new OtherConsumers(connection, queue.name(), switcher::consumersAtBroker, () -> {});
   }
 
-  void setPaused(boolean paused) {
+  public void setPaused(boolean paused) {
     this.paused = paused;
     if (!paused) {
       switcher.setUnsubscribed(false);
@@ -54,7 +54,7 @@ final class RequeueRule {
    * Unsubscribes a paused consumer while the queue has others. The last consumer subscribes again,
    * because a queue without one can expire.
    */
-  void updateSubscription() {
+  public void updateSubscription() {
     if (!paused) {
       return;
     }
@@ -68,7 +68,7 @@ final class RequeueRule {
   /**
    * Returns whether the waiting messages should be requeued now, except for {@code keep} of them.
    */
-  boolean isUseful(ReceivedMessage oldest, int keep, Duration consumerTimeout) {
+  public boolean isUseful(ReceivedMessage oldest, int keep, Duration consumerTimeout) {
     if (!switcher.isSideBySide()) {
       return false;
     }
@@ -94,7 +94,7 @@ final class RequeueRule {
    * requeue could exceed the delivery limit of the queue. A message with an expiration can expire
    * only in the queue.
    */
-  Predicate<ReceivedMessage> mayRequeue() {
+  public Predicate<ReceivedMessage> mayRequeue() {
     AtomicInteger forNewConsumer = new AtomicInteger(switcher.cancelOldEarly());
     return message ->
         !message.redelivered()

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import com.rabbitmq.client.Channel;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
@@ -32,9 +32,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The methods are called without the lock of the subscription.
  */
-final class ConsumerCanceller {
+public final class ConsumerCanceller {
   private static final Logger LOG = LoggerFactory.getLogger(ConsumerCanceller.class);
-  static final int MAX_PENDING_COMMANDS = 32;
+  public static final int MAX_PENDING_COMMANDS = 32;
 
   private final Channel channel;
   private final ConsumedQueue queue;
@@ -43,7 +43,7 @@ final class ConsumerCanceller {
   private final Object lock;
   private final List<ChannelConsumer> cancelled = new ArrayList<>(); // guarded by lock
 
-  ConsumerCanceller(
+  public ConsumerCanceller(
       Channel channel,
       ConsumedQueue queue,
       PrefetchSwitcher switcher,
@@ -62,7 +62,7 @@ final class ConsumerCanceller {
    *
    * @param acksToCome how many messages may still be acknowledged
    */
-  void stop(int acksToCome, Duration timeout) {
+  public void stop(int acksToCome, Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
     synchronized (lock) {
       switcher.stop(deadline);
@@ -89,7 +89,7 @@ final class ConsumerCanceller {
   }
 
   /** Waits for the broker. */
-  void cancelAll() {
+  public void cancelAll() {
     List<ChannelConsumer> remaining;
     synchronized (lock) {
       remaining = switcher.subscribed();

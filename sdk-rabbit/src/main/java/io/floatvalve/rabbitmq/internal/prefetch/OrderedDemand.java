@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 /**
  * Decides the prefetch of an ordered consumer of a quorum queue, where each change interrupts the
@@ -9,7 +9,7 @@ package io.floatvalve.rabbitmq.internal.subscription;
  *
  * <p>Not thread-safe.
  */
-final class OrderedDemand {
+public final class OrderedDemand {
   private static final int FIRST = 6;
 
   /** Of single active consumers in line, the queue prefers the one with the higher prefetch. */
@@ -24,7 +24,8 @@ final class OrderedDemand {
   private boolean falling;
 
   /** {@code requeuedBefore} is the number of messages that the previous channel has left. */
-  OrderedDemand(PrefetchDemand demand, boolean changeable, long maxBytes, int requeuedBefore) {
+  public OrderedDemand(
+      PrefetchDemand demand, boolean changeable, long maxBytes, int requeuedBefore) {
     this.demand = demand;
     this.changeable = changeable;
     this.maxBytes = maxBytes;

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
  * The parts of a subscription with which {@link OrderedPrefetch} and its helpers work. The lock
  * guards the switcher, the deliveries and the sender of acknowledgements.
  */
-record ChannelParts(
+public record ChannelParts(
     Channel channel,
     ConsumedQueue queue,
     Object lock,

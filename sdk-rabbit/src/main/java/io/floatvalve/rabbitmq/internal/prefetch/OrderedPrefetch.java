@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import io.floatvalve.rabbitmq.internal.topology.Queues;
@@ -19,7 +19,7 @@ import java.io.IOException;
  *
  * <p>Callers hold the lock of the subscription, unless a method says otherwise.
  */
-final class OrderedPrefetch {
+public final class OrderedPrefetch {
   // The pauses between attempts to fill a consumer that gets few messages.
   private static final long MIN_PAUSE_NANOS = 500_000_000L;
   private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
@@ -42,7 +42,7 @@ final class OrderedPrefetch {
   private boolean suspendedToLower;
 
   /** {@code onRelease} is called without the lock when requeued messages can be polled. */
-  OrderedPrefetch(
+  public OrderedPrefetch(
       ChannelParts parts,
       PrefetchDemand demand,
       OrderedDemand sizes,
@@ -61,17 +61,17 @@ final class OrderedPrefetch {
             : new SingleActiveChange(parts, demand, sizes, requeued, moved);
   }
 
-  int first() {
+  public int first() {
     return sizes.first();
   }
 
   /** Returns whether no message may be polled yet. Needs no lock. */
-  boolean isCollecting() {
+  public boolean isCollecting() {
     return requeued.isCollecting();
   }
 
   /** Returns whether the engine has this message already, under an earlier delivery tag. */
-  boolean isMoved(ReceivedMessage message) {
+  public boolean isMoved(ReceivedMessage message) {
     boolean known = moved.recognise(message);
     if (known && parts.deliveries().unsent() > 0) {
       parts.acks().acknowledged(switcher.isChanging());
@@ -83,7 +83,7 @@ final class OrderedPrefetch {
   }
 
   /** Must be called after each delivery, when a new message is among the waiting ones. */
-  void received(ChannelConsumer consumer, ReceivedMessage message, boolean isMoved) {
+  public void received(ChannelConsumer consumer, ReceivedMessage message, boolean isMoved) {
     received++;
     if (!isMoved) {
       boolean wasCollecting = isCollecting();
@@ -98,7 +98,7 @@ final class OrderedPrefetch {
   }
 
   /** Starts the next step, if one is needed and possible. */
-  void continueChange(long now) {
+  public void continueChange(long now) {
     ChannelConsumer current = switcher.current();
     if (current == null || switcher.isChanging()) {
       return;
@@ -204,7 +204,7 @@ final class OrderedPrefetch {
    * Waits until the channel has the requeued and the moved messages, or for a {@link
    * System#nanoTime}.
    */
-  void awaitComplete(long deadline) {
+  public void awaitComplete(long deadline) {
     parts.await(
         () ->
             !isCollecting()

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import java.io.IOException;
@@ -12,13 +12,13 @@ import org.slf4j.LoggerFactory;
  * channel. Other consumers prevent that with a cancel, but then the queue would requeue the
  * messages that it sends meanwhile ahead of the older ones.
  */
-final class PendingAcks {
+public final class PendingAcks {
   private static final Logger LOG = LoggerFactory.getLogger(PendingAcks.class);
 
   private PendingAcks() {}
 
   /** Waits for the broker. Called without the lock. */
-  static void await(ChannelParts parts, long deadline) {
+  public static void await(ChannelParts parts, long deadline) {
     ConsumedQueue queue = parts.queue();
     ChannelConsumer current;
     ChannelConsumer lastInLine;

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Method;
@@ -78,18 +78,18 @@ public final class AckSender implements ConnectionTimer.Task {
   }
 
   /** Must be called after each acknowledgement. */
-  void acknowledged(boolean prefetchChanges) {
+  public void acknowledged(boolean prefetchChanges) {
     int batch = subscription.ackBatch();
     boolean enough =
         !prefetchChanges && (deliveries.leadingAcks() >= batch || deliveries.unsent() >= 2 * batch);
     runAt(enough ? 0 : timer.now() + delayNanos);
   }
 
-  boolean isDelayingAny() {
+  public boolean isDelayingAny() {
     return !sendingAll && deliveries.unsent() > 0;
   }
 
-  void sendAll() {
+  public void sendAll() {
     sendingAll = true;
     runAt(0);
   }

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 /**
  * The formulas that turn the number of messages that should wait for a handler, which the engine

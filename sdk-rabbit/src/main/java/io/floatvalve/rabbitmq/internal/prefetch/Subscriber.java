@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Consumer;

@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.DefaultConsumer;
@@ -10,7 +10,7 @@ import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
  * broker's deliveries on to the subscription. AMQP cannot change the prefetch of a consumer, so
  * {@link PrefetchSwitcher} normally creates a new one for each change.
  */
-final class ChannelConsumer extends DefaultConsumer {
+public final class ChannelConsumer extends DefaultConsumer {
   /** Is called on the reader thread of RabbitMQ's client, without the lock of the subscription. */
   interface Listener {
     void acceptedByBroker();
@@ -45,7 +45,7 @@ final class ChannelConsumer extends DefaultConsumer {
     return tag;
   }
 
-  int prefetch() {
+  public int prefetch() {
     return prefetch;
   }
 
@@ -59,7 +59,7 @@ final class ChannelConsumer extends DefaultConsumer {
     return deliveries.outstanding() >= prefetch;
   }
 
-  DeliveryTracker.ConsumerDeliveries deliveries() {
+  public DeliveryTracker.ConsumerDeliveries deliveries() {
     return deliveries;
   }
 

@@ -1,11 +1,11 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 /**
  * The ways in which an AMQP consumer can be replaced by one with another prefetch. Not every queue
  * lets two consumers receive messages at once, so {@link ConsumedQueue} chooses the way that is
  * safe for it. On some queues no way is safe, and the prefetch stays the same.
  */
-enum ConsumerReplacement {
+public enum ConsumerReplacement {
   /** The new consumer receives messages before the old one is cancelled. */
   SIDE_BY_SIDE,
   /** The new consumer waits in line until the single active consumer is cancelled. */

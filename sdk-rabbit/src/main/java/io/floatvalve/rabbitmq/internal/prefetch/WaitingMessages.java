@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import java.util.ArrayDeque;
@@ -12,18 +12,18 @@ import org.jspecify.annotations.Nullable;
  * The prefetched messages of one channel that the engine has not polled yet, oldest first, and
  * their total size. The lock of the subscription guards this object, except for {@link #count}.
  */
-final class WaitingMessages {
+public final class WaitingMessages {
   private final ArrayDeque<ReceivedMessage> messages = new ArrayDeque<>();
   private long bytes;
   private volatile int count;
 
-  void add(ReceivedMessage message) {
+  public void add(ReceivedMessage message) {
     messages.add(message);
     bytes += message.size();
     count = messages.size();
   }
 
-  @Nullable ReceivedMessage poll() {
+  public @Nullable ReceivedMessage poll() {
     ReceivedMessage next = messages.poll();
     if (next != null) {
       bytes -= next.size();
@@ -32,12 +32,12 @@ final class WaitingMessages {
     return next;
   }
 
-  @Nullable ReceivedMessage peek() {
+  public @Nullable ReceivedMessage peek() {
     return messages.peek();
   }
 
   /** Keeps the first messages. Removes and returns those of the others that the filter accepts. */
-  List<ReceivedMessage> removeBeyond(int keep, Predicate<ReceivedMessage> filter) {
+  public List<ReceivedMessage> removeBeyond(int keep, Predicate<ReceivedMessage> filter) {
     List<ReceivedMessage> removed = new ArrayList<>();
     int all = messages.size();
     for (int i = 0; i < all; i++) {
@@ -60,17 +60,17 @@ final class WaitingMessages {
     messages.addAll(sorted);
   }
 
-  void clear() {
+  public void clear() {
     messages.clear();
     bytes = 0;
     count = 0;
   }
 
-  int count() {
+  public int count() {
     return count;
   }
 
-  long bytes() {
+  public long bytes() {
     return bytes;
   }
 }

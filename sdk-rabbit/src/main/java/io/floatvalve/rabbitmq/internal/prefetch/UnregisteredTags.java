@@ -1,4 +1,4 @@
-package io.floatvalve.rabbitmq.internal.subscription;
+package io.floatvalve.rabbitmq.internal.prefetch;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.DefaultConsumer;
@@ -10,11 +10,11 @@ import java.util.concurrent.ConcurrentHashMap;
  * The default consumer of a channel. RabbitMQ's client does not know a tag that has subscribed
  * without waiting for the response, so this class finds its consumer. Thread-safe.
  */
-final class UnregisteredTags extends DefaultConsumer {
+public final class UnregisteredTags extends DefaultConsumer {
   private final Map<String, ChannelConsumer> consumers = new ConcurrentHashMap<>();
   private final ChannelConsumer unknown;
 
-  UnregisteredTags(ChannelConsumer.Listener listener) {
+  public UnregisteredTags(ChannelConsumer.Listener listener) {
     super(null); // the superclass only stores the channel
     this.unknown = new ChannelConsumer(listener, "", 0);
   }
