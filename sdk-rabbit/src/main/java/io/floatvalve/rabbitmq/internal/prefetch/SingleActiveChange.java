@@ -37,6 +37,7 @@ final class SingleActiveChange implements OrderedChange {
   private long changedNanos;
   private long pauseNanos = MIN_PAUSE_NANOS; // from a change until the next step down
   private boolean steppingDown; // whether the current tag is the one with a prefetch of 1
+  private long lookAfterNanos = QUICK_HANDLER_NANOS; // for messages that wait behind that one
   private int sortsLeft; // 0 when the moved messages were found in order
 
   SingleActiveChange(
@@ -232,11 +233,13 @@ final class SingleActiveChange implements OrderedChange {
    */
   private void finishSteppingDown(ChannelConsumer current) throws IOException {
     boolean ends =
-        parts.await(() -> isAllHandled() || isAnyBlocked(), ChannelParts.QUIET_NANOS)
+        parts.await(() -> isAllHandled() || isAnyBlocked(), lookAfterNanos)
             || (demand.handlers() > 1 && parts.channel().messageCount(parts.queue().name()) > 0);
     int prefetch;
     synchronized (parts.lock()) {
       steppingDown = !ends;
+      lookAfterNanos =
+          ends ? QUICK_HANDLER_NANOS : Math.min(ChannelParts.QUIET_NANOS, 2 * lookAfterNanos);
       prefetch = Math.max(sizes.suitable(), addsUp() ? 1 : deliveries.outstanding());
     }
     if (ends) {
