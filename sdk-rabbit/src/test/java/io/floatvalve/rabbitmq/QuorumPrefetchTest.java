@@ -265,6 +265,29 @@ class QuorumPrefetchTest {
   }
 
   @Test
+  void close_doesNotWaitUntilItsTimeout_forMovedMessagesThatHaveExpired() throws Exception {
+    assumeTrue(fixture.node.isAtLeast("4.3"), "only RabbitMQ 4.3 moves messages");
+    String queue = queue(true, 0);
+    try (FaultProxy proxy = fixture.node.openProxy();
+        RabbitMessaging instance = watch(ConsumerFixture.through(fixture.node, proxy).build())) {
+      AmqpTap tap = AmqpTap.on(proxy);
+      byKey(instance.consumer(queue)).start(this::handle);
+      var expiring = new AMQP.BasicProperties.Builder().expiration("0").build();
+      eventually().until(() -> fixture.consumers(queue) > 0);
+      for (int i = 0; i < 6; i++) {
+        fixture.publish(queue, expiring, new byte[] {'0'});
+      }
+      eventually().until(() -> !tap.methods("basic.nack").isEmpty());
+
+      Thread closing = new Thread(() -> instance.close(Duration.ofHours(1)));
+      closing.setDaemon(true);
+      closing.start();
+
+      eventually().until(() -> !closing.isAlive());
+    }
+  }
+
+  @Test
   void deletedQueue_isNoticedAfterThePrefetchHasGrown() throws Exception {
     String queue = queue(true, 200);
     start(queue);

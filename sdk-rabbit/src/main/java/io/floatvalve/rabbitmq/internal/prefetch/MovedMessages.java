@@ -98,6 +98,11 @@ final class MovedMessages {
 
   /** Returns whether moved messages are still on their way back. */
   boolean areExpected() {
-    return expected && !away.isEmpty() && System.nanoTime() - lastNanos < EXPECTED_NANOS;
+    return expected && !away.isEmpty() && nanosLeft() > 0;
+  }
+
+  /** Returns how long the missing messages are still expected if none of them arrives. */
+  long nanosLeft() {
+    return lastNanos + EXPECTED_NANOS - System.nanoTime();
   }
 }

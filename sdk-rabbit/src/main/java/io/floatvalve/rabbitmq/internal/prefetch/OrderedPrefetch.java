@@ -107,6 +107,9 @@ public final class OrderedPrefetch {
       suspendedToLower = false;
       parts.deliveries().resume(current.deliveries()); // until adapt has decided again
     }
+    if (moved.areExpected()) {
+      parts.acks().runAt(now + moved.nanosLeft()); // no delivery follows if they have expired
+    }
     if (way.continueEarlier(current, now)) {
       return;
     }
