@@ -256,11 +256,11 @@ class QuorumPrefetchTest {
       fixture.publish(
           queue, new AMQP.BasicProperties.Builder().expiration("0").build(), new byte[] {'0'});
       eventually().until(() -> !tap.methods("basic.deliver").isEmpty());
-      fixture.publish(queue, 1, 200);
-      awaitHandled(180);
+      fixture.publish(queue, 1, 4_000);
+      awaitHandled(3_600);
 
       failing = false;
-      assertHandledOnceAndInOrder(200);
+      assertHandledOnceAndInOrder(4_000);
     }
   }
 
