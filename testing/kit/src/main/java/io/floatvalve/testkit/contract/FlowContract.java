@@ -40,6 +40,7 @@ interface FlowContract {
     fixture.awaitAcknowledged(1_600);
     handlers.assertHandledOnce(messages);
     handlers.assertKeyOrder();
+    awaitStoredAcknowledgements(fixture);
     fixture.closeAndAssertAllAcknowledged(consumer);
   }
 
@@ -65,6 +66,7 @@ interface FlowContract {
     fixture.awaitAcknowledged(6_000);
     handlers.assertHandledOnce(messages);
     handlers.assertKeyOrder();
+    awaitStoredAcknowledgements(fixture);
     fixture.closeAndAssertAllAcknowledged(consumer);
   }
 
@@ -84,6 +86,7 @@ interface FlowContract {
                 });
 
     fixture.awaitAcknowledged(500);
+    awaitStoredAcknowledgements(fixture);
     consumer.close();
     fixture.awaitUnacknowledged(1_500);
   }
@@ -134,6 +137,17 @@ interface FlowContract {
         .extracting(event -> String.valueOf(event.cause()))
         .hasSize(3_000)
         .doesNotHaveDuplicates();
+  }
+
+  /**
+   * Sends one more message through the queue, behind the acknowledgements. An empty quorum queue
+   * can lose those of an ordered consumer that closes while many are pending: see
+   * docs/internals/quorum-order.md.
+   */
+  private static void awaitStoredAcknowledgements(Fixture fixture) throws Exception {
+    long before = fixture.consumerMetrics().acknowledged();
+    fixture.publish("last", 1);
+    fixture.awaitAcknowledged(before + 1);
   }
 
   /** Sets the prefetch only where the manual says that the application must. */
