@@ -266,7 +266,6 @@ class QuorumPrefetchTest {
 
   @Test
   void close_doesNotWaitUntilItsTimeout_forMovedMessagesThatHaveExpired() throws Exception {
-    assumeTrue(fixture.node.isAtLeast("4.3"), "only RabbitMQ 4.3 moves messages");
     String queue = queue(true, 0);
     try (FaultProxy proxy = fixture.node.openProxy();
         RabbitMessaging instance = watch(ConsumerFixture.through(fixture.node, proxy).build())) {
@@ -277,7 +276,7 @@ class QuorumPrefetchTest {
       for (int i = 0; i < 6; i++) {
         fixture.publish(queue, expiring, new byte[] {'0'});
       }
-      eventually().until(() -> !tap.methods("basic.nack").isEmpty());
+      eventually().until(() -> !tap.methods("basic.cancel").isEmpty());
 
       Thread closing = new Thread(() -> instance.close(Duration.ofHours(1)));
       closing.setDaemon(true);
