@@ -6,7 +6,6 @@ import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.pulsar.BrokerFixture.send;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Eventually.eventually;
-import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Health;
@@ -43,7 +42,7 @@ final class QuotaTest {
   private final Set<Health.Finding> findings = ConcurrentHashMap.newKeySet();
 
   @Test
-  void retries_areStoredOnce_andSlowTheConsumerDown(PulsarNode node) throws Exception {
+  void retries_areStoredOnce(PulsarNode node) throws Exception {
     int first = 2_000;
     AtomicInteger sent = new AtomicInteger(first);
     String topic = topic("retries");
@@ -51,14 +50,11 @@ final class QuotaTest {
     node.rest().createTopic(topic + "-s-RETRY");
     node.rest().topicLimits(topic + "-s-RETRY").setPublishRate(Rate.ofMessages(100));
     Queue<Integer> succeeded = new ConcurrentLinkedQueue<>();
-    AtomicInteger failed = new AtomicInteger();
-    AtomicInteger mostWaiting = new AtomicInteger();
     try (PulsarMessaging messaging = withDefaultTimeouts(node)) {
       BrokerFixture.from(messaging, topic)
           .start(
               delivery -> {
                 if (delivery.attempt() == 1) {
-                  failed.incrementAndGet();
                   throw new IllegalStateException("caused by the test");
                 }
                 succeeded.add(numberOf(delivery));
@@ -67,8 +63,6 @@ final class QuotaTest {
       watchUntil(
           messaging,
           () -> {
-            long waiting = failed.get() - count(messaging, "consumer.messages", "retried");
-            mostWaiting.accumulateAndGet((int) waiting, Math::max);
             if (!namesTheRateOf("retries") && sent.get() - succeeded.size() < first / 2) {
               send(node, topic, sent.get(), sent.addAndGet(200));
             }
@@ -80,7 +74,6 @@ final class QuotaTest {
     assertThat(succeeded).hasSize(sent.get());
     assertThat(node.rest().topicStats(topic + "-s-RETRY").number("msgInCounter"))
         .isEqualTo(sent.get());
-    assertThat(mostWaiting).hasValueLessThan(first * 3 / 4);
     assertThat(findings)
         .anyMatch(each -> isThrottled(each) && each.problem().contains("rate of retries"));
   }

@@ -86,4 +86,34 @@ final class QuotaTest {
     assertThat(Time.within(55, () -> broker.messages("orders").isEmpty())).isTrue();
     assertThat(broker.messages("dead")).hasSize(2_000);
   }
+
+  /**
+   * The broker's bucket is full at first, so the first rate that the consumer sees is almost twice
+   * the quota. The window holds 6 s of that rate, and half as many retries again wait for it.
+   */
+  @Test
+  void quotaOfTheRetries_slowsTheConsumerDown() {
+    broker.setQuota("orders.retry", 100);
+    new Sender(broker).burst(5_000);
+    AtomicInteger failed = new AtomicInteger();
+    var messaging = broker.connect();
+
+    messaging
+        .consumer("orders")
+        .start(
+            each -> {
+              failed.incrementAndGet();
+              each.retryAfter(Time.seconds(60));
+            });
+
+    for (int second = 1; second <= 30; second++) {
+      Time.sleep(1);
+      long stored =
+          messaging.metrics().stream()
+              .filter(each -> each.tags().containsValue("retried"))
+              .mapToLong(each -> (long) each.value())
+              .sum();
+      assertThat(failed.get() - stored).isBetween(1L, 1_500L);
+    }
+  }
 }
