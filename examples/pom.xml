@@ -29,6 +29,15 @@
       <artifactId>floatvalve-jackson</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+    </dependency>
+    <dependency>
       <!-- The database for the example BatchInsert. -->
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>

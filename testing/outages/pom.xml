@@ -37,7 +37,6 @@
     <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
-      <version>42.7.13</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -55,7 +54,6 @@
     <dependency>
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
-      <version>7.0.2</version>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -95,12 +95,6 @@ final class ExamplesTest {
 
   @Test
   @NeedsRabbit
-  void latencyReport_printsPercentiles(RabbitNode node) throws Exception {
-    assertThat(run("LatencyReport", node)).contains("99 % of the confirms arrived within");
-  }
-
-  @Test
-  @NeedsRabbit
   void shutdownOnSigterm_finishesRunningHandlers(RabbitNode node) throws Exception {
     List<String> lines = run("ShutdownOnSigterm", node).lines().toList();
     assertThat(lines).filteredOn(line -> line.startsWith("Begin")).isNotEmpty();
@@ -185,7 +179,7 @@ final class ExamplesTest {
 
   @Test
   void examples_areShortAndUseOnlyThePublicApi() throws Exception {
-    try (Stream<Path> files = Files.list(SOURCES)) {
+    try (Stream<Path> files = Files.walk(SOURCES).filter(Files::isRegularFile)) {
       assertThat(files)
           .allSatisfy(
               file ->

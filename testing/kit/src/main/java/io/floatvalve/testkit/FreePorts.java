@@ -16,7 +16,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * Finds free ports on 127.0.0.1 that are never used for outgoing connections. Otherwise, a client
  * could occupy the port of a broker that restarts.
  */
-final class FreePorts {
+public final class FreePorts {
   private static final int FIRST = 10_000;
 
   /**
@@ -36,7 +36,7 @@ final class FreePorts {
   private FreePorts() {}
 
   /** Returns different ports that are free now, and that no other test process gets. */
-  static List<Integer> find(int count) throws IOException {
+  public static List<Integer> find(int count) throws IOException {
     List<ServerSocket> sockets = new ArrayList<>();
     try {
       while (sockets.size() < count) {
