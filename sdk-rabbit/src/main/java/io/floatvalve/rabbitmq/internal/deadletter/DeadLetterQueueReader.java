@@ -20,6 +20,7 @@ import io.floatvalve.rabbitmq.internal.message.MessageMapper;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -53,6 +54,7 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   private final boolean countsDeliveries;
   private final LiveQueueCheck check;
   private final ReplayRoutes routes;
+  private final MessageSizeLimit sizeLimit;
   private final OtherReaders others;
   private final Channel channel;
   private final List<StoredDeadLetter> batch = new ArrayList<>();
@@ -84,6 +86,7 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
     check = new LiveQueueCheck(request, consumers, countsDeliveries);
     check.awaitEarlierReaders(connection);
     routes = new ReplayRoutes(connection, queue, policies, listener);
+    sizeLimit = new MessageSizeLimit(connection);
     others = new OtherReaders(connection, queue, listener);
     if (countsDeliveries) {
       // No queue receives this message. It reveals an alarm or a missing permission before any
@@ -243,7 +246,17 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
 
   /** Acknowledges the originals of the confirmed messages, and removes them from the batch. */
   private Map<Long, String> move(List<Copy> copies) throws IOException {
-    Map<Long, String> failures = ConfirmedBatch.send(connection, copies);
+    Map<Long, String> failures = new HashMap<>();
+    List<Copy> fitting = new ArrayList<>();
+    for (Copy copy : copies) {
+      String refusal = sizeLimit.refusal(copy.body().length);
+      if (refusal == null) {
+        fitting.add(copy);
+      } else {
+        failures.put(copy.deliveryTag(), refusal);
+      }
+    }
+    failures.putAll(ConfirmedBatch.send(connection, fitting));
     for (Copy copy : copies) {
       if (copy.deliveryTag() != StoredDeadLetter.NO_TAG
           && !failures.containsKey(copy.deliveryTag())) {
