@@ -6,7 +6,6 @@ import io.floatvalve.cli.internal.deadletters.DeadLettersCommand;
 import io.floatvalve.cli.internal.latency.LatencyCommand;
 import io.floatvalve.cli.internal.report.ReportCommand;
 import java.io.PrintWriter;
-import java.nio.charset.Charset;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
@@ -59,13 +58,19 @@ public final class Main {
   public static int run(Map<String, String> environment, String... args) {
     return run(
         environment,
-        new PrintWriter(System.out, true, Charset.defaultCharset()),
-        new PrintWriter(System.err, true, Charset.defaultCharset()),
+        new PrintWriter(System.out, true, Terminal.charset()),
+        new PrintWriter(System.err, true, Terminal.charset()),
         args);
   }
 
   static int run(
       Map<String, String> environment, PrintWriter out, PrintWriter err, String... args) {
+    if (hasLostCharacters(args)) {
+      err.println(
+          "floatvalve: An argument has characters that Java cannot read in this locale. Set LC_ALL=C.UTF-8, and try again.");
+      err.flush();
+      return ExitCode.USAGE;
+    }
     int code =
         new CommandLine(new Main(), factory(environment))
             .setOut(out)
@@ -86,6 +91,12 @@ public final class Main {
     out.flush();
     err.flush();
     return code;
+  }
+
+  /** A filter with such an argument would silently select nothing. */
+  private static boolean hasLostCharacters(String[] args) {
+    return !"UTF-8".equals(System.getProperty("native.encoding"))
+        && String.join(" ", args).contains("\uFFFD");
   }
 
   /** Creates the commands and their mixins, and passes the environment to those that connect. */

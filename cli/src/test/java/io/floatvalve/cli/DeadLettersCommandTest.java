@@ -81,7 +81,9 @@ final class DeadLettersCommandTest {
         "--since=14:05",
         "--until=2026-12-17T14:05",
         "--to=",
-        "--ca-file=x"
+        "--ca-file=x",
+        "--cert-file=x",
+        "--key-file=x"
       })
   void wrongOption_isNamed(String option, RabbitNode node) {
     Run run = run("replay", node, "unused", option);

@@ -343,7 +343,7 @@ final class RepairTest {
 
   @Test
   @NeedsRabbit
-  void replay_stopsAtTheLimitOfAPolicy() throws Exception {
+  void replay_obeysTheLimitsOfTheBroker() throws Exception {
     try (RabbitNode node = RabbitNode.startManaged();
         Connection connection = plain(node)) {
       node.ctl("set_policy", "short", "^" + origin + "$", "{\"max-length\":10}");
@@ -355,6 +355,79 @@ final class RepairTest {
       assertThat(run.err()).contains("Replayed 10 ", "limit of 10 messages");
       assertThat(drain(channel, origin)).isEqualTo(numbers(10));
       assertThat(drain(channel, dead)).hasSize(20);
+
+      channel.queueDelete(dead);
+      store(node, channel, "quorum", 2);
+      channel.basicPublish("", dead, null, new byte[60_000]);
+      channel.basicPublish("", dead, null, new byte[50_000]);
+      channel.waitForConfirmsOrDie();
+      node.eval(
+          "application:set_env(rabbit, max_message_size, 50000), persistent_term:put(max_message_size, 50000).");
+
+      assertThat(run("replay", "--default-origin=" + origin).err())
+          .contains("Replayed 3 ", "has 60000 bytes", "is 50000 bytes")
+          .doesNotContain("cannot read");
+      assertThat(drain(channel, origin)).map(String::length).containsExactly(1, 1, 50_000);
+      assertThat(eventually().until(() -> drain(channel, dead), left -> !left.isEmpty()))
+          .map(String::length)
+          .containsExactly(60_000);
     }
+  }
+
+  @Test
+  @NeedsPulsar
+  void messageAbovePulsarsLimit_isReplayedInChunks(PulsarNode node) throws Exception {
+    target = List.of(node.serviceUrl(), dead, "--subscription=s");
+    node.rest().createTopic(origin);
+    node.rest().createTopic(dead);
+    node.rest().createSubscription(dead, "s");
+    node.rest().createSubscription(origin, "s");
+    Path file =
+        Files.writeString(
+            folder.resolve("large"), "{\"payload\":\"" + "x".repeat(6_000_000) + "\"}");
+
+    succeed("replay", "--from=" + file, "--to=" + origin);
+
+    try (var client = PulsarClient.builder().serviceUrl(node.serviceUrl()).build();
+        var consumer = client.newConsumer().topic(origin).subscriptionName("s").subscribe()) {
+      assertThat(consumer.receive().size()).isEqualTo(6_000_000);
+    }
+  }
+
+  @Test
+  @NeedsRabbit
+  void lettersOutsideAscii_stayReadable_alsoWithoutALocale(RabbitNode node) throws Exception {
+    try (Connection connection = plain(node)) {
+      Channel channel = connection.createChannel();
+      store(node, channel, "classic", 1);
+      channel.basicPublish("", dead, null, "Zoë".getBytes(UTF_8));
+      channel.waitForConfirmsOrDie();
+
+      assertThat(listWithoutLocale("", "--json")).contains("\"Zoë\"");
+      assertThat(listWithoutLocale("-Dfile.encoding=Cp1252", "--json")).contains("\"Zo\\u00EB\"");
+      assertThat(listWithoutLocale("", "--payload Zoë"))
+          .containsAnyOf("LC_ALL=C.UTF-8", "Found 1 ");
+      succeed("delete", "--payload=Zoë", "--yes", "--save=" + folder.resolve("saved"));
+      assertThat(folder.resolve("saved")).content(UTF_8).contains("\"Zoë\"");
+    }
+  }
+
+  /** A script passes the options as UTF-8, whatever the locale of this JVM is. */
+  private String listWithoutLocale(String javaOptions, String options) throws IOException {
+    Path script =
+        Files.writeString(
+            folder.resolve("script"),
+            "LC_ALL=C \"$1/bin/java\" -XX:TieredStopAtLevel=1 %s -cp \"$2\" %s dead-letters list \"$3\" %s %s"
+                .formatted(javaOptions, Main.class.getName(), dead, options));
+    Process process =
+        new ProcessBuilder(
+                "sh",
+                script.toString(),
+                System.getProperty("java.home"),
+                System.getProperty("java.class.path"),
+                target.get(0))
+            .redirectErrorStream(true)
+            .start();
+    return new String(process.getInputStream().readAllBytes(), UTF_8);
   }
 }

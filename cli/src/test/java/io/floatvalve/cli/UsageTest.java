@@ -3,15 +3,12 @@ package io.floatvalve.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.rabbitmq.RabbitMessaging;
-import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
-import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.TestAuthority;
 import io.floatvalve.testkit.TlsProxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,30 +68,6 @@ final class UsageTest {
           .contains("not signed by a trusted authority");
       assertThat(Run.of("dead-letters", "list", uri, queue, "--ca-file=" + empty).err())
           .contains("has no PEM certificate");
-    }
-  }
-
-  @Test
-  @NeedsPulsar
-  void privateAuthority_isTrustedOnPulsar() throws Exception {
-    TestAuthority authority = TestAuthority.named("private");
-    Path pem = Files.writeString(folder.resolve("ca.pem"), authority.pem());
-    try (PulsarNode node =
-        PulsarNode.startWithTls(
-            authority, List.of(), List.of("tlsRequireTrustedClientCertOnConnect=false"))) {
-      node.rest().createTopic("dead");
-      node.rest().createSubscription("dead", "s");
-
-      Run run =
-          Run.of(
-              "dead-letters",
-              "list",
-              node.tlsServiceUrl(),
-              "dead",
-              "--subscription=s",
-              "--ca-file=" + pem);
-
-      assertThat(run.out()).as(run.toString()).contains("Found 0");
     }
   }
 }

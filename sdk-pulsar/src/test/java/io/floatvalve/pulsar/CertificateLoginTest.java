@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.MessagingException;
+import io.floatvalve.testkit.CertificateLogin;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarTokens;
 import io.floatvalve.testkit.TestAuthority;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import org.apache.pulsar.client.api.AuthenticationFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,17 +35,9 @@ final class CertificateLoginTest {
             .build());
   }
 
-  /** The broker's own client still logs in with a token. */
-  private static List<String> brokerSettings() {
-    String provider = "org.apache.pulsar.broker.authentication.AuthenticationProviderTls";
-    return PulsarTokens.settings().stream()
-        .map(each -> each.startsWith("authenticationProviders=") ? each + "," + provider : each)
-        .toList();
-  }
-
   @Test
   void certificateOfARole_logsInToPublishConsumeAndRetry() throws Exception {
-    try (PulsarNode node = PulsarNode.startWithTls(authority, List.of(), brokerSettings());
+    try (PulsarNode node = CertificateLogin.startPulsar(authority);
         var root = connect(node, PulsarTokens.ROOT);
         var stranger = connect(node, "stranger")) {
       var orders = BrokerFixture.from(root, "orders").pull();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.rabbitmq.client.DefaultSaslConfig;
 import io.floatvalve.MessagingException;
+import io.floatvalve.testkit.CertificateLogin;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.TestAuthority;
@@ -28,15 +29,7 @@ final class CertificateLoginTest {
 
   @Test
   void certificateOfAUser_logsInToPublishConsumeAndDeadLetter() throws Exception {
-    try (RabbitNode node = RabbitNode.startWithTls(authority)) {
-      node.eval(
-          """
-          ok = rabbit_registry:register(auth_mechanism, <<"EXTERNAL">>, rabbit_auth_mechanism_ssl),
-          application:set_env(rabbit, auth_mechanisms, ['EXTERNAL']),
-          rabbit_auth_backend_internal:add_user(<<"CN=billing">>, <<"unused">>, <<"test">>),
-          rabbit_auth_backend_internal:set_permissions(
-            <<"CN=billing">>, <<"/">>, <<".*">>, <<".*">>, <<".*">>, <<"test">>).
-          """);
+    try (RabbitNode node = CertificateLogin.startRabbit(authority, "billing")) {
       try (var billing = connect(node, "billing");
           var stranger = connect(node, "stranger")) {
         billing.declare("orders");
@@ -50,7 +43,8 @@ final class CertificateLoginTest {
         assertThat(next(billing.consumer("dead").pull()).value()).containsExactly(42);
         assertThatThrownBy(() -> stranger.requireConnection(ConsumerFixture.TIMEOUT))
             .isInstanceOf(MessagingException.class)
-            .hasMessageContaining("ACCESS_REFUSED");
+            .hasMessageContainingAll("ACCESS_REFUSED", "client certificate")
+            .hasMessageNotContaining("guest");
       }
     }
   }

@@ -1,10 +1,10 @@
 package io.floatvalve.cli.internal.common;
 
+import com.rabbitmq.client.DefaultSaslConfig;
 import io.floatvalve.Event;
 import io.floatvalve.Messaging;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -14,8 +14,8 @@ import org.apache.pulsar.client.api.ClientBuilder;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.PulsarClientException;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
@@ -45,11 +45,7 @@ public final class BrokerOptions {
       description = "amqp[s]://host/vhost or pulsar[+ssl]://host:port. " + CREDENTIALS)
   private String uri = "";
 
-  @Option(
-      names = "--ca-file",
-      paramLabel = "FILE",
-      description = "Trusts the certificate authorities in this PEM file, instead of Java's.")
-  private @Nullable Path authorities;
+  @Mixin private TlsOptions tlsOptions = new TlsOptions();
 
   private final Map<String, String> environment;
 
@@ -64,34 +60,21 @@ public final class BrokerOptions {
   /** Connects in the background. Returns a {@link RabbitMessaging} or {@link PulsarMessaging}. */
   public Messaging open(Consumer<Event> listener, @Nullable String managementUri) {
     try {
-      SSLContext tls = tls();
+      SSLContext tls = tlsOptions.context(uri);
       return isPulsar() ? openPulsar(listener) : openRabbit(listener, tls, managementUri);
     } catch (IllegalArgumentException e) {
       throw new ParameterException(command.commandLine(), String.valueOf(e.getMessage()), e);
     }
   }
 
-  /** Also checks the file for Pulsar's client, which would only fail to connect. */
-  private @Nullable SSLContext tls() {
-    if (authorities == null) {
-      return null;
-    }
-    if (!uri.matches("(?is)(amqps|pulsar\\+ssl)://.*")) {
-      throw new IllegalArgumentException("--ca-file needs a URI with amqps:// or pulsar+ssl://");
-    }
-    return CaFile.trustedIn(authorities);
-  }
-
-  private void trustAuthorities(ClientBuilder client) {
-    if (authorities != null) {
-      client.tlsTrustCertsFilePath(authorities.toString());
-    }
+  private void configureTls(ClientBuilder client) {
+    tlsOptions.configure(client, token().isEmpty());
   }
 
   public PulsarClient pulsarClient() throws PulsarClientException {
     ClientBuilder builder =
         PulsarClient.builder().serviceUrl(uri).enableTlsHostnameVerification(true);
-    trustAuthorities(builder);
+    configureTls(builder);
     if (!token().isEmpty()) {
       builder.authentication(AuthenticationFactory.token(token()));
     }
@@ -105,7 +88,7 @@ public final class BrokerOptions {
 
   private Messaging openPulsar(Consumer<Event> listener) {
     PulsarMessaging.Builder builder =
-        PulsarMessaging.builder().serviceUrl(uri).client(this::trustAuthorities);
+        PulsarMessaging.builder().serviceUrl(uri).client(this::configureTls);
     if (!token().isEmpty()) {
       builder.token(this::token);
     }
@@ -124,6 +107,8 @@ public final class BrokerOptions {
     RabbitMessaging.Builder builder = RabbitMessaging.builder().uri(uri);
     if (!variable(USERNAME).isEmpty()) {
       builder.credentials(variable(USERNAME), variable(PASSWORD));
+    } else if (tlsOptions.hasCertificate() && !uri.contains("@")) {
+      builder.connectionFactory(factory -> factory.setSaslConfig(DefaultSaslConfig.EXTERNAL));
     }
     if (tls != null) {
       builder.sslContext(tls);

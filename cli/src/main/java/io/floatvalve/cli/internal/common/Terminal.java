@@ -1,5 +1,9 @@
 package io.floatvalve.cli.internal.common;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.charset.Charset;
 import java.util.Locale;
 
 /**
@@ -8,6 +12,17 @@ import java.util.Locale;
  */
 public final class Terminal {
   private Terminal() {}
+
+  /** Returns the charset of the output. ASCII usually means only that no locale is set. */
+  public static Charset charset() {
+    return Charset.defaultCharset().equals(US_ASCII) ? UTF_8 : Charset.defaultCharset();
+  }
+
+  /** Returns whether the output is UTF-8, and the shell expects no other charset. */
+  public static boolean isUtf8() {
+    return charset().equals(UTF_8)
+        && System.getProperty("native.encoding", "").matches("UTF-8|US-ASCII|ANSI_X3.4-1968");
+  }
 
   /** Returns the text as one line, with visible escapes for control and format characters. */
   public static String safe(String text) {
@@ -23,7 +38,7 @@ public final class Terminal {
         : safe(text.substring(0, text.offsetByCodePoints(0, limit))) + "...";
   }
 
-  private static boolean isInvisible(int c) {
+  public static boolean isInvisible(int c) {
     return switch (Character.getType(c)) {
       case Character.CONTROL,
           Character.FORMAT,

@@ -39,7 +39,9 @@ public final class DeadLettersCommand {
       throws IOException {
     options.require(!(messages && json), "--messages and --json exclude each other");
     Function<DeadLetter, String> format =
-        json ? DeadLetterJson::write : messages ? DeadLetterText::line : null;
+        json
+            ? letter -> JsonLine.forOutput(DeadLetterJson.write(letter))
+            : messages ? DeadLetterText::line : null;
     show(options, "Found", ".", format, json ? err() : out());
   }
 

@@ -1,15 +1,17 @@
 package io.floatvalve.cli.internal.deadletters;
 
+import io.floatvalve.cli.internal.common.Terminal;
 import java.io.InputStream;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.json.JsonFactory;
-import tools.jackson.core.json.JsonWriteFeature;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
@@ -21,7 +23,6 @@ final class JsonLine {
   private static final JsonMapper JSON =
       new JsonMapper(
           JsonFactory.builder()
-              .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
               .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
               .streamReadConstraints(
                   StreamReadConstraints.builder()
@@ -34,9 +35,30 @@ final class JsonLine {
 
   private JsonLine() {}
 
-  /** Returns printable ASCII, which means the same in every terminal and charset. */
+  /** Returns a line that is safe for a terminal. Letters of all languages stay readable. */
   static String write(Map<String, Object> fields) {
-    return JSON.writeValueAsString(fields).replace("\177", "\\u007F");
+    return escape(JSON.writeValueAsString(fields), Terminal::isInvisible);
+  }
+
+  /** JSON must be UTF-8. So if the output has another charset, it gets only ASCII. */
+  static String forOutput(String line) {
+    return Terminal.isUtf8() ? line : escape(line, c -> c > '~');
+  }
+
+  private static String escape(String json, IntPredicate needsEscape) {
+    StringBuilder line = new StringBuilder(json.length());
+    json.codePoints()
+        .forEach(
+            c -> {
+              if (needsEscape.test(c)) {
+                for (char half : Character.toChars(c)) {
+                  line.append("\\u").append(HexFormat.of().withUpperCase().toHexDigits(half));
+                }
+              } else {
+                line.appendCodePoint(c);
+              }
+            });
+    return line.toString();
   }
 
   static JsonParser parser(InputStream in) {

@@ -38,7 +38,7 @@ final class DeadLetterJsonTest {
         Message.of(new byte[] {-1, 0, 1}),
         Message.of(zipped),
         Message.of(Arrays.copyOf(zipped, zipped.length + 3)),
-        Message.builder("\ufeff\033[2J\177\u009b\u202e\n\"ü😀".getBytes(UTF_8))
+        Message.builder("\ufeff\033[2J\177\u009b\u202e\udb40\udc41\n\"ü😀".getBytes(UTF_8))
             .header("\033", List.of((byte) 1, (short) 2, 3, Long.MAX_VALUE, 0.1f, Double.NaN, true))
             .header("map", Map.of("long", "7", "at", Instant.EPOCH, "bytes", new byte[] {1}))
             .header("decimal", new BigDecimal("1.50"))
@@ -65,7 +65,7 @@ final class DeadLetterJsonTest {
 
     String line = DeadLetterJson.write(letter);
 
-    assertThat(line).matches("[ -~]+");
+    assertThat(line).matches("[ -~ü😀]+");
     assertThat(read(line))
         .singleElement()
         .usingRecursiveComparison()

@@ -1,6 +1,7 @@
 package io.floatvalve.rabbitmq.internal.connection;
 
 import com.rabbitmq.client.AuthenticationFailureException;
+import com.rabbitmq.client.DefaultSaslConfig;
 import com.rabbitmq.client.PossibleAuthenticationFailureException;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
@@ -251,6 +252,9 @@ public final class SharedConnection {
   private static String loginHint(Throwable failure, ClientFactory factory) {
     if (!(failure instanceof AuthenticationFailureException)) {
       return "";
+    }
+    if (DefaultSaslConfig.EXTERNAL.equals(factory.getSaslConfig())) {
+      return " (the broker needs a user with the name in the client certificate)";
     }
     Instant end = TokenExpiry.of(factory.suppliedPassword());
     return " (user '%s'%s)"
