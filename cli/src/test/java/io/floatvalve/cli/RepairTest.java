@@ -23,9 +23,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -382,15 +384,18 @@ final class RepairTest {
     node.rest().createTopic(dead);
     node.rest().createSubscription(dead, "s");
     node.rest().createSubscription(origin, "s");
+    byte[] incompressible = new byte[6_000_000];
+    new Random(1).nextBytes(incompressible);
     Path file =
         Files.writeString(
-            folder.resolve("large"), "{\"payload\":\"" + "x".repeat(6_000_000) + "\"}");
+            folder.resolve("large"),
+            "{\"payloadBase64\":\"" + Base64.getEncoder().encodeToString(incompressible) + "\"}");
 
     succeed("replay", "--from=" + file, "--to=" + origin);
 
     try (var client = PulsarClient.builder().serviceUrl(node.serviceUrl()).build();
         var consumer = client.newConsumer().topic(origin).subscriptionName("s").subscribe()) {
-      assertThat(consumer.receive().size()).isEqualTo(6_000_000);
+      assertThat(consumer.receive().getData()).isEqualTo(incompressible);
     }
   }
 
