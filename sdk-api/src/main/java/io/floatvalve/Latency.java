@@ -16,16 +16,20 @@ public interface Latency {
     /** From sending a message to the broker's confirm. */
     CONFIRM,
     /**
-     * From publishing a message to its arrival at the consumer. If the publisher runs on another
-     * machine, the difference between the two clocks distorts this value. On RabbitMQ, it is
-     * measured only for messages that were published with Floatvalve.
+     * From publishing a message to its arrival at the consumer, without retries. If the publisher
+     * runs on another machine, the difference between the two clocks distorts this value. On
+     * RabbitMQ, it is measured only for messages that were published with Floatvalve.
      */
     TRANSIT,
-    /** How long a prefetched message waits for a handler. */
+    /** How long a prefetched message waits for its first attempt. */
     PREFETCH,
-    /** How long the handler takes. */
+    /** How long the handler takes, in each attempt. */
     HANDLER,
-    /** From publishing a message to the end of its handler. See {@link #TRANSIT} about clocks. */
+    /**
+     * From publishing a message to the end of its last attempt, so it includes the delays of
+     * retries. A message that is dead-lettered or discarded counts too. See {@link #TRANSIT} about
+     * clocks.
+     */
     END_TO_END
   }
 

@@ -2,6 +2,7 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.internal.latency.LatencyRecorder;
 import io.floatvalve.internal.latency.LatencySnapshot;
+import io.floatvalve.internal.latency.LatencyView;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import java.time.Instant;
 import java.util.List;
@@ -10,8 +11,9 @@ import java.util.concurrent.locks.Lock;
 /**
  * Records how long the messages of a consumer take, in one histogram for each stage: from
  * publishing to arrival, from being stored at the broker to arrival, waiting for a handler, in the
- * handler, and from publishing to the end of the handler. {@code latency()}, the metrics and the
- * health rules read them.
+ * handler, and from publishing to the end of the last attempt. {@code latency()}, the metrics and
+ * the health rules read them. Failed calls and retried messages are also recorded on their own, so
+ * that a report can tell failures from slowness.
  *
  * <p>Stages that begin on another machine are measured with the wall clock, and the others with
  * {@link System#nanoTime}. Guarded by the engine's lock, except {@link #snapshot}.
@@ -24,6 +26,9 @@ final class ConsumerLatency {
   private final LatencyRecorder arrivedStarted;
   private final LatencyRecorder startedHandled;
   private final LatencyRecorder publishedHandled;
+  private final LatencyRecorder failed;
+  private final LatencyRecorder outage;
+  private final LatencyRecorder retried;
 
   private long clockDifferenceNanos;
 
@@ -33,6 +38,9 @@ final class ConsumerLatency {
     arrivedStarted = new LatencyRecorder("arrived-started", lock);
     startedHandled = new LatencyRecorder("started-handled", lock);
     publishedHandled = new LatencyRecorder("published-handled", lock);
+    failed = new LatencyRecorder(LatencyView.FAILED, lock);
+    outage = new LatencyRecorder(LatencyView.OUTAGE, lock);
+    retried = new LatencyRecorder(LatencyView.RETRIED, lock);
 
     measureClockDifference();
   }
@@ -53,7 +61,11 @@ final class ConsumerLatency {
   }
 
   /** Must be called when a message is passed to a handler. */
-  void recordStart(Received message, long now) {
+  void recordStart(InboundDelivery d, long now) {
+    if (d.isRetry) {
+      return; // it has waited for its delay, which says nothing about the broker or the handlers
+    }
+    Received message = d.received;
     long arrived = message.arrivedNanos();
     // The difference is negative if the message arrived after `now` was read.
     arrivedStarted.record(Math.max(0, now - arrived));
@@ -68,11 +80,25 @@ final class ConsumerLatency {
   }
 
   /** Must be called when a handler is done with a message. */
-  void recordHandled(Received message, long startedNanos, long now) {
-    startedHandled.record(now - startedNanos);
-    long published = message.publishedMillis();
+  void recordCall(long nanos, boolean hasFailed, boolean inOutage) {
+    startedHandled.record(nanos);
+    if (hasFailed) {
+      failed.record(nanos);
+    }
+    if (inOutage) {
+      outage.record(nanos);
+    }
+  }
+
+  /** Must be called when a message has succeeded, or the consumer gives up on it. */
+  void recordLastAttempt(InboundDelivery d, long now) {
+    long published = d.received.publishedMillis();
     if (published > 0) {
-      publishedHandled.record(nanosBetween(published, now));
+      long nanos = nanosBetween(published, now);
+      publishedHandled.record(nanos);
+      if (d.isRetry) {
+        retried.record(nanos);
+      }
     }
   }
 
@@ -86,6 +112,14 @@ final class ConsumerLatency {
 
   LatencySnapshot snapshot() {
     return LatencyRecorder.snapshot(
-        List.of(publishedArrived, storedArrived, arrivedStarted, startedHandled, publishedHandled));
+        List.of(
+            publishedArrived,
+            storedArrived,
+            arrivedStarted,
+            startedHandled,
+            publishedHandled,
+            failed,
+            outage,
+            retried));
   }
 }

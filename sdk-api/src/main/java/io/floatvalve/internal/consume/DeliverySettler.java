@@ -5,6 +5,7 @@ import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Outcome;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.event.Printable;
+import io.floatvalve.internal.flow.BackOffRule.Result;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -64,7 +65,7 @@ final class DeliverySettler implements InboundDelivery.Settler {
       if (d.inHandler()) {
         unsettled.countOutcomeInHandler(d, outcome);
       } else {
-        recordPullLatency(d);
+        recordPullLatency(d, null);
         remove(d, outcome);
       }
       engine.handlers.wakeWaitingThreads();
@@ -133,7 +134,7 @@ final class DeliverySettler implements InboundDelivery.Settler {
       }
       immediately = !d.inHandler();
       if (immediately) {
-        recordPullLatency(d);
+        recordPullLatency(d, decision);
       } else {
         d.decision = decision; // executed when the handler has returned
       }
@@ -167,18 +168,33 @@ final class DeliverySettler implements InboundDelivery.Settler {
     }
   }
 
-  private void recordPullLatency(InboundDelivery d) {
+  private void recordPullLatency(InboundDelivery d, @Nullable FailureDecision decision) {
     if (engine.isPullConsumer()) {
-      recordHandled(d, System.nanoTime());
+      recordHandled(d, decision, System.nanoTime());
     }
   }
 
-  private void recordHandled(InboundDelivery d, long now) {
-    FailureDecision decision = d.decision;
-    if (decision == null || decision.kind() != FailureDecision.Kind.BACK_OFF) {
+  private void recordHandled(InboundDelivery d, @Nullable FailureDecision decision, long now) {
+    boolean inOutage = decision != null && decision.kind() == FailureDecision.Kind.BACK_OFF;
+    if (!inOutage) {
       engine.prefetch.recordHandlerTime(now - d.startedNanos(), now);
     }
-    engine.latencyRecorder().recordHandled(d.received, d.startedNanos(), now);
+    ConsumerLatency latency = engine.latencyRecorder();
+    latency.recordCall(
+        now - d.startedNanos(), decision == null ? d.abandoned : decision.isFailure(), inOutage);
+    if (decision == null && d.result() == Result.SUCCEEDED) {
+      latency.recordLastAttempt(d, now);
+    }
+  }
+
+  /** Ends the latency of a message that gets no further attempt. Caller must not hold the lock. */
+  void recordGivenUp(InboundDelivery d) {
+    engine.lock.lock();
+    try {
+      engine.latencyRecorder().recordLastAttempt(d, System.nanoTime());
+    } finally {
+      engine.lock.unlock();
+    }
   }
 
   /**
@@ -188,7 +204,7 @@ final class DeliverySettler implements InboundDelivery.Settler {
   void handlerDone(InboundDelivery d, long now) {
     assert engine.lock.isHeldByCurrentThread();
     unsettled.leaveHandler(d);
-    recordHandled(d, now);
+    recordHandled(d, d.decision, now);
     Outcome outcome = d.outcome;
     InboundDelivery.SentReply reply = d.awaitedReply();
     if (outcome != null) {

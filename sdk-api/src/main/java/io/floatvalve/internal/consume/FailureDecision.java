@@ -48,6 +48,11 @@ record FailureDecision(
     return kind != Kind.DEAD_LETTER && kind != Kind.DISCARD && kind != Kind.GIVE_UP;
   }
 
+  /** Returns false if the handler has chosen to drop the message, or another message has failed. */
+  boolean isFailure() {
+    return kind != Kind.DISCARD && kind != Kind.POSTPONE;
+  }
+
   /** Returns whether the handler has asked for a retry after a certain time. */
   boolean hasRequestedDelay() {
     return kind == Kind.RETRY && delay != null;

@@ -219,6 +219,7 @@ final class FailureHandler {
   }
 
   private void deadLetter(InboundDelivery d, FailureDecision decision, String reason) {
+    engine.settler.recordGivenUp(d);
     engine.report(
         Event.Type.DEAD_LETTERED,
         d.describe() + " is moved to " + settings.deadLetter() + " (" + reason + ")",
@@ -228,6 +229,7 @@ final class FailureHandler {
   }
 
   private void discard(InboundDelivery d, FailureDecision decision, String reason) {
+    engine.settler.recordGivenUp(d);
     engine.report(
         Event.Type.DISCARDED, d.describe() + " is discarded (" + reason + ")", decision.cause());
     engine.settler.acknowledgeAfterHandler(d, Outcome.DISCARDED);

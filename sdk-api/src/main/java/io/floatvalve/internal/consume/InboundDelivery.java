@@ -85,6 +85,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   final int size;
   final long receivedNanos;
   final int localAttempts; // earlier attempts to handle this message that no header counts
+  final boolean isRetry; // also if the earlier calls have used no attempt
 
   @SuppressWarnings("unused") // accessed through STATE
   private volatile int state;
@@ -146,6 +147,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     this.receivedNanos = now;
     this.localAttempts = localAttempts;
     this.lastOutageFailure = OutageFailureHeader.read(received.outageFailure());
+    this.isRetry = lastOutageFailure != null || received.attempts() > 0;
   }
 
   /** Creates the delivery for the next attempt of the same message. Caller must hold the lock. */
@@ -160,6 +162,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     this.receivedNanos = last.receivedNanos;
     this.localAttempts = last.localAttempts + (attemptCounts ? 1 : 0);
     this.lastOutageFailure = last.lastOutageFailure;
+    this.isRetry = true;
     this.needsOwnCall = last.needsOwnCall;
     this.runsAlone = last.runsAloneNext;
     this.key = last.key;

@@ -230,7 +230,7 @@ final class MessageSelector {
   private void start(InboundDelivery d, long now) {
 
     unsettled.start(d, engine.isPullConsumer() ? null : Thread.currentThread(), now);
-    engine.latencyRecorder().recordStart(d.received, now);
+    engine.latencyRecorder().recordStart(d, now);
   }
 
   private @Nullable List<InboundDelivery> nextBatch(long now) {

@@ -14,6 +14,15 @@ import org.HdrHistogram.Histogram;
  */
 public record LatencyView(LatencySnapshot snapshot, Map<Latency.Stage, String> names)
     implements Latency {
+  /** The calls in {@code HANDLER} that have failed. Only logs have this series. */
+  public static final String FAILED = "failed_calls";
+
+  /** The failed calls to which {@code backOffOn} applied. Only logs have this series. */
+  public static final String OUTAGE = "outage_failures";
+
+  /** The messages in {@code END_TO_END} that were retried. Only logs have this series. */
+  public static final String RETRIED = "retried_messages";
+
   private static final Map<Latency.Stage, String> CONSUMER_STAGES =
       new EnumMap<>(
           Map.of(

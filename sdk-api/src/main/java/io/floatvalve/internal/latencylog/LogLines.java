@@ -3,8 +3,10 @@ package io.floatvalve.internal.latencylog;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.floatvalve.Latency;
+import io.floatvalve.internal.latency.LatencyView;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.util.List;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramLogWriter;
@@ -31,18 +33,33 @@ public final class LogLines {
   }
 
   /**
-   * Adds a line with the tag {@code NAME.STAGE} for each stage that has latencies.
+   * Adds a line with the tag {@code NAME.STAGE} for each stage that has latencies, and for failed
+   * calls and retried messages.
    *
    * @param name must contain no commas and no white space
    */
   public void add(String name, Latency interval, long startMillis, long endMillis) {
     for (Latency.Stage stage : Latency.Stage.values()) {
-      Histogram histogram = interval.histogram(stage);
-      if (histogram.getTotalCount() > 0) {
-        histogram.setTag(name + "." + stage.name().toLowerCase(Locale.ROOT));
-        writer.outputIntervalHistogram(
-            startMillis / 1e3, endMillis / 1e3, histogram, NANOS_PER_MILLI);
+      add(
+          name + "." + stage.name().toLowerCase(Locale.ROOT),
+          interval.histogram(stage),
+          startMillis,
+          endMillis);
+    }
+    if (interval instanceof LatencyView view) {
+      for (String series : List.of(LatencyView.FAILED, LatencyView.OUTAGE, LatencyView.RETRIED)) {
+        view.snapshot()
+            .stage(series)
+            .ifPresent(each -> add(name + "." + series, each.histogram(), startMillis, endMillis));
       }
+    }
+  }
+
+  private void add(String tag, Histogram histogram, long startMillis, long endMillis) {
+    if (histogram.getTotalCount() > 0) {
+      histogram.setTag(tag);
+      writer.outputIntervalHistogram(
+          startMillis / 1e3, endMillis / 1e3, histogram, NANOS_PER_MILLI);
     }
   }
 

@@ -409,7 +409,7 @@ public interface ReceiveLink {
 
     /**
      * Returns the time at which the message was published, in milliseconds since 1970 by the
-     * publisher's clock; 0 if unknown.
+     * publisher's clock; 0 if unknown. A retry has the time of its original.
      */
     default long publishedMillis() {
       return 0;

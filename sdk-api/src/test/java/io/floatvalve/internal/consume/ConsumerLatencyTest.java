@@ -6,11 +6,21 @@ import static org.awaitility.Awaitility.await;
 import io.floatvalve.Delivery;
 import io.floatvalve.Latency;
 import io.floatvalve.Latency.Stage;
+import io.floatvalve.LatencyLog;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
+import java.net.ConnectException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.HdrHistogram.Histogram;
+import org.HdrHistogram.HistogramLogReader;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class ConsumerLatencyTest extends ConsumerFixture {
   private static long count(Latency latency, Stage stage) {
@@ -47,6 +57,67 @@ final class ConsumerLatencyTest extends ConsumerFixture {
     delivery.ack();
 
     assertThat(count(consumer.latency(), Stage.HANDLER)).isEqualTo(1);
+  }
+
+  @Test
+  void endToEndOfAPulledMessage_endsWithItsLastAttempt() throws Exception {
+    PullConsumer<byte[]> consumer = consumer().ordered().pull();
+    broker.publish(1);
+    next(consumer).retryAfter(Duration.ZERO);
+    Delivery<byte[]> second = next(consumer);
+    assertThat(count(consumer.latency(), Stage.END_TO_END)).isZero();
+
+    second.discard("not needed");
+
+    assertThat(count(consumer.latency(), Stage.END_TO_END)).isOne();
+    assertThat(count(consumer.latency(), Stage.PREFETCH)).isOne();
+  }
+
+  @Test
+  void logOfDeadLetteredBatches_hasEachMessageOnceAndEachFailedCall(@TempDir Path folder)
+      throws Exception {
+    broker.refusesRetries = true; // so they come back from memory
+    AtomicBoolean down = new AtomicBoolean(true);
+    MessageConsumer consumer =
+        consumer()
+            .backOffOn(ConnectException.class)
+            .deadLetter("dead")
+            .maxAttempts(2)
+            .retryDelays(Duration.ofMillis(1))
+            .startBatch(
+                5,
+                Duration.ofMillis(10),
+                batch -> {
+                  if (down.getAndSet(false)) {
+                    throw new ConnectException();
+                  }
+                  batch.forEach(Delivery::retry);
+                });
+    try (LatencyLog log = LatencyLog.open(folder, Duration.ofHours(1))) {
+      log.add("c", consumer::latency);
+      broker.publish(5);
+      await().atMost(LIMIT).until(() -> count(consumer.latency(), Stage.END_TO_END) == 5);
+    }
+
+    Map<String, Long> counts = new HashMap<>();
+    try (HistogramLogReader reader = new HistogramLogReader(folder.toFile().listFiles()[0])) {
+      while (reader.nextIntervalHistogram() instanceof Histogram each) {
+        counts.put(each.getTag(), each.getTotalCount());
+      }
+    }
+    assertThat(counts).containsKey("c.outage_failures");
+    long calls = 10 + counts.get("c.outage_failures");
+    assertThat(counts)
+        .containsAllEntriesOf(
+            Map.of(
+                "c.prefetch",
+                5L,
+                "c.handler",
+                calls,
+                "c.failed_calls",
+                calls,
+                "c.retried_messages",
+                5L));
   }
 
   @Test

@@ -47,6 +47,9 @@ public final class FailureProperties {
   /** A property of messages in the retry topic: the delay in milliseconds from the publish time. */
   private static final String RETRY_DELAY = HeaderProperties.PREFIX + "retry-delay";
 
+  /** A property of messages in the retry topic: the publish time of the original. */
+  private static final String ORIGIN_TIME = HeaderProperties.PREFIX + "origin-time";
+
   /**
    * A property of messages in the retry topic: when its handler last failed with an exception that
    * matches {@code backOffOn}.
@@ -81,6 +84,7 @@ public final class FailureProperties {
           RETRY_ORIGIN_TOPIC,
           RETRY_ORIGIN_ID,
           RETRY_DELAY,
+          ORIGIN_TIME,
           REFUSAL,
           SUBSCRIPTION,
           KEPT_IN);
@@ -117,6 +121,8 @@ public final class FailureProperties {
       properties.put(RETRY_DELAY, Long.toString(copy.delay().toMillis()));
       properties.put(RETRY_ORIGIN_TOPIC, originTopic);
       properties.put(RETRY_ORIGIN_ID, originId);
+      long published = fromRetryTopic ? publishedMillis(original) : original.getPublishTime();
+      properties.put(ORIGIN_TIME, Long.toString(published));
       if (copy.outageFailure() != null) {
         properties.put(REFUSAL, copy.outageFailure());
       }
@@ -209,6 +215,20 @@ public final class FailureProperties {
 
   public static @Nullable String outageFailure(Message<byte[]> retry) {
     return retry.getProperty(REFUSAL);
+  }
+
+  /**
+   * Returns the publish time of a retry's original. A replayed dead letter, and a retry of an
+   * earlier release or of Pulsar's client, have only their own.
+   */
+  public static long publishedMillis(Message<byte[]> retry) {
+    String text = retry.getProperty(ORIGIN_TIME);
+    long own = retry.getPublishTime();
+    try {
+      return text == null ? own : Math.max(0, Math.min(Long.parseLong(text), own));
+    } catch (NumberFormatException e) {
+      return own; // any publisher can set the property to any text
+    }
   }
 
   /** Returns the rest of a retry's delay. It is at most the delay, because clocks can differ. */

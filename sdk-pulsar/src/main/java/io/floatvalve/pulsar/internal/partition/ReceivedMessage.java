@@ -136,7 +136,9 @@ public final class ReceivedMessage implements ReceiveLink.Received {
 
   @Override
   public long publishedMillis() {
-    return message.getPublishTime();
+    return partition.isRetryTopic()
+        ? FailureProperties.publishedMillis(message)
+        : message.getPublishTime();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq.internal.message;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.GetResponse;
 import io.floatvalve.internal.spi.ReceiveLink.RepublishDetails;
+import java.nio.ByteBuffer;
 import java.util.Date;
 import java.util.HashMap;
 import java.util.Map;
@@ -24,7 +25,7 @@ public final class RepublishProperties {
 
   public static BasicProperties forRetryQueue(ReceivedMessage original, RepublishDetails copy) {
     long delay = copy.delay().plusNanos(999_999).toMillis();
-    Map<String, Object> headers = headersOf(original.properties());
+    Map<String, Object> headers = headersOfRetry(original);
     headers.put(StoredHeaders.RETRY_ATTEMPTS, copy.attempts());
     headers.put(StoredHeaders.RETRY_AT, copy.at().plusNanos(999_999).toEpochMilli() + delay);
     headers.put(StoredHeaders.DELAY, delay);
@@ -40,7 +41,7 @@ public final class RepublishProperties {
    * its next attempt stays the same.
    */
   public static BasicProperties forMoveToEnd(ReceivedMessage original) {
-    Map<String, Object> headers = headersOf(original.properties());
+    Map<String, Object> headers = headersOfRetry(original);
     for (String name : StoredHeaders.OF_RETRIES) {
       Object value = original.header(name);
       if (value != null) {
@@ -48,6 +49,18 @@ public final class RepublishProperties {
       }
     }
     return withHeaders(original, headers);
+  }
+
+  /** Keeps the time of publishing, at which the end-to-end latency begins. */
+  private static Map<String, Object> headersOfRetry(ReceivedMessage original) {
+    Map<String, Object> headers = headersOf(original.properties());
+    long published = original.publishedMillis();
+    if (published > 0) {
+      headers.put(
+          StoredHeaders.SEND_ID,
+          ByteBuffer.allocate(2 * Long.BYTES).putLong(Long.BYTES, published).array());
+    }
+    return headers;
   }
 
   /** Keeps the history of a dead letter, also if the broker or another client has stored it. */

@@ -13,8 +13,8 @@ public final class StoredHeaders {
   /**
    * The header that identifies a message if the broker returns it. Publishers add it to mandatory
    * messages. Its first eight bytes are a number that the channel chooses. The next eight bytes are
-   * the time at which the message was sent, in milliseconds since 1970. Retries and dead letters do
-   * not contain the time.
+   * the time at which the message was sent, in milliseconds since 1970. A retry has the time of its
+   * original, if that is known. A dead letter has no time.
    */
   public static final String SEND_ID = PREFIX + "send";
 

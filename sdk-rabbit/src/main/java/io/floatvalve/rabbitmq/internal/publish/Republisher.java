@@ -336,7 +336,7 @@ public final class Republisher {
       Map<String, Object> headers = properties.getHeaders();
       if (headers != null
           && headers.get(StoredHeaders.SEND_ID) instanceof byte[] sendId
-          && sendId.length == Long.BYTES) {
+          && sendId.length >= Long.BYTES) {
         PendingMessage message = unconfirmed.remove(ByteBuffer.wrap(sendId).getLong());
         if (message != null
             && code == AMQP.NO_ROUTE
