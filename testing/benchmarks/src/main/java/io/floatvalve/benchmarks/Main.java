@@ -6,6 +6,7 @@ import io.floatvalve.benchmarks.compare.CompareCommand;
 import io.floatvalve.benchmarks.fleet.FleetCommand;
 import io.floatvalve.benchmarks.flow.FlowCommand;
 import io.floatvalve.benchmarks.idle.IdleCommand;
+import io.floatvalve.benchmarks.incidents.IncidentsCommand;
 import io.floatvalve.benchmarks.quota.QuotaCommand;
 import io.floatvalve.benchmarks.trouble.TroubleCommand;
 import io.floatvalve.pulsar.PulsarMessaging;
@@ -26,6 +27,7 @@ import picocli.CommandLine.Option;
     description = "Compares Floatvalve with other libraries on private brokers.",
     subcommands = {
       CompareCommand.class,
+      IncidentsCommand.class,
       FlowCommand.class,
       FleetCommand.class,
       QuotaCommand.class,

@@ -59,6 +59,9 @@ public interface Broker extends Closeable {
 
   Address address();
 
+  /** Stops the broker, and starts it again with its data after this time. */
+  void restart(Duration downtime) throws InterruptedException;
+
   Detour openDetour() throws IOException;
 
   Queue createQueue(String name, QueueSettings settings) throws Exception;

@@ -6,6 +6,7 @@ import io.floatvalve.testkit.PulsarLimits;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarRest;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +41,13 @@ final class PulsarBroker implements Broker {
   @Override
   public Address address() {
     return new Address(pulsar.serviceUrl(), null);
+  }
+
+  @Override
+  public void restart(Duration downtime) throws InterruptedException {
+    pulsar.stop();
+    Thread.sleep(downtime.toMillis());
+    pulsar.restart();
   }
 
   @Override

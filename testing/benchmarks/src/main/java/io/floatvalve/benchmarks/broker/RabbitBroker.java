@@ -6,6 +6,7 @@ import io.floatvalve.Messaging;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +27,13 @@ final class RabbitBroker implements Broker {
   @Override
   public Address address() {
     return new Address(node.uri(), null);
+  }
+
+  @Override
+  public void restart(Duration downtime) throws InterruptedException {
+    node.stop();
+    Thread.sleep(downtime.toMillis());
+    node.restart();
   }
 
   @Override

@@ -1,0 +1,173 @@
+package io.floatvalve.benchmarks.incidents;
+
+import io.floatvalve.LatencyLog;
+import io.floatvalve.Messaging;
+import io.floatvalve.PublishOutcome;
+import io.floatvalve.Publisher;
+import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.benchmarks.broker.QueueSettings;
+import io.floatvalve.testkit.FaultProxy;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+
+/** Publishes to one {@link Billing} at random times, and causes the incident of its scenario. */
+final class Run implements AutoCloseable {
+  private static final long LIMIT_MICROS = 240_000_000;
+
+  private final Scenario scenario;
+  private final Broker broker;
+  private final Path folder;
+  private final Broker.Queue queue;
+  private final Broker.Detour ofPublisher;
+  private final Broker.Detour ofConsumer;
+  private final Messaging messaging;
+  private final Publisher<byte[]> publisher;
+  private final BillingProcess billing;
+  private final Map<String, Long> confirmMicros = new ConcurrentHashMap<>();
+  private long startMicros;
+
+  Run(Scenario scenario, Broker broker, Path folder) throws Exception {
+    this.scenario = scenario;
+    this.broker = broker;
+    this.folder = folder;
+    String name = scenario.name();
+    queue = broker.createQueue(name, QueueSettings.DEFAULT);
+    ofPublisher = broker.openDetour();
+    ofConsumer = broker.openDetour();
+    setRoundTrip(scenario == Scenario.DISTANT_BROKER ? 100 : 0);
+    messaging = ofPublisher.address().connect();
+    publisher = messaging.publisher(name).name("orders").open();
+    Address address = ofConsumer.address();
+    billing =
+        new BillingProcess(
+            name, name, folder.toString(), address.url(), Objects.toString(address.listener(), ""));
+  }
+
+  /** Writes the logs, and a file with the cause and the application's own measurements. */
+  void record() throws Exception {
+    messaging.logLatencies(folder.resolve("10s"));
+    try (LatencyLog fine = LatencyLog.open(folder.resolve("1s"), Duration.ofSeconds(1))) {
+      fine.add("orders", publisher::latency);
+      startMicros = Order.nowMicros();
+      FutureTask<Boolean> incident =
+          new FutureTask<>(
+              () -> {
+                sleepUntil(Scenario.FROM_MILLIS);
+                setIncident(true);
+                sleepUntil(Scenario.TO_MILLIS);
+                setIncident(false);
+                return true;
+              });
+      new Thread(incident).start();
+      publish();
+      incident.get();
+      awaitHandled();
+    }
+    Files.writeString(
+        folder.resolve("truth.properties"),
+        "cause=%s\nfrom=%s\nto=%s\n"
+                .formatted(
+                    scenario.cause, secondOf(Scenario.FROM_MILLIS), secondOf(Scenario.TO_MILLIS))
+            + percentiles("orders.publish", confirmMicros.values())
+            + percentiles("billing.end_to_end", billing.microsByNumber.values()));
+  }
+
+  private void publish() throws InterruptedException {
+    double millis = 0;
+    for (int number = 0; millis < Scenario.END_MILLIS; number++) {
+      sleepUntil(millis);
+      Order order = new Order(number, startMicros, Order.nowMicros());
+      var unused =
+          publisher
+              .publishAsync(order.payload())
+              .thenAccept(
+                  outcome -> {
+                    if (outcome instanceof PublishOutcome.Confirmed) {
+                      confirmMicros.put(Integer.toString(order.number()), order.ageMicros());
+                    }
+                  });
+      millis +=
+          1e3
+              * ThreadLocalRandom.current().nextExponential()
+              / scenario.perSecond(Scenario.isIncident(millis));
+    }
+    publisher.flush(Duration.ofMinutes(1));
+  }
+
+  private void setIncident(boolean on) throws Exception {
+    switch (scenario) {
+      case SLOW_NETWORK -> setRoundTrip(on ? 600 : 0);
+      case LATE_CONFIRMS ->
+          ofPublisher
+              .proxy()
+              .delay(FaultProxy.Direction.FROM_BROKER, Duration.ofMillis(on ? 2_500 : 0));
+      case QUOTA -> queue.limitPublishRate(on ? 10 : 100_000);
+      case PAUSED_JVM -> billing.signal(on ? "STOP" : "CONT");
+      case BROKER_RESTART -> {
+        if (on) {
+          broker.restart(Duration.ofSeconds(3));
+        }
+      }
+      case SERVICE_RESTART -> {
+        if (on) {
+          billing.stop();
+        } else {
+          billing.start();
+        }
+      }
+      default -> {} // The handler and the rate follow the clock.
+    }
+  }
+
+  private void setRoundTrip(int millis) {
+    ofPublisher.withRoundTrip(Duration.ofMillis(millis));
+    ofConsumer.withRoundTrip(Duration.ofMillis(millis));
+  }
+
+  private void awaitHandled() throws InterruptedException {
+    while (!billing.microsByNumber.keySet().containsAll(confirmMicros.keySet())) {
+      if (Order.nowMicros() - startMicros > LIMIT_MICROS) {
+        throw new IllegalStateException(folder + ": some messages were not handled");
+      }
+      Thread.sleep(500);
+    }
+  }
+
+  private void sleepUntil(double millis) throws InterruptedException {
+    TimeUnit.MICROSECONDS.sleep(startMicros + (long) (1e3 * millis) - Order.nowMicros());
+  }
+
+  private long secondOf(int millis) {
+    return (startMicros / 1000 + millis) / 1000;
+  }
+
+  private static String percentiles(String tag, Collection<Long> micros) {
+    List<Double> millis = micros.stream().map(each -> each / 1e3).sorted().toList();
+    double p99 = millis.get((int) Math.ceil(0.99 * millis.size()) - 1);
+    return "%s.p99=%s\n%s.max=%s\n".formatted(tag, p99, tag, millis.get(millis.size() - 1));
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (billing;
+        messaging) {
+      billing.stop();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      ofPublisher.close().run();
+      ofConsumer.close().run();
+    }
+  }
+}
