@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Random;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,10 +36,10 @@ final class ReportOutputTest {
         .contains(
             "Most of it is a wait for the broker, in the stage send queue",
             "the slowest confirms for orders took about 5,0",
-            "The broker stalled between 2023-11-14 22:04:54 and 22:05:10 UTC",
+            "The broker or the network stalled between 2023-11-14 22:04:54 and 22:05:10 UTC",
             "What to try: Look at the broker")
         .doesNotContain("rate limit");
-    assertThat(logs.page()).containsSubsequence("The broker stalled", "<table>");
+    assertThat(logs.page()).containsSubsequence("The broker or the network stalled", "<table>");
   }
 
   @Test
@@ -46,7 +48,7 @@ final class ReportOutputTest {
         logs.output(tenMinutes(i -> i / 4 == 5 ? publisher(i, 5000, 1500) : publisher(i, 1, 2)));
 
     assertThat(firstSentence(output))
-        .startsWith("The broker stalled")
+        .startsWith("The broker or the network stalled")
         .contains("the slowest confirms for orders took about 1,50");
   }
 
@@ -66,7 +68,7 @@ final class ReportOutputTest {
             logs.output(
                 tenMinutes(i -> i >= 27 && i < 30 ? "" : publisher(i, i == 30 ? 30_000 : 1, 2))))
         .contains(
-            "The broker stalled",
+            "The broker or the network stalled",
             "No message of orders was confirmed from 2023-11-14 22:04:30 to 22:05:00 UTC");
   }
 
@@ -76,7 +78,7 @@ final class ReportOutputTest {
             logs.output(
                 tenMinutes(i -> i >= 27 && i < 30 ? "" : publisher(i, i == 30 ? 10_000 : 1, 2))))
         .contains("mostly in the stage send queue", "a rate limit")
-        .doesNotContain("The broker stalled");
+        .doesNotContain("The broker or the network stalled");
   }
 
   @Test
@@ -100,7 +102,7 @@ final class ReportOutputTest {
             "a call took about 200 ms on average, instead of 1.00 ms",
             "because messages waited for that handler",
             "raise concurrency")
-        .doesNotContain("Look at the broker", "The broker stalled");
+        .doesNotContain("Look at the broker", "The broker or the network stalled");
   }
 
   /** The backlog grows for 40 seconds, and its last messages wait until the handler is quick. */
@@ -145,7 +147,7 @@ final class ReportOutputTest {
         logs.output(
             tenMinutes(i -> incident(i) + (i == 50 ? publisher(i, 9e4, 9e4) : publisher(i, 1, 2))));
 
-    assertThat(firstSentence(output)).startsWith("The broker stalled");
+    assertThat(firstSentence(output)).startsWith("The broker or the network stalled");
     assertThat(output).contains("The handler of billing became slower");
     assertThat(logs.page().split("<figcaption>", 3)[1]).startsWith("orders: publish<");
   }
@@ -153,10 +155,71 @@ final class ReportOutputTest {
   @Test
   void handlerThatWaitsForConfirms_isNotNamedAsTheCause() throws IOException {
     String output =
+        logs.output(
+            tenMinutes(
+                i ->
+                    incident(i)
+                        + line("orders.confirm", START + 10.0 * i, 10, i / 4 == 5 ? 395 : 2, 100)));
+
+    assertThat(firstSentence(output)).startsWith("The broker or the network became slower");
+    assertThat(output).doesNotContain("billing became slower", "concurrency");
+  }
+
+  @Test
+  void singleSlowConfirms_doNotExplainASlowerHandler() throws IOException {
+    String output =
         logs.output(tenMinutes(i -> incident(i) + publisher(i, 1, i / 4 == 5 ? 395 : 2)));
 
-    assertThat(firstSentence(output)).startsWith("The broker stalled");
-    assertThat(output).doesNotContain("became slower", "concurrency");
+    assertThat(firstSentence(output)).startsWith("The handler of billing became slower");
+  }
+
+  @Test
+  void retryDelayInTheLogOfAnEarlierRelease_isAStall() throws IOException {
+    String retries = line("billing.prefetch", START + 300, 10, 60_000, 400);
+
+    assertThat(
+            logs.output(
+                tenMinutes(
+                    i -> publisher(i, 1, 60) + consumer(i, 2, 1) + (i == 30 ? retries : ""))))
+        .contains("billing (prefetch) reached 60,0", "Look for retries")
+        .doesNotContain("No recorded message stalled", "disk");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 2000, false", "0, 9000, true", "5, 2000, true"})
+  void onlyAShortWaitAtTheStart_isNoStall(int interval, int millis, boolean isStall)
+      throws IOException {
+    String output = logs.output(tenMinutes(i -> consumer(i, i == interval ? millis : 2, 1)));
+
+    assertThat(output.contains("There was a stall")).as(output).isEqualTo(isStall);
+  }
+
+  @Test
+  void outageThatHasNotEnded_isNamed() throws IOException {
+    IntFunction<String> probes =
+        i ->
+            Stream.of("handler", "failed_calls", "outage_failures")
+                .map(tag -> line("billing." + tag, START + 10.0 * i, 10, 1, 2))
+                .collect(Collectors.joining());
+
+    assertThat(
+            firstSentence(
+                logs.output(tenMinutes(i -> i < 50 ? consumer(i, 2, 1) : probes.apply(i)))))
+        .startsWith(
+            "The handler of billing failed between 2023-11-14 22:08:20 and 22:10:00 UTC: 20 calls");
+  }
+
+  @Test
+  void dayOfUnevenCalls_hasNoSlowerHandler() throws IOException {
+    Random random = new Random(1);
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < 1440; i++) {
+      long slow = random.doubles(100).filter(chance -> chance < 0.05).count();
+      text.append(
+          line("billing.handler", START + 60.0 * i, 60, 20, 100.0 - slow, 900, (double) slow));
+    }
+
+    assertThat(logs.output(logs.file("a.hlog", text))).doesNotContain("became slower");
   }
 
   @Test

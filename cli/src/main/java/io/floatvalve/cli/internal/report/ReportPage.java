@@ -56,7 +56,9 @@ record ReportPage(Recording run, Recording baseline, List<SeriesName> incident) 
       page.addHtml(tiles(whole));
     }
     Charts charts = new Charts(run, baseline);
-    List<String> figures = new ArrayList<>(List.of(charts.spectrum(stages)));
+    List<SeriesName> wholeStages = stages.stream().filter(name -> !name.isSubset()).toList();
+    List<String> figures =
+        new ArrayList<>(List.of(charts.spectrum(wholeStages.isEmpty() ? stages : wholeStages)));
     stages.forEach(stage -> figures.add(charts.overTime(stage)));
     figures.add(charts.throughput(whole));
     page.addCharts(figures);

@@ -3,6 +3,7 @@ package io.floatvalve.cli.internal.report;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.common.Progress;
 import io.floatvalve.cli.internal.series.Interval;
+import io.floatvalve.cli.internal.series.LogHistory;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.Span;
 import io.floatvalve.cli.internal.series.Unit;
@@ -59,9 +60,14 @@ final class RunReader {
 
   private void read(Path log, Unit unit) throws IOException {
     atFirstInterval = true;
+    LogHistory history = recording.newLog();
     try {
       new LogReader(log, unit.nanos(), warnings)
-          .select(this::selects)
+          .select(
+              (tag, span) -> {
+                history.add(tag, span);
+                return selects(tag, span);
+              })
           .onProgress(this::count)
           .read(interval -> add(log, interval));
     } catch (NoSuchFileException e) {

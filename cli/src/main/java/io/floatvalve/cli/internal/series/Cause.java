@@ -20,24 +20,37 @@ import org.jspecify.annotations.Nullable;
  *
  * @param evidence a space and a sentence about that stage; empty if there is none
  * @param advice empty for the tags of other tools
- * @param slowdown the handler that messages waited for, if it had become slower
+ * @param incident what messages waited for, if the logs show it
  */
-record Cause(String evidence, String advice, @Nullable Slowdown slowdown) {
+record Cause(String evidence, String advice, @Nullable Incident incident) {
   /** Below this, not even a single handler is the limit. A log does not state the concurrency. */
   private static final double BUSY_HANDLERS = 0.7;
 
-  private static final String BROKER =
-      "Look at the broker's disk, load and alarms, and at the network. A pause of the publisher's"
+  static final String BROKER =
+      "Look at the broker's disk, load, alarms and quotas, and at the network. A pause of the publisher's"
           + " process looks the same.";
   private static final String OUTAGE =
       "Look for a broker that was down or frozen, and for a lost or blocked connection.";
   private static final String CONSUMER =
       "a consumer that was paused, rate-limited, backing off or disconnected";
-  private static final String HANDLER =
+  static final String HANDLER =
       "Look at what the handler waits for, such as a database or another service.";
+
+  private static final String BUSY =
+      "If concurrency allows no more messages at once, they waited for the handler: raise concurrency, or make the handler faster. Otherwise, look for a slow broker or network, or "
+          + CONSUMER
+          + ".";
 
   Cause(String evidence, String advice) {
     this(evidence, advice, null);
+  }
+
+  Cause(Incident incident) {
+    this("", incident.kind().advice, incident);
+  }
+
+  boolean isBusyHandler() {
+    return advice.equals(BUSY);
   }
 
   boolean isBroker() {
@@ -45,19 +58,31 @@ record Cause(String evidence, String advice, @Nullable Slowdown slowdown) {
   }
 
   /** Explains the steps in which a stage, or a sum of stages, was slow. */
-  static Cause of(Recording run, SeriesName stage, List<Step> slow) {
+  static Cause of(Recording run, List<Incident> incidents, SeriesName stage, List<Step> slow) {
     if (stage.stage().isEmpty()) {
       return new Cause("", "");
+    }
+    for (Incident each : incidents) {
+      // Slow confirms explain other waits only by the stricter rules below.
+      boolean applies =
+          each.kind() == Incident.Kind.CONFIRMS
+              ? !stage.isOfPublisher()
+                  && Slowdown.followsConfirms(run, stage.with(Stage.HANDLER), each.span())
+              : each.series().source().equals(stage.source())
+                  && each.series().isOfPublisher() == stage.isOfPublisher();
+      if (applies && each.explains(slow)) {
+        return new Cause(each);
+      }
     }
     if (stage.is(Stage.CONFIRM)) {
       return new Cause("", BROKER);
     }
     if (stage.is(Stage.HANDLER)) {
-      return slowerHandler(run, stage, slow).orElse(new Cause("", HANDLER));
+      return new Cause("", HANDLER);
     }
     if (stage.is(Stage.PREFETCH)) {
       return handlers(run, stage, slow)
-          .orElse(new Cause("", "Look for too little concurrency, or " + CONSUMER + "."));
+          .orElse(new Cause("", "Look for retries, too little concurrency, or " + CONSUMER + "."));
     }
     if (stage.is(Stage.SEND_QUEUE) || stage.is(Stage.PUBLISH)) {
       return confirms(run, stage.with(Stage.CONFIRM), slow, Cause::delayedTheQueue)
@@ -69,21 +94,11 @@ record Cause(String evidence, String advice, @Nullable Slowdown slowdown) {
                       + " connection, or a broker that confirms fewer than you publish."));
     }
     return anyConfirms(run, slow)
+        .or(() -> anyOutage(run, slow))
         .or(() -> handlers(run, stage, slow))
-        .orElse(new Cause("", "Look for a slow broker, clocks that differ, or " + CONSUMER + "."));
-  }
-
-  /** A handler that publishes is as slow as the broker's confirms. */
-  static Cause of(Recording run, Slowdown slowdown) {
-    return anyConfirms(run, slowdown.steps())
-        .orElse(new Cause("", HANDLER + " If it must be that slow, raise concurrency.", slowdown));
-  }
-
-  private static Optional<Cause> slowerHandler(Recording run, SeriesName handler, List<Step> slow) {
-    return Slowdown.findIn(run, handler).stream()
-        .filter(each -> each.explains(slow))
-        .findFirst()
-        .map(each -> of(run, each));
+        .orElse(
+            new Cause(
+                "", "Look for a slow broker or network, clocks that differ, or " + CONSUMER + "."));
   }
 
   private static Optional<Cause> anyConfirms(Recording run, List<Step> slow) {
@@ -91,6 +106,26 @@ record Cause(String evidence, String advice, @Nullable Slowdown slowdown) {
         .filter(name -> name.is(Stage.CONFIRM))
         .flatMap(name -> confirms(run, name, slow, Cause::wasAsSlow).stream())
         .findFirst();
+  }
+
+  /** A time without confirms is an outage only if the publisher had messages that waited. */
+  private static Optional<Cause> anyOutage(Recording run, List<Step> slow) {
+    return run.names().stream()
+        .filter(name -> name.is(Stage.PUBLISH) && waitedToo(run.timeline(name), slow))
+        .flatMap(name -> missingConfirms(run, name.with(Stage.CONFIRM), slow).stream())
+        .findFirst();
+  }
+
+  /** A publisher can reconnect after the consumer, and then logs its wait later. */
+  private static boolean waitedToo(Timeline other, List<Step> slow) {
+    return other.steps().stream()
+        .anyMatch(
+            wait ->
+                slow.stream()
+                    .allMatch(
+                        step ->
+                            wait.maxMillis() >= step.maxMillis() / 2
+                                && step.waitedMostlyIn(wait.wholeWait())));
   }
 
   private static Optional<Cause> confirms(
@@ -122,14 +157,7 @@ record Cause(String evidence, String advice, @Nullable Slowdown slowdown) {
   }
 
   private static Optional<Cause> handlers(Recording run, SeriesName stage, List<Step> slow) {
-    SeriesName handler = stage.with(Stage.HANDLER);
-    return run.has(handler)
-        ? slowerHandler(run, handler, slow)
-            .or(() -> busyHandlers(run.get(handler).timeline(), slow))
-        : Optional.empty();
-  }
-
-  private static Optional<Cause> busyHandlers(Timeline calls, List<Step> slow) {
+    Timeline calls = run.timeline(stage.with(Stage.HANDLER));
     String evidence =
         " Meanwhile, the slowest calls of the handler took about " + usualMax(calls, slow);
     if (wasAsSlow(calls, slow)) {
@@ -145,13 +173,7 @@ record Cause(String evidence, String advice, @Nullable Slowdown slowdown) {
     }
     evidence +=
         String.format(Locale.ROOT, ", and it worked on about %,.1f messages at once.", running);
-    return Optional.of(
-        new Cause(
-            evidence,
-            "If concurrency allows no more messages at once, they waited for the handler: raise"
-                + " concurrency, or make the handler faster. Otherwise, look for "
-                + CONSUMER
-                + "."));
+    return Optional.of(new Cause(evidence, BUSY));
   }
 
   /** Returns whether another stage was at least half as slow in most of the steps. */
@@ -161,7 +183,7 @@ record Cause(String evidence, String advice, @Nullable Slowdown slowdown) {
 
   /** If confirms become slow, a message in the send queue waits for several of them in a row. */
   private static boolean delayedTheQueue(Timeline confirms, List<Step> slow) {
-    double unusual = confirms.unusualMillis();
+    double unusual = Timeline.unusualMillis(confirms.steps());
     return wasAsSlow(confirms, slow)
         || reached(confirms, slow, step -> Math.max(unusual, step.maxMillis() / 10));
   }

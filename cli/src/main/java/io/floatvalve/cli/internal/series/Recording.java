@@ -1,5 +1,7 @@
 package io.floatvalve.cli.internal.series;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
@@ -16,7 +18,10 @@ public final class Recording {
   /** Limits the memory, and the size of the page. */
   private static final int MAX_PERIODS_OF_ALL = 4800;
 
+  private static final Timeline EMPTY = new Timeline(false);
+
   private final NavigableMap<SeriesName, Series> series = new TreeMap<>();
+  private final List<LogHistory> logs = new ArrayList<>();
   private Span span = Span.NEVER;
 
   public void add(Interval interval) {
@@ -26,7 +31,9 @@ public final class Recording {
     }
     SeriesName name = SeriesName.of(interval.tag());
     if (!has(name)) {
-      if (series.size() == MAX_SERIES) {
+      // Subsets count separately, so that failures cannot make a log too large to report.
+      if (names().stream().filter(each -> each.isSubset() == name.isSubset()).count()
+          == MAX_SERIES) {
         throw new IllegalArgumentException(
             "there are more than " + MAX_SERIES + " tags. Select some with --tag");
       }
@@ -35,6 +42,22 @@ public final class Recording {
       series.values().forEach(each -> each.limitPeriods(periods));
     }
     get(name).add(interval);
+  }
+
+  /** Returns the history to which the reader of another file adds its intervals. */
+  public LogHistory newLog() {
+    LogHistory log = new LogHistory();
+    logs.add(log);
+    return log;
+  }
+
+  List<LogHistory> logs() {
+    return logs;
+  }
+
+  /** Returns an empty timeline if there is no such series. */
+  Timeline timeline(SeriesName name) {
+    return has(name) ? get(name).timeline() : EMPTY;
   }
 
   public Set<SeriesName> names() {

@@ -46,7 +46,8 @@ public final class Series {
     total.setAutoResize(true);
     current = total.copy();
     current.setAutoResize(true);
-    timeline = new Timeline(SeriesName.of(first.tag()).is(Stage.HANDLER));
+    SeriesName name = SeriesName.of(first.tag());
+    timeline = new Timeline(name.is(Stage.HANDLER) || name.is(Stage.CONFIRM) || name.isSubset());
   }
 
   /** Joins periods, now and later, so that there are about this many at most. */

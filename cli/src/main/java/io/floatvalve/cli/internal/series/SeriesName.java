@@ -4,12 +4,30 @@ import io.floatvalve.Latency.Stage;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /** A tag, split into a publisher or consumer and a stage. Tags of other tools have no stage. */
 public record SeriesName(String source, String stage) implements Comparable<SeriesName> {
+  /** These repeat some of the values of the handler, or of the end-to-end latency. */
+  enum Subset {
+    FAILED_CALLS,
+    OUTAGE_FAILURES,
+    RETRIED_MESSAGES
+  }
+
   /** Each sum precedes its parts. */
   private static final List<String> STAGES =
-      List.of("end_to_end", "publish", "send_queue", "confirm", "transit", "prefetch", "handler");
+      List.of(
+          "end_to_end",
+          "publish",
+          "send_queue",
+          "confirm",
+          "transit",
+          "prefetch",
+          "handler",
+          "retried_messages",
+          "failed_calls",
+          "outage_failures");
 
   /** The time from the planned send time of a message until the call of its handler. */
   public static final SeriesName PLANNED = new SeriesName("planned", "end_to_end");
@@ -28,12 +46,23 @@ public record SeriesName(String source, String stage) implements Comparable<Seri
         : new SeriesName(tag, "");
   }
 
-  /** Returns the name of another stage of the same publisher or consumer. */
-  SeriesName with(Stage other) {
+  /**
+   * Returns the name of another {@link Stage} or a {@link Subset} of the same publisher or
+   * consumer.
+   */
+  SeriesName with(Enum<?> other) {
     return new SeriesName(source, other.name().toLowerCase(Locale.ROOT));
   }
 
-  boolean is(Stage other) {
+  boolean isOfPublisher() {
+    return is(Stage.PUBLISH) || is(Stage.SEND_QUEUE) || is(Stage.CONFIRM);
+  }
+
+  public boolean isSubset() {
+    return Stream.of(Subset.values()).anyMatch(this::is);
+  }
+
+  boolean is(Enum<?> other) {
     return equals(with(other));
   }
 

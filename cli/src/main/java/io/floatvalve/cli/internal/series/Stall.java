@@ -12,10 +12,10 @@ import java.util.List;
 public record Stall(Span span, double maxMillis) {
   public static final double MIN_MILLIS = 1000;
 
-  static List<Stall> findIn(Timeline timeline) {
-    double least = Math.max(MIN_MILLIS, timeline.unusualMillis());
+  static List<Stall> findIn(List<Step> steps) {
+    double least = Math.max(MIN_MILLIS, Timeline.unusualMillis(steps));
     List<Stall> stalls = new ArrayList<>();
-    for (Step step : timeline.steps()) {
+    for (Step step : steps) {
       if (step.maxMillis() >= least) {
         Stall stall = new Stall(step.wholeWait(), step.maxMillis());
         while (!stalls.isEmpty() && stalls.get(stalls.size() - 1).span.overlaps(stall.span)) {

@@ -2,6 +2,7 @@ package io.floatvalve.cli.internal.series;
 
 import io.floatvalve.Latency.Stage;
 import io.floatvalve.cli.internal.common.Html;
+import io.floatvalve.cli.internal.series.SeriesName.Subset;
 import io.floatvalve.cli.internal.series.Timeline.Step;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,8 +17,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Writes the diagnosis at the top of a latency report: when there was a stall or a slower handler,
- * which stage has most of the p99, and what to try.
+ * Writes the diagnosis at the top of a latency report: when there was a stall or an {@link
+ * Incident}, which stage has most of the p99, and what to try.
  *
  * <p>A <em>sum</em> is a series that covers several stages, which are its <em>parts</em>. For
  * example, the publish latency is the sum of the send queue and the confirm. A part is named as the
@@ -26,16 +27,19 @@ import java.util.stream.Stream;
 public final class Summary {
   private static final double MIN_GAP_SECONDS = 30;
   private static final double MIN_ADVISED_MILLIS = 50;
+  private static final double MAX_WARM_UP_MILLIS = 3000;
 
   private record StallOf(SeriesName name, Stall stall) {}
 
   private final Recording run;
+  private final List<Incident> incidents;
   private final List<String> sentences = new ArrayList<>();
   private final Set<SeriesName> incident = new LinkedHashSet<>();
   private final Set<String> advice = new LinkedHashSet<>();
 
   private Summary(Recording run) {
     this.run = run;
+    incidents = Incident.findIn(run);
   }
 
   public static Summary of(Recording run) {
@@ -48,7 +52,7 @@ public final class Summary {
     return List.copyOf(sentences);
   }
 
-  /** Returns the series that show a stall or a slower handler, in the order of the sentences. */
+  /** Returns the series that show a stall or an incident, in the order of the sentences. */
   public List<SeriesName> incident() {
     return List.copyOf(incident);
   }
@@ -57,12 +61,8 @@ public final class Summary {
     List<SeriesName> sums =
         sums().stream().sorted(Comparator.comparingDouble(this::p99).reversed()).toList();
     List<StallOf> stalls = stalls(sums);
-    if (!stalls.isEmpty()) {
-      addStalls(stalls);
-    }
-    if (incident.stream().noneMatch(name -> name.is(Stage.HANDLER))) {
-      worstSlowdown().ifPresent(this::addSlowdown);
-    }
+    addIncidents(stalls);
+    addRetries();
     Set<String> kinds = new HashSet<>();
     for (SeriesName sum : sums) {
       if (kinds.add(kind(sum))) {
@@ -70,24 +70,75 @@ public final class Summary {
       }
     }
     if (stalls.isEmpty()) {
-      sentences.add(describeSlowest(sums) + describeGap(sums));
+      String text = (incident.isEmpty() ? describeSlowest(sums) : "") + describeGap(sums);
+      if (!text.isEmpty()) {
+        sentences.add(text.strip());
+      }
     }
     if (!advice.isEmpty()) {
       sentences.add("What to try: " + String.join(" ", advice));
     }
   }
 
-  private Optional<Slowdown> worstSlowdown() {
-    return run.names().stream()
-        .filter(name -> name.is(Stage.HANDLER))
-        .flatMap(name -> Slowdown.findIn(run, name).stream())
-        .filter(each -> !Cause.of(run, each).isBroker())
-        .max(Comparator.comparingDouble(each -> each.millis() * each.span().seconds()));
+  /**
+   * Describes the worst stall, and the worst incident apart from its cause; the worse one first.
+   */
+  private void addIncidents(List<StallOf> stalls) {
+    Stream<Incident> others = incidents.stream().filter(each -> !each.isInterruption());
+    Comparator<Incident> byHarm =
+        Comparator.comparingDouble(each -> worstMillis(each) * each.span().seconds());
+    if (stalls.isEmpty()) {
+      others.max(byHarm).ifPresent(this::add);
+      return;
+    }
+    Stall worst = stalls.get(0).stall();
+    Cause cause = cause(stalls.get(0));
+    Optional<Incident> other =
+        others
+            .filter(each -> !each.equals(cause.incident()))
+            .filter(
+                each ->
+                    each.kind() != Incident.Kind.CONFIRMS
+                        || !cause.isBroker()
+                        || !each.span().overlaps(worst.span()))
+            .max(byHarm);
+    Predicate<Incident> leads =
+        each ->
+            worstMillis(each) > worst.maxMillis()
+                && !(cause.incident() != null && each.span().overlaps(worst.span()));
+    other.filter(leads).ifPresent(this::add);
+    addStalls(stalls, cause);
+    other.filter(leads.negate()).ifPresent(this::add);
   }
 
-  private void addSlowdown(Slowdown slowdown) {
-    incident.add(slowdown.handler());
-    sentences.add(slowdown.describe() + addAdvice(Cause.of(run, slowdown)));
+  /** Returns the highest latency of an incident, including the retries that it has caused. */
+  private double worstMillis(Incident of) {
+    return timeline(of.series().with(Subset.RETRIED_MESSAGES)).steps().stream()
+        .filter(step -> of.kind() == Incident.Kind.FAILURES && step.wholeWait().overlaps(of.span()))
+        .mapToDouble(Step::maxMillis)
+        .reduce(
+            Math.max(
+                timeline(of.series()).maxMillis(of.span()),
+                timeline(of.series().with(Stage.END_TO_END)).maxMillis(of.span())),
+            Math::max);
+  }
+
+  private void add(Incident found) {
+    if (run.has(found.series())) {
+      incident.add(found.series());
+    }
+    if (found.kind() == Incident.Kind.FAILURES && run.has(found.series().with(Stage.END_TO_END))) {
+      incident.add(found.series().with(Stage.END_TO_END));
+    }
+    sentences.add(found.sentence() + addAdvice(new Cause(found)));
+  }
+
+  /** Describes the consumer with the most failed calls. */
+  private void addRetries() {
+    run.names().stream()
+        .filter(name -> name.is(Subset.FAILED_CALLS))
+        .max(Comparator.comparingLong(name -> run.get(name).count()))
+        .ifPresent(failed -> sentences.add(Failures.describeAll(run, failed)));
   }
 
   /** Returns the series that are no part of another. The planned time contains all others. */
@@ -97,7 +148,10 @@ public final class Summary {
     }
     Set<SeriesName> parts =
         run.names().stream().flatMap(name -> parts(name).stream()).collect(Collectors.toSet());
-    return run.names().stream().filter(name -> !parts.contains(name)).toList();
+    boolean onlySubsets = run.names().stream().allMatch(SeriesName::isSubset);
+    return run.names().stream()
+        .filter(name -> !parts.contains(name) && (onlySubsets || !name.isSubset()))
+        .toList();
   }
 
   private List<SeriesName> parts(SeriesName sum) {
@@ -111,16 +165,17 @@ public final class Summary {
     } else if (sum.is(Stage.END_TO_END)) {
       parts = Stream.of(Stage.TRANSIT, Stage.PREFETCH, Stage.HANDLER).map(sum::with);
     }
-    return parts.filter(run::has).toList();
+    // A stage that is slower than its sum has messages that the sum lacks. Earlier releases logged
+    // the delay of a retry in that way.
+    double limit = Math.max(Stall.MIN_MILLIS, 2 * run.get(sum).millisAt(100));
+    return parts.filter(run::has).filter(part -> run.get(part).millisAt(100) <= limit).toList();
   }
 
   private static String kind(SeriesName name) {
     if (name.stage().isEmpty()) {
       return "tags";
     }
-    return Stream.of(Stage.PUBLISH, Stage.SEND_QUEUE, Stage.CONFIRM).anyMatch(name::is)
-        ? "publishers"
-        : "consumers";
+    return name.isOfPublisher() ? "publishers" : "consumers";
   }
 
   private String describeP99(SeriesName sum, List<SeriesName> sums) {
@@ -131,6 +186,9 @@ public final class Summary {
     String rank = hasOthers ? ", the highest of all " + kind(sum) : "";
     String text = "The p99 of %s is %s%s.".formatted(subject(sum), millis(p99(sum)), rank);
     Optional<SeriesName> part = mainPart(sum, this::p99);
+    if (part.isEmpty() && Failures.retriesDecideP99(run, sum)) {
+      return text + " Most of it is the wait for retries.";
+    }
     SeriesName slow = part.orElse(sum);
     // A step's maximum is a float, and can be a little lower than the same value in the total.
     double least = 0.99 * p99(slow);
@@ -145,47 +203,107 @@ public final class Summary {
     } else if (!parts(sum).isEmpty()) {
       text += " No stage has half of it.";
     }
-    // Advice for a lower p99 would distract from the highest.
-    return sum.equals(sums.get(0)) && p99(sum) >= MIN_ADVISED_MILLIS
+    // Advice for a p99 would distract from an incident, or from a higher p99.
+    return incident.isEmpty() && sum.equals(sums.get(0)) && p99(sum) >= MIN_ADVISED_MILLIS
         ? text + addAdvice(cause)
         : text;
   }
 
   private static boolean waitsForHandler(SeriesName stage, Cause cause) {
-    return cause.slowdown() != null && !stage.is(Stage.HANDLER);
+    return cause.incident() != null
+        && !cause.incident().isInterruption()
+        && !cause.isBroker()
+        && !stage.is(Stage.HANDLER);
   }
 
   /** Returns the stalls, the worst first. */
   private List<StallOf> stalls(List<SeriesName> sums) {
     return sums.stream()
         .flatMap(
-            name -> Stall.findIn(timeline(name)).stream().map(stall -> new StallOf(name, stall)))
+            name ->
+                Stall.findIn(withoutRetries(name)).stream().map(stall -> new StallOf(name, stall)))
+        .filter(each -> !isWarmUp(each))
         .sorted(Comparator.comparingDouble((StallOf each) -> each.stall().maxMillis()).reversed())
         .toList();
   }
 
-  private void addStalls(List<StallOf> stalls) {
-    SeriesName sum = stalls.get(0).name();
-    Stall worst = stalls.get(0).stall();
-    Optional<SeriesName> part = mainPart(sum, name -> timeline(name).maxMillis(worst.span()));
+  /**
+   * The delay of a retry is no stall. Where it is the maximum, the slowest stage counts instead.
+   */
+  private List<Step> withoutRetries(SeriesName sum) {
+    Timeline retried = timeline(sum.with(Subset.RETRIED_MESSAGES));
+    if (!sum.is(Stage.END_TO_END) || retried.steps().isEmpty()) {
+      return timeline(sum).steps();
+    }
+    List<Timeline> parts = parts(sum).stream().map(this::timeline).toList();
+    List<Step> steps = new ArrayList<>();
+    for (Step step : timeline(sum).steps()) {
+      double stage =
+          parts.stream().mapToDouble(part -> part.maxMillis(step.span())).max().orElse(0);
+      // The two series are not read at the same instant, so a retry can be in the interval before.
+      int earlier = stage < step.maxMillis() / 3 ? 60 : 0;
+      Span near = timeline(sum).before(step.span(), earlier).including(step.span());
+      boolean isRetry = retried.maxMillis(near) >= step.maxMillis();
+      steps.add(isRetry ? new Step(step.span(), Math.min(stage, step.maxMillis())) : step);
+    }
+    return steps;
+  }
+
+  /** A JVM that has just started is slow for a moment. A load test leaves that time out itself. */
+  private boolean isWarmUp(StallOf of) {
+    Span stall = of.stall().span();
+    return of.stall().maxMillis() < MAX_WARM_UP_MILLIS
+        && (of.name().is(Stage.END_TO_END) || of.name().is(Stage.PUBLISH))
+        && !of.name().equals(SeriesName.PLANNED)
+        && run.logs().stream().anyMatch(log -> log.beginsWith(of.name(), stall));
+  }
+
+  private Optional<SeriesName> mainPart(StallOf of) {
+    return mainPart(
+        of.name(),
+        name ->
+            name.equals(of.name())
+                ? of.stall().maxMillis()
+                : timeline(name).maxMillis(of.stall().span()));
+  }
+
+  private Cause cause(StallOf of) {
+    Stall stall = of.stall();
     Cause cause =
         cause(
-            part.orElse(sum),
+            mainPart(of).orElse(of.name()),
             step ->
-                step.span().overlaps(worst.span()) && step.maxMillis() >= worst.maxMillis() / 2);
-    Optional.ofNullable(cause.slowdown()).ifPresent(this::addSlowdown);
+                step.span().overlaps(stall.span()) && step.maxMillis() >= stall.maxMillis() / 2);
+    return cause.isBusyHandler()
+        ? Traffic.during(run, of.name().with(Stage.HANDLER), stall.span())
+            .map(Cause::new)
+            .orElse(cause)
+        : cause;
+  }
+
+  private void addStalls(List<StallOf> stalls, Cause cause) {
+    SeriesName sum = stalls.get(0).name();
+    Stall worst = stalls.get(0).stall();
+    Optional<SeriesName> part = mainPart(stalls.get(0));
+    String what = "There was a stall";
+    String where = part.map(name -> ", mostly in the stage " + name.shortLabel()).orElse("");
+    if (cause.incident() != null) {
+      add(cause.incident());
+      where = ", because messages waited for " + cause.incident().kind().waitedFor;
+    } else if (cause.isBroker()) {
+      what = "The broker or the network stalled";
+      where = "";
+    }
     incident.add(sum);
-    String where =
-        waitsForHandler(part.orElse(sum), cause)
-            ? ", because messages waited for that handler"
-            : part.filter(name -> !cause.isBroker())
-                .map(name -> ", mostly in the stage " + name.shortLabel())
-                .orElse("");
-    String what = cause.isBroker() ? "The broker stalled" : "There was a stall";
     String stall =
-        "%s %s: %s reached %s%s."
+        "%s %s: %s reached %s%s%s."
             .formatted(
-                what, worst.span().between(), subject(sum), millis(worst.maxMillis()), where);
+                what,
+                worst.span().between(),
+                subject(sum),
+                millis(worst.maxMillis()),
+                timeline(sum).maxMillis(worst.span()) > worst.maxMillis() ? " without retries" : "",
+                where);
     sentences.add(stall + addAdvice(cause) + describeOthers(stalls));
   }
 
@@ -211,11 +329,17 @@ public final class Summary {
 
   private String describeSlowest(List<SeriesName> sums) {
     double max = sums.stream().mapToDouble(name -> run.get(name).millisAt(100)).max().orElse(0);
-    return max < Stall.MIN_MILLIS
-        ? "No recorded message stalled: the slowest took " + millis(max) + "."
-        : "It was slow for most of this time, and the slowest took "
-            + millis(max)
-            + ". A longer time may show when that began.";
+    if (max < Stall.MIN_MILLIS) {
+      return "No recorded message stalled: the slowest took " + millis(max) + ".";
+    }
+    List<List<Step>> steps = sums.stream().map(this::withoutRetries).toList();
+    if (steps.stream()
+        .anyMatch(each -> Timeline.most(each, step -> step.maxMillis() >= Stall.MIN_MILLIS))) {
+      return "It was slow for most of this time, and the slowest took "
+          + millis(max)
+          + ". A longer time may show when that began.";
+    }
+    return "Nothing stands out as an incident: the slowest message took " + millis(max) + ".";
   }
 
   /** Messages that are still stuck have no latency yet. They only leave an unusual gap. */
@@ -242,7 +366,8 @@ public final class Summary {
   }
 
   private Cause cause(SeriesName stage, Predicate<Step> isSlow) {
-    return Cause.of(run, stage, timeline(stage).steps().stream().filter(isSlow).toList());
+    return Cause.of(
+        run, incidents, stage, timeline(stage).steps().stream().filter(isSlow).toList());
   }
 
   /** Keeps the advice for the end, and returns the evidence unless the cause was already named. */
@@ -262,7 +387,7 @@ public final class Summary {
   }
 
   private Timeline timeline(SeriesName name) {
-    return run.get(name).timeline();
+    return run.timeline(name);
   }
 
   private static String millis(double millis) {

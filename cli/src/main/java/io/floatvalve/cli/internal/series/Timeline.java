@@ -5,10 +5,11 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.LongStream;
+import org.HdrHistogram.HistogramIterationValue;
 
 /**
  * Keeps the highest latency of a series over time, so that the diagnosis can tell when it was slow.
- * For a handler, it also keeps the number and the mean duration of the calls.
+ * For calls and confirms, it also keeps their number, their mean and their spread.
  *
  * <p>Its steps are much shorter than the periods of the charts. A step is one second, and doubles
  * whenever the log would need more than 8,192 steps. So a log of one day has steps of 16 seconds.
@@ -34,6 +35,7 @@ final class Timeline {
   private float[] maxMillis = new float[MAX_STEPS];
   private float[] messages; // how many were in the stage at once
   private float[] finished;
+  private float[] squares; // the sum of the squared milliseconds
   private double width = 1;
   private Span span = Span.NEVER;
 
@@ -42,6 +44,7 @@ final class Timeline {
     this.countsMessages = countsMessages;
     messages = new float[countsMessages ? MAX_STEPS : 0];
     finished = new float[messages.length];
+    squares = new float[messages.length];
   }
 
   void add(Interval interval) {
@@ -53,15 +56,22 @@ final class Timeline {
     span = all;
     double millisPerValue = interval.nanosPerValue() / 1e6;
     float max = (float) (interval.values().getMaxValue() * millisPerValue);
-    double secondsInStage =
-        countsMessages
-            ? interval.values().getMean() * interval.values().getTotalCount() * millisPerValue / 1e3
-            : 0;
+    double secondsInStage = 0;
+    double squared = 0;
+    if (countsMessages) {
+      for (HistogramIterationValue each : interval.values().recordedValues()) {
+        double millis =
+            interval.values().medianEquivalentValue(each.getValueIteratedTo()) * millisPerValue;
+        secondsInStage += each.getCountAtValueIteratedTo() * millis / 1e3;
+        squared += each.getCountAtValueIteratedTo() * millis * millis;
+      }
+    }
     for (long step = first(added); step <= last(added); step++) {
       maxMillis[slot(step)] = Math.max(maxMillis[slot(step)], max);
       if (countsMessages) {
         double share = added.sharedSeconds(spanOf(step)) / added.seconds();
         messages[slot(step)] += (float) (share * secondsInStage / width);
+        squares[slot(step)] += (float) (share * squared);
         finished[slot(step)] += (float) (share * interval.values().getTotalCount());
       }
     }
@@ -70,33 +80,33 @@ final class Timeline {
   private void joinSteps() {
     float[] joinedMax = new float[MAX_STEPS];
     float[] joinedMessages = new float[messages.length];
+    float[] joinedSquares = new float[messages.length];
     float[] joinedFinished = new float[messages.length];
     for (long step : stepsOf(span).toArray()) {
       int joined = slot(step >> 1);
       joinedMax[joined] = Math.max(joinedMax[joined], maxMillis[slot(step)]);
       if (countsMessages) {
         joinedMessages[joined] += messages[slot(step)] / 2;
+        joinedSquares[joined] += squares[slot(step)];
         joinedFinished[joined] += finished[slot(step)];
       }
     }
     maxMillis = joinedMax;
     messages = joinedMessages;
     finished = joinedFinished;
+    squares = joinedSquares;
     width *= 2;
   }
 
   /** Returns the steps that have latencies, in the order of time. */
   List<Step> steps() {
-    return stepsOf(span)
-        .filter(step -> maxMillis[slot(step)] > 0)
-        .mapToObj(step -> new Step(spanOf(step), maxMillis[slot(step)]))
-        .toList();
+    return steps(span);
   }
 
   /** Returns ten times the usual maximum of a step. */
-  double unusualMillis() {
+  static double unusualMillis(List<Step> steps) {
     // The lower quartile is still usual if a report is cut closely around an incident.
-    return 10 * quantile(steps(), Step::maxMillis, 0.25);
+    return 10 * quantile(steps, Step::maxMillis, 0.25);
   }
 
   /** Returns the value below which this share of the steps lies, or 0 if there are none. */
@@ -144,9 +154,46 @@ final class Timeline {
     return stepsOf(during).mapToDouble(step -> finished[slot(step)]).sum();
   }
 
-  double meanMillis(Step step) {
-    int slot = slot(first(step.span()));
-    return 1e3 * messages[slot] * width / finished[slot];
+  /** Returns NaN for a time without latencies. */
+  double meanMillis(Span during) {
+    return 1e3
+        * width
+        * stepsOf(during).mapToDouble(step -> messages[slot(step)]).sum()
+        / count(during);
+  }
+
+  /** Returns the standard deviation of single latencies. */
+  double deviationMillis(Span during) {
+    double mean = stepsOf(during).mapToDouble(step -> squares[slot(step)]).sum() / count(during);
+    return Math.sqrt(Math.max(0, mean - Math.pow(meanMillis(during), 2)));
+  }
+
+  /** Returns the time of up to this many steps that ends where {@code time} begins. */
+  Span before(Span time, int steps) {
+    return new Span(Math.max(span.start(), (first(time) - steps) * width), first(time) * width);
+  }
+
+  /** Returns the times in which steps meet a condition, except for at most three in a row. */
+  List<Span> timesOf(Predicate<Step> condition) {
+    List<Span> times = new ArrayList<>();
+    int others = MAX_STEPS;
+    for (Step step : steps()) {
+      if (condition.test(step)) {
+        times.add(others > 3 ? step.span() : times.remove(times.size() - 1).including(step.span()));
+        others = 0;
+      } else {
+        others++;
+      }
+    }
+    return times;
+  }
+
+  /** Returns the steps with latencies that overlap this time. */
+  List<Step> steps(Span during) {
+    return stepsOf(during)
+        .filter(step -> maxMillis[slot(step)] > 0)
+        .mapToObj(step -> new Step(spanOf(step), maxMillis[slot(step)]))
+        .toList();
   }
 
   private LongStream stepsOf(Span during) {

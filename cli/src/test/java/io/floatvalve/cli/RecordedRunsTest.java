@@ -1,0 +1,117 @@
+package io.floatvalve.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Scores the report on logs that {@code testing/benchmarks/run incidents} has recorded on real
+ * brokers. The expected cause is the one that was injected. {@code FLOATVALVE_RUNS} names another
+ * folder of runs.
+ */
+final class RecordedRunsTest {
+  private static final Map<String, String> CAUSES =
+      Map.of(
+          "The handler of billing became slower", "handler",
+          "The handler of billing failed", "failures",
+          "More messages arrived", "traffic",
+          "The broker or the network", "broker",
+          "was probably paused", "pause",
+          "was probably restarted", "restart");
+
+  private final Logs logs;
+
+  RecordedRunsTest(@TempDir Path folder) {
+    logs = new Logs(folder);
+  }
+
+  static List<Path> runs() throws IOException {
+    try (Stream<Path> runs =
+        Files.list(
+            Path.of(System.getenv().getOrDefault("FLOATVALVE_RUNS", "src/test/incidents")))) {
+      return runs.sorted().toList();
+    }
+  }
+
+  /** Each run was logged with two intervals. */
+  static Stream<Path> folders() throws IOException {
+    return runs().stream()
+        .flatMap(run -> Stream.of(run.resolve("1s"), run.resolve("10s")))
+        .filter(Files::exists);
+  }
+
+  @ParameterizedTest
+  @MethodSource("folders")
+  void report_namesTheInjectedCauseFirst_andNoOther(Path folder) throws IOException {
+    Properties truth = truth(folder.getParent());
+    String cause = truth.getProperty("cause");
+    String output = logs.output(folder.toString());
+
+    if (cause.equals("none")) {
+      assertThat(causes(output)).as(output).isEmpty();
+      assertThat(output).doesNotContain("There was a stall", "It was slow");
+      return;
+    }
+    String first = output.lines().filter(line -> line.endsWith(".")).findFirst().orElseThrow();
+    assertThat(causes(first)).as(output).containsExactly(cause);
+    assertThat(causes(output)).as(output).containsExactly(cause);
+    Instant start = Instant.parse(first.replaceFirst(".*?between (\\S+) (\\S+) .*", "$1T$2Z"));
+    assertThat(start.getEpochSecond())
+        .as(output)
+        .isCloseTo(Long.parseLong(truth.getProperty("from")), within(15L));
+  }
+
+  /** Only confirms tell trouble of the broker from a consumer that did not ask for messages. */
+  @ParameterizedTest
+  @MethodSource("folders")
+  void logOfTheConsumerAlone_givesNoWrongCause(Path folder) throws IOException {
+    String cause = truth(folder.getParent()).getProperty("cause");
+    String output = logs.output("--tag=billing", folder.toString());
+
+    assertThat(causes(output))
+        .as(output)
+        .isEqualTo(cause.matches("none|broker") ? List.of() : List.of(cause));
+  }
+
+  /** In trouble of the broker, messages wait in the send queue, which only publish includes. */
+  @ParameterizedTest
+  @MethodSource("runs")
+  void p99AndMaximum_agreeWithTheTimestampsOfTheApplication(Path run) throws IOException {
+    Properties truth = truth(run);
+    String tag =
+        truth.getProperty("cause").equals("broker") ? "orders.publish" : "billing.end_to_end";
+    String row = logs.output("--tag=" + tag, run.resolve("10s").toString()).lines().toList().get(1);
+    List<String> cells = List.of(row.strip().split(" "));
+
+    Map.of(".p99", 2, ".max", 4)
+        .forEach(
+            (figure, column) -> {
+              double expected = Double.parseDouble(truth.getProperty(tag + figure));
+              assertThat(Double.parseDouble(cells.get(column)))
+                  .as(tag + figure)
+                  .isCloseTo(expected, within(0.05 * expected));
+            });
+  }
+
+  private static List<String> causes(String text) {
+    return CAUSES.keySet().stream().filter(text::contains).map(CAUSES::get).toList();
+  }
+
+  private static Properties truth(Path run) throws IOException {
+    Properties truth = new Properties();
+    truth.load(new StringReader(Files.readString(run.resolve("truth.properties"))));
+    return truth;
+  }
+}
