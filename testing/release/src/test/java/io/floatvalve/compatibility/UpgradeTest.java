@@ -168,7 +168,8 @@ final class UpgradeTest {
     try (PulsarClient plain = PulsarClient.builder().serviceUrl(node.serviceUrl()).build()) {
       assertThat(lastProperties(plain, source + "-billing-RETRY"))
           .containsEntry("floatvalve-attempts", "1")
-          .containsKey("floatvalve-refusal");
+          .containsKey("floatvalve-refusal")
+          .containsKey("floatvalve-origin-time");
     }
   }
 
