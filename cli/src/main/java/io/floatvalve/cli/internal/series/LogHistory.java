@@ -66,7 +66,7 @@ public final class LogHistory {
     List<Incident> found = new ArrayList<>();
     Span logged = Span.NEVER;
     for (LogHistory log : logs) {
-      Span gap = new Span(logged.end(), log.span.start());
+      Span gap = new Span(/* start= */ logged.end(), /* end= */ log.span.start());
       if (logged.seconds() > 0 && gap.seconds() >= 1 && name.is(Stage.HANDLER)) {
         String text =
             "The process of %s was probably restarted %s: one log ends, and a new one begins."

@@ -73,6 +73,6 @@ record Billing(Scenario scenario) {
   private static void print(Order order) {
     // The first concatenation of a JVM takes many milliseconds, which the age would miss.
     System.out.println(
-        new StringBuilder().append(order.number()).append(' ').append(order.ageMicros()));
+        String.join(" ", Integer.toString(order.number()), Long.toString(order.ageMicros())));
   }
 }
