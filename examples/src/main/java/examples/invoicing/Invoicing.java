@@ -52,6 +52,7 @@ public final class Invoicing {
         .subscription("invoices") // only Pulsar needs it
         .concurrency(HANDLERS)
         .backOffOn(Outages.database()) // orders wait for the database, and use no attempts
+        .retryDelays(Duration.ofMillis(200), Duration.ofSeconds(1))
         .maxAttempts(3)
         .deadLetter("invoicing.dead")
         .start(delivery -> invoices.store(delivery.value()));
