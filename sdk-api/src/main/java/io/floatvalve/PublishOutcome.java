@@ -1,5 +1,6 @@
 package io.floatvalve;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,19 @@ public sealed interface PublishOutcome {
 
   /** Returns the kind of this outcome. */
   Kind kind();
+
+  /**
+   * Returns this outcome if the message was confirmed. With {@code
+   * thenApply(PublishOutcome::orThrow)}, the later steps of a future run only after a confirm.
+   *
+   * @throws PublishException if the message was not confirmed
+   */
+  default Confirmed orThrow() {
+    if (this instanceof Unconfirmed failed) {
+      throw new PublishException(List.of(failed));
+    }
+    return (Confirmed) this;
+  }
 
   /**
    * The broker has stored the message. {@code messageId} is Pulsar's {@code MessageId}; on
