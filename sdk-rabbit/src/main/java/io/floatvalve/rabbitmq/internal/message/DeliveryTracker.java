@@ -3,8 +3,10 @@ package io.floatvalve.rabbitmq.internal.message;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -272,6 +274,25 @@ public final class DeliveryTracker {
         entry = next;
       }
     }
+  }
+
+  /**
+   * Frees the memory of the deliveries of a lost connection, except for the unsettled one with the
+   * highest rank. All are still counted.
+   */
+  public void releaseAllButHighest(ToLongFunction<Entry> rank) {
+    List<Entry> all = all();
+    for (Entry entry : all) {
+      entry.previous = null;
+      entry.next = null;
+    }
+    first =
+        all.stream()
+            .filter(each -> each.state == State.UNSETTLED)
+            .max(Comparator.comparingLong(rank))
+            .orElse(null);
+    last = first;
+    lastLeading = null;
   }
 
   private void removeFromList(Entry entry) {

@@ -687,6 +687,10 @@ public final class QueueSubscription
         nextOffset = open.streamOffset();
       }
       waiting.clear();
+      if (cause != null && cause.connection()) {
+        // This object stays until the broker is back, and `near` needs only one message.
+        deliveries.releaseAllButHighest(each -> ((ReceivedMessage) each).countedDeliveries());
+      }
       lock.notifyAll();
     }
     timer.remove(acks);

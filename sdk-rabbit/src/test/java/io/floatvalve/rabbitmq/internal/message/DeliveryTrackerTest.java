@@ -48,6 +48,17 @@ class DeliveryTrackerTest {
   }
 
   @Test
+  void releasedDeliveries_areOnlyCounted() {
+    deliveries.ack(deliver(3).get(0));
+
+    deliveries.releaseAllButHighest(each -> -each.tag());
+
+    assertThat(deliveries.all()).extracting(Entry::tag).containsExactly(2L);
+    assertThat(collectCommands(true)).isEmpty();
+    assertThat(deliveries.outstanding()).isEqualTo(3);
+  }
+
+  @Test
   void acksOfConsecutiveMessages_areSentAsOneMultipleAck() {
     List<Entry> entries = deliver(5);
     for (int i : new int[] {2, 0, 1, 4}) {
