@@ -61,7 +61,7 @@ public interface ConsumerBuilder<T> {
 
   /**
    * Limits the payload bytes of the prefetched messages that wait in memory for a handler, from 1
-   * byte to 1 TiB. Default: 32 MiB.
+   * byte to 1 TiB. Default: 32 MiB, or 1/32 of a heap below 1 GiB.
    */
   ConsumerBuilder<T> memoryLimit(long bytes);
 
@@ -178,6 +178,10 @@ public interface ConsumerBuilder<T> {
    * stage completes, and retried if the stage fails. A stage that yields a {@link
    * PublishOutcome.Unconfirmed}, or a collection with one, counts as failed. So a handler can
    * return the future of {@code publishAsync}.
+   *
+   * <p><b>A further step such as {@code thenRun} or {@code allOf} hides the outcome,</b> so the
+   * message would be acknowledged although the publish has failed. Put {@code
+   * thenApply(PublishOutcome::orThrow)} before that step.
    */
   MessageConsumer startNonBlocking(Function<Delivery<T>, ? extends CompletionStage<?>> handler);
 

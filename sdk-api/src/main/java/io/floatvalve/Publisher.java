@@ -63,14 +63,19 @@ public interface Publisher<T> extends AutoCloseable {
   void publishAll(Iterable<? extends T> values);
 
   /**
-   * Puts a message in the send queue, and returns a future of its outcome. The future also
-   * completes normally if the message was not confirmed. Its callbacks run on a background thread
-   * of Floatvalve, unless the future is already complete when they are added. They may block.
+   * Puts a message in the send queue, and returns a future of its outcome. Its callbacks run on a
+   * background thread of Floatvalve, unless the future is already complete when they are added.
+   * They may block.
+   *
+   * <p><b>The future also completes normally if the message was not confirmed.</b> So check the
+   * outcome, or put {@code thenApply(PublishOutcome::orThrow)} before a step such as {@code
+   * thenRun}, {@code thenCompose} or {@code allOf}.
    *
    * <p>If the queue is full, or the broker has confirmed too slowly for some seconds, the call
    * blocks until there is space, or until the {@linkplain PublisherBuilder#timeout timeout} ends.
-   * In a callback of a returned future, the call never blocks: if the queue is full, the outcome is
-   * {@code NotSent(QUEUE_FULL)}.
+   * In a callback of a returned future, the call never blocks. It may fill the queue up to the
+   * {@link PublisherBuilder#memoryLimit memoryLimit}, and beyond that the outcome is {@code
+   * NotSent(QUEUE_FULL)}.
    */
   CompletableFuture<PublishOutcome> publishAsync(T value);
 

@@ -49,6 +49,7 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   private final Broker broker;
   private final EventLog log;
   private final StartupWait startup = new StartupWait();
+  private final HeapWarning heap = new HeapWarning();
   private final Publishers publishers;
   private final Consumers consumers;
   private final Shutdown shutdown;
@@ -84,22 +85,26 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   }
 
   private void publisherOpened(PublisherEngine publisher) {
+    heap.add(publisher, publisher.settings().memoryLimit().bytes());
     metrics.publishers().add(publisher);
     latencies.add(
         publisher, publisher.settings().name(), () -> LatencyView.ofPublisher(publisher.latency()));
   }
 
   private void publisherClosed(PublisherEngine publisher) {
+    heap.remove(publisher);
     metrics.publishers().remove(publisher);
     latencies.remove(publisher);
   }
 
   private void consumerOpened(ConsumerMetricsSource consumer) {
+    heap.add(consumer, consumer.memoryLimit());
     metrics.consumers().add(consumer);
     latencies.add(consumer, consumer.name(), () -> LatencyView.ofConsumer(consumer.latency()));
   }
 
   private void consumerClosed(ConsumerMetricsSource consumer) {
+    heap.remove(consumer);
     metrics.consumers().remove(consumer);
     latencies.remove(consumer);
   }

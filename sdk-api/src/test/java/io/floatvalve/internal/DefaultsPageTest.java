@@ -29,7 +29,7 @@ final class DefaultsPageTest {
         .containsEntry("resendUnconfirmed", "" + settings.resendUnconfirmed())
         .containsEntry("blockIfQueueFull", "" + settings.blockIfQueueFull())
         .containsEntry("maxInFlight", number(settings.maxInFlight()))
-        .containsEntry("memoryLimit", number(settings.memoryLimit() >> 20) + " MiB");
+        .containsEntry("memoryLimit", number(settings.memoryLimit().bytes() >> 20) + " MiB");
   }
 
   @Test

@@ -171,6 +171,7 @@ public final class BrokerFixture implements AutoCloseable {
         4,
         1000,
         32 << 20,
+        32 << 20,
         List.of(Duration.ofMillis(200)),
         null,
         1,

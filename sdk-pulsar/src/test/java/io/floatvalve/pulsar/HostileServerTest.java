@@ -87,6 +87,7 @@ final class HostileServerTest {
         4,
         10,
         1L << 20,
+        1L << 20,
         List.of(),
         null,
         like.generation(),

@@ -55,6 +55,7 @@ final class OpeningTest {
         4,
         10,
         1 << 20,
+        1 << 20,
         List.of(),
         null,
         1,

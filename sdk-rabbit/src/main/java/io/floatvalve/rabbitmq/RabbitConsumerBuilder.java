@@ -112,8 +112,8 @@ public interface RabbitConsumerBuilder<T> extends ConsumerBuilder<T> {
   RabbitConsumerBuilder<T> prefetch(int messages);
 
   /**
-   * Limits the payload bytes of the messages that wait for a handler. Default: 32 MiB. See {@link
-   * ConsumerBuilder#memoryLimit}.
+   * Limits the payload bytes of the messages that wait for a handler. Default: 32 MiB, or 1/32 of a
+   * heap below 1 GiB. See {@link ConsumerBuilder#memoryLimit}.
    */
   @Override
   RabbitConsumerBuilder<T> memoryLimit(long bytes);

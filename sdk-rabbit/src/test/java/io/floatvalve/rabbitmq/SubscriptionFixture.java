@@ -45,6 +45,7 @@ final class SubscriptionFixture implements AutoCloseable, ReceiveLink.Listener {
                 4,
                 10_000,
                 maxBytes,
+                maxBytes,
                 List.of(Duration.ofMillis(200)),
                 null,
                 GENERATIONS.incrementAndGet(),

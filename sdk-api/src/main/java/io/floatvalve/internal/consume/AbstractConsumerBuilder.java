@@ -16,6 +16,7 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerEndpoint;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.Setting;
+import io.floatvalve.internal.util.MemoryLimit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -57,7 +58,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   private @Nullable Function<Message, @Nullable String> keyOf;
   private int concurrency = 16;
   private int maxAdaptivePrefetch = 1_000;
-  private long memoryLimit = 32L << 20;
+  private MemoryLimit memoryLimit = MemoryLimit.scaled(32L << 20, Runtime.getRuntime().maxMemory());
   private List<Duration> retryDelays =
       List.of(
           Duration.ofSeconds(1),
@@ -155,7 +156,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
 
   @Override
   public B memoryLimit(long bytes) {
-    memoryLimit = within("memoryLimit", bytes, 1, 1L << 40);
+    memoryLimit = MemoryLimit.of(bytes);
     return chose(Setting.MEMORY_LIMIT);
   }
 

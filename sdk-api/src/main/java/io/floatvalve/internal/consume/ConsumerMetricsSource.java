@@ -22,6 +22,8 @@ public interface ConsumerMetricsSource {
 
   @Nullable Address deadLetter();
 
+  long memoryLimit();
+
   ConsumerStatus status();
 
   Usage usage();

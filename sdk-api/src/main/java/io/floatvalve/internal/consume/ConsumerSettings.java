@@ -5,6 +5,7 @@ import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.internal.util.MemoryLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -41,7 +42,7 @@ record ConsumerSettings(
     Duration batchWait,
     int prefetch,
     int maxPrefetch,
-    long memoryLimit,
+    MemoryLimit memoryLimit,
     @Nullable Executor executor,
     int maxAttempts,
     List<Duration> retryDelays,

@@ -50,6 +50,11 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
   }
 
   @Override
+  public long memoryLimit() {
+    return settings.memoryLimit().bytes();
+  }
+
+  @Override
   public String name() {
     return settings.name();
   }
@@ -160,7 +165,7 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
         new Limits(
             engine.maxInHandlers,
             pulls,
-            settings.memoryLimit(),
+            settings.memoryLimit().bytes(),
             settings.ordering(),
             observation == null || channel == null ? "" : channel.link().traits().note());
     String consumerName = observation == null || channel == null ? "" : channel.link().name();

@@ -6,6 +6,7 @@ import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.util.MemoryLimit;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -410,8 +411,8 @@ final class MessageSelector {
       wakeAt(now + WINDOW_CHECK_NANOS, now);
       return null;
     }
-    long memoryLimit = settings.memoryLimit();
-    atLimit = !engine.prefetch.mayPoll(blocked()) || unsettled.bytes() >= memoryLimit;
+    MemoryLimit memoryLimit = settings.memoryLimit();
+    atLimit = !engine.prefetch.mayPoll(blocked()) || unsettled.bytes() >= memoryLimit.bytes();
     if (atLimit || (settings.ordering() == Ordering.TOTAL && keys.isAnyBusy())) {
       return null;
     }
@@ -420,7 +421,7 @@ final class MessageSelector {
       return null;
     }
     if (unsettled.count(Stage.WAITING) + unsettled.count(Stage.HANDLING) > 0
-        && unsettled.bytes() + next.size > memoryLimit) {
+        && !memoryLimit.fits(unsettled.bytes(), next.size)) {
       // The message waits until enough other messages are settled. A message that is larger than
       // the limit waits until no other message is left.
       waitingMessage = next;

@@ -67,7 +67,7 @@ final class PrefetchController {
         new PrefetchRule(
             settings.maxInHandlers(),
             settings.maxPrefetch(),
-            settings.memoryLimit(),
+            settings.memoryLimit().bytes(),
             System.nanoTime());
     this.singleMessageStart =
         new SingleMessageStart(settings.concurrency(), settings.maxInHandlers());
@@ -115,7 +115,7 @@ final class PrefetchController {
   private int wanted() {
     int allowed = isProbing() ? 1 : allowedInHalfASecond();
     return isFixed()
-        ? rule.fitting(settings.memoryLimit(), allowed) + unsettled.pending()
+        ? rule.fitting(settings.memoryLimit().bytes(), allowed) + unsettled.pending()
         : rule.wanted(allowed);
   }
 
@@ -210,7 +210,7 @@ final class PrefetchController {
     }
     return blocked - unsettled.pending() < Math.max(MIN_FIXED_BLOCKED, settings.prefetch())
         && unsettled.pending() < MAX_FIXED_PENDING
-        && unsettled.pendingBytes() < settings.memoryLimit();
+        && unsettled.pendingBytes() < settings.memoryLimit().bytes();
   }
 
   void received(Received message, int size, int buffered, long now) {

@@ -42,7 +42,7 @@ public final class TextFormat {
     return time.isZero() ? "an unknown time" : time(time);
   }
 
-  static String bytes(long bytes) {
+  public static String bytes(long bytes) {
     return bytes < KIB
         ? bytes + " B"
         : bytes < MIB

@@ -10,6 +10,7 @@ import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerEndpoint;
 import io.floatvalve.internal.spi.Setting;
+import io.floatvalve.internal.util.MemoryLimit;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -38,7 +39,7 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   private boolean resendUnconfirmed;
   private List<RateLimit> rateLimits = List.of();
   private int maxInFlight = 10_000;
-  private long memoryLimit = 64L << 20;
+  private MemoryLimit memoryLimit = MemoryLimit.scaled(64L << 20, Runtime.getRuntime().maxMemory());
   private boolean blockIfQueueFull = true;
 
   /**
@@ -128,7 +129,7 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
 
   @Override
   public B memoryLimit(long bytes) {
-    memoryLimit = within("memoryLimit", bytes, 1, 1L << 40);
+    memoryLimit = MemoryLimit.of(bytes);
     return chose(Setting.MEMORY_LIMIT);
   }
 

@@ -92,7 +92,7 @@ final class ConfirmTracker implements PublishLink.Listener {
     this.generation = generation;
     this.counts = counts;
     PublisherSettings settings = engine.settings();
-    this.inFlight = new InFlightWindow<>(settings.maxInFlight(), settings.memoryLimit());
+    this.inFlight = new InFlightWindow<>(settings.maxInFlight(), settings.memoryLimit().unscaled());
     this.window =
         new ConfirmWindow(
             settings.maxInFlight(),

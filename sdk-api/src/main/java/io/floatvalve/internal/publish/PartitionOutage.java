@@ -33,7 +33,7 @@ final class PartitionOutage {
 
   PartitionOutage(PublisherSettings settings) {
     // The other halves are left for the messages of the other partitions.
-    maxBytes = Math.max(1, settings.memoryLimit() / 2);
+    maxBytes = Math.max(1, settings.memoryLimit().bytes() / 2);
     longOutageNanos = settings.timeout().toNanos() / 2;
   }
 

@@ -2,6 +2,7 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.util.MemoryLimit;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,7 @@ public record PublisherSettings(
     boolean resendUnconfirmed,
     List<RateLimit> rateLimits,
     int maxInFlight,
-    long memoryLimit,
+    MemoryLimit memoryLimit,
     boolean blockIfQueueFull,
     int maxMessageBytes,
     @Nullable Object nativeSettings) {}

@@ -5,6 +5,7 @@ import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.internal.flow.SendBacklog;
 import io.floatvalve.internal.rate.RateLimits;
+import io.floatvalve.internal.util.MemoryLimit;
 import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  * SendBacklog#hasSpace} allows at the broker's rate. For example, with a rate limit of 10 messages
  * per second and a timeout of 30 s, at most about 225 messages are queued.
  *
+ * <p>A callback of a publish future cannot wait, and one confirm can start thousands of them. So a
+ * callback may fill the queue beyond 1,000 messages, up to the {@code memoryLimit}. Once a callback
+ * has published, other callers wait at a quarter of that limit, so that they leave space for it.
+ *
  * <p>A message gets the outcome {@code NotSent} instead if it is too large, the publisher is closed
  * or fenced, its timeout expires, the waiting thread is interrupted, or the queue is full and the
  * caller must not block. A caller must not block with {@code blockIfQueueFull(false)}, or in a
@@ -28,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 final class SendQueueAdmission {
   /** The number of messages at which the send queue is full. */
   static final int MAX_QUEUED = 1_000;
+
+  /** The heap that a queued message needs beside its payload. */
+  private static final int OVERHEAD_BYTES = 400;
 
   private static final long USUAL_WAIT_NANOS = 1_000_000_000;
 
@@ -42,6 +50,7 @@ final class SendQueueAdmission {
   private final RateLimits limits;
   private final DelayCause delayCause;
   private final Condition space;
+  private boolean hasChains; // whether a callback has ever published
   private int waiters; // threads that wait in awaitSpace
 
   /**
@@ -94,6 +103,7 @@ final class SendQueueAdmission {
               + ". Raise the limit or the timeout";
       return new NotSent(message, Reason.TOO_LARGE, detail);
     }
+    hasChains |= isChained();
     NotSent notSent = waitOrReject(pending);
     if (overdue == pending) {
       overdue = null;
@@ -164,8 +174,26 @@ final class SendQueueAdmission {
    */
   private boolean hasSpace(int bytes, int ahead) {
     long used = usedBytes();
-    return queue.size() + ahead < MAX_QUEUED
-        && (used == 0 || used + bytes <= settings.memoryLimit());
+    MemoryLimit limit = settings.memoryLimit();
+    if (used > 0 && !limit.fits(used, bytes)) {
+      return false;
+    }
+    if (isChained()) {
+      return queue.size() < Math.max(MAX_QUEUED, limit.bytes() / OVERHEAD_BYTES);
+    }
+    return queue.size() + ahead < MAX_QUEUED && leavesSpaceForChains(4);
+  }
+
+  /** The messages of an unavailable partition do not count, or they would stop all others. */
+  private boolean leavesSpaceForChains(int divisor) {
+    return !hasChains
+        || queue.bytes() + engine.recovery().latest().inFlight().bytes()
+            <= settings.memoryLimit().bytes() / divisor;
+  }
+
+  /** Returns whether the caller would wait for space if it were not a callback. */
+  private boolean isChained() {
+    return settings.blockIfQueueFull() && OutcomeDispatcher.isInCallback();
   }
 
   /** Returns whether {@link #awaitSpace} would return at once. */
@@ -235,7 +263,8 @@ final class SendQueueAdmission {
   private boolean isHalfFull() {
     assert engine.holdsLock();
     return queue.size() > MAX_QUEUED / 2
-        || usedBytes() > settings.memoryLimit() / 2
+        || usedBytes() > settings.memoryLimit().bytes() / 2
+        || !leavesSpaceForChains(8)
         || !engine
             .recovery()
             .latest()

@@ -90,6 +90,7 @@ public interface Broker {
    * @param maxPrefetch the most messages that wait although they could start
    * @param maxBytes the maximum total payload size of the messages that wait for a handler, in
    *     bytes. The same limit applies separately to the messages in handlers
+   * @param unscaledMaxBytes what {@code maxBytes} would be with a large heap
    * @param retryDelays the delays between attempts to handle a message, ascending; may be empty
    * @param deadLetter the queue or topic for dead letters, or null
    * @param generation a number that identifies the consuming channel in this process, at least 1.
@@ -106,6 +107,7 @@ public interface Broker {
       int prefetch,
       int maxPrefetch,
       long maxBytes,
+      long unscaledMaxBytes,
       List<Duration> retryDelays,
       @Nullable Address deadLetter,
       long generation,

@@ -19,6 +19,7 @@ public record ConsumerDefaults(
             consumers, Address.queue("orders"), Codec.bytes(), null) {};
     builder.deadLetter("orders.dead");
     ConsumerSettings s = builder.settings();
-    return new ConsumerDefaults(s.concurrency(), s.memoryLimit(), s.maxAttempts(), s.retryDelays());
+    return new ConsumerDefaults(
+        s.concurrency(), s.memoryLimit().bytes(), s.maxAttempts(), s.retryDelays());
   }
 }

@@ -941,7 +941,7 @@ class PublisherEngineTest {
 
   @Test
   void publishInACallback_failsImmediately_ifTheSendQueueIsFull() throws Exception {
-    var publisher = builder().maxInFlight(1).openEngine();
+    var publisher = builder().maxInFlight(1).memoryLimit(100_000).openEngine();
     var channel = broker.nextChannel();
     var inner = new CompletableFuture<PublishOutcome>();
     var outer =
@@ -960,6 +960,39 @@ class PublisherEngineTest {
     outer.get(20, TimeUnit.SECONDS);
 
     assertThat(((NotSent) outcome(inner)).reason()).isEqualTo(Reason.QUEUE_FULL);
+  }
+
+  @Test
+  void callback_mayFillTheMemoryLimit_whileOtherCallersLeaveSpaceForIt() throws Exception {
+    var publisher = builder().maxInFlight(1).memoryLimit(2_000_000).openEngine();
+    var channel = broker.nextChannel();
+    var first =
+        publisher
+            .publish(text("a"))
+            .thenRun(() -> publisher.publish(Message.of(new byte[600_000])));
+    var second =
+        publisher
+            .publish(text("b"))
+            .thenApply(
+                outcome -> {
+                  int accepted = 0;
+                  while (!publisher.publish(Message.of(new byte[1_000])).isDone()) {
+                    accepted++;
+                  }
+                  return accepted;
+                });
+    channel.awaitSent(1);
+    channel.listener.confirmed(1, false, null);
+    first.get(20, TimeUnit.SECONDS);
+
+    Thread.currentThread().interrupt(); // ends the wait for space
+    var other = publisher.publish(text("c"));
+    Thread.interrupted();
+    assertThat(notSent(other)).isEqualTo(Reason.INTERRUPTED);
+
+    channel.awaitSent(1);
+    channel.listener.confirmed(2, false, null);
+    assertThat(second.get(20, TimeUnit.SECONDS)).isEqualTo(1_400);
   }
 
   private static void awaitQueued(PublisherEngine publisher, long queued) {

@@ -20,15 +20,21 @@ public final class OrderedDemand {
   private final PrefetchDemand demand;
   private final boolean changeable;
   private final long maxBytes;
+  private final long unscaledMaxBytes;
   private final int requeuedBefore;
   private boolean falling;
 
   /** {@code requeuedBefore} is the number of messages that the previous channel has left. */
   public OrderedDemand(
-      PrefetchDemand demand, boolean changeable, long maxBytes, int requeuedBefore) {
+      PrefetchDemand demand,
+      boolean changeable,
+      long maxBytes,
+      long unscaledMaxBytes,
+      int requeuedBefore) {
     this.demand = demand;
     this.changeable = changeable;
     this.maxBytes = maxBytes;
+    this.unscaledMaxBytes = unscaledMaxBytes;
     this.requeuedBefore = requeuedBefore;
     this.falling = requeuedBefore >= FIRST;
   }
@@ -39,7 +45,7 @@ public final class OrderedDemand {
 
   /** Returns the prefetch of the first consumer; 0 before the engine has asked for messages. */
   int first() {
-    int constant = demand.constant();
+    int constant = demand.constant(unscaledMaxBytes);
     return constant == 0 || !adapts()
         ? constant
         : Math.max(Math.min(FIRST, constant), Math.min(requeuedBefore + 1, fitting()));
@@ -89,7 +95,8 @@ public final class OrderedDemand {
   int furtherRequeued(int held, long bytes) {
     boolean fits =
         bytes / 3 < maxBytes
-            || (held <= demand.constant() && bytes < Runtime.getRuntime().maxMemory() / 3);
+            || (held <= demand.constant(unscaledMaxBytes)
+                && bytes < Runtime.getRuntime().maxMemory() / 3);
     if (!fits || !adapts()) {
       return 0;
     }

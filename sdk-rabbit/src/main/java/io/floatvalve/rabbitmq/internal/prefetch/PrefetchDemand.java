@@ -144,15 +144,18 @@ public final class PrefetchDemand {
    * Returns a prefetch that depends only on the settings, so that it is the same after a restart; 0
    * before {@link #setWaiting} is called. Unless the application has chosen it, messages of 1 MiB
    * fill twice the memory limit: 32 MiB give 64. It is never too low to keep all handlers busy.
+   *
+   * @param unscaledMaxBytes the memory limit with a large heap. If a small heap lowered this
+   *     prefetch, a consumer could not receive all that its predecessor has requeued
    */
-  int constant() {
+  int constant(long unscaledMaxBytes) {
     if (waiting == 0) {
       return 0;
     }
     if (isLimited()) {
       return wanted(maxUnacknowledged);
     }
-    double fitting = 2.0 * maxBytes / PrefetchCalculator.ASSUMED_BYTES;
+    double fitting = 2.0 * unscaledMaxBytes / PrefetchCalculator.ASSUMED_BYTES;
     return Math.max(wanted(1), (int) Math.min(wanted(maxWaiting), fitting));
   }
 

@@ -171,7 +171,11 @@ public final class QueueSubscription
   private OrderedPrefetch newOrderedPrefetch(SubscriptionHistory history) {
     OrderedDemand sizes =
         new OrderedDemand(
-            demand, consumed.changesInOrder(), request.maxBytes(), history.unacknowledged());
+            demand,
+            consumed.changesInOrder(),
+            request.maxBytes(),
+            request.unscaledMaxBytes(),
+            history.unacknowledged());
     return new OrderedPrefetch(parts, demand, sizes, waiting, notifier::messageAvailable);
   }
 
