@@ -136,6 +136,25 @@ interface CallbackContract {
   }
 
   @Test
+  default void chainedPublishes_areAllConfirmed(Fixture fixture) throws Exception {
+    Publisher<byte[]> publisher = fixture.publisher().open();
+    List<CompletableFuture<PublishOutcome>> chains = new ArrayList<>();
+    for (String name : TestMessages.texts("m", 3_000)) {
+      chains.add(
+          publisher
+              .publishAsync(Load.message(name))
+              .thenApply(PublishOutcome::orThrow)
+              .thenCompose(confirmed -> publisher.publishAsync(Load.message("after" + name))));
+    }
+
+    awaitAll(chains);
+
+    assertThat(chains.stream().map(each -> each.join().kind()).distinct())
+        .containsOnly(Kind.CONFIRMED);
+    assertThat(fixture.stored()).hasSize(6_000);
+  }
+
+  @Test
   default void callback_canOpenAndCloseAPublisher(Fixture fixture) throws Exception {
     CompletableFuture<Void> callback =
         fixture
