@@ -2,6 +2,7 @@ package io.floatvalve.jackson;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
+import io.floatvalve.MessagingException;
 import io.floatvalve.internal.codec.Payloads;
 import java.lang.reflect.Type;
 import java.util.concurrent.atomic.AtomicReference;
@@ -25,6 +26,9 @@ import tools.jackson.databind.json.JsonMapper;
  * pass a mapper, field names match in any case, the default values of Kotlin classes apply, times
  * can be seconds or milliseconds since 1970, and a fraction for an integer causes an exception.
  *
+ * <p>To read Kotlin classes, add {@code tools.jackson.module:jackson-module-kotlin} to the class
+ * path. That does not change the JSON that is written.
+ *
  * <p>A value of a subtype is written with all its fields. To decode it as that subtype, annotate
  * the declared type with {@code @JsonTypeInfo}.
  */
@@ -32,11 +36,28 @@ public final class JsonCodec<T> implements Codec<T> {
   private final Function<Object, byte[]> writer;
   private final ValueReader<T> reader;
 
-  private JsonCodec(JsonMapper mapper, @Nullable JsonMapper anyCase, Type declared) {
+  private JsonCodec(
+      JsonMapper writing, JsonMapper mapper, @Nullable JsonMapper anyCase, Type declared) {
     JavaType type = mapper.constructType(declared);
-    this.writer = writerOf(mapper, type);
+    this.writer = writerOf(writing, type);
     this.reader =
         new ValueReader<>(mapper.readerFor(type), anyCase == null ? null : anyCase.readerFor(type));
+  }
+
+  private static <T> JsonCodec<T> withOwnMappers(Type type) {
+    try {
+      return new JsonCodec<>(Mappers.WRITING, Mappers.EXACT_CASE, Mappers.ANY_CASE, type);
+    } catch (LinkageError e) {
+      if (!e.toString().contains("jackson")) {
+        throw e;
+      }
+      throw new MessagingException(
+          "JsonCodec cannot start Jackson, probably because the BOM of a framework has selected an"
+              + " older version. Declare com.fasterxml.jackson.core:jackson-annotations 2.21 or newer"
+              + " as a dependency: "
+              + e,
+          e);
+    }
   }
 
   /**
@@ -69,7 +90,7 @@ public final class JsonCodec<T> implements Codec<T> {
 
   /** Returns a codec for a class, with Floatvalve's own Jackson mapper. */
   public static <T> JsonCodec<T> of(Class<T> type) {
-    return new JsonCodec<>(Mappers.EXACT_CASE, Mappers.ANY_CASE, type);
+    return withOwnMappers(type);
   }
 
   /**
@@ -77,17 +98,17 @@ public final class JsonCodec<T> implements Codec<T> {
    * TypeReference<List<Order>>() {})}.
    */
   public static <T> JsonCodec<T> of(TypeReference<T> type) {
-    return new JsonCodec<>(Mappers.EXACT_CASE, Mappers.ANY_CASE, type.getType());
+    return withOwnMappers(type.getType());
   }
 
   /** Returns a codec that uses the application's own Jackson mapper. */
   public static <T> JsonCodec<T> of(Class<T> type, JsonMapper mapper) {
-    return new JsonCodec<>(mapper, null, type);
+    return new JsonCodec<>(mapper, mapper, null, type);
   }
 
   /** Returns a codec for a generic type, with the application's own Jackson mapper. */
   public static <T> JsonCodec<T> of(TypeReference<T> type, JsonMapper mapper) {
-    return new JsonCodec<>(mapper, null, type.getType());
+    return new JsonCodec<>(mapper, mapper, null, type.getType());
   }
 
   /**

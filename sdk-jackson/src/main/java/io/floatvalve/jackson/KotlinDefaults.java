@@ -36,6 +36,7 @@ final class KotlinDefaults extends StdValueInstantiator {
   /** Returns the argument, unless it calls a constructor with default values. */
   static ValueInstantiator wrapIfNeeded(ValueInstantiator instantiator) {
     if (instantiator instanceof StdValueInstantiator standard
+        && standard.getClass() == StdValueInstantiator.class // Kotlin's module has its own
         && standard.getWithArgsCreator() != null
         && standard.getWithArgsCreator().getMember() instanceof Constructor<?> plain) {
       for (Constructor<?> each : plain.getDeclaringClass().getDeclaredConstructors()) {

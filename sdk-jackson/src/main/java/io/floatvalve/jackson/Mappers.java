@@ -5,10 +5,12 @@ import java.util.List;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JacksonModule;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.deser.BeanDeserializerBuilder;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.deser.bean.BeanDeserializerBase;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
@@ -16,6 +18,11 @@ import tools.jackson.databind.type.ArrayType;
 
 /** The mappers of codecs to which the application has passed none. */
 final class Mappers {
+  /** It never has Kotlin's module, which would rename fields that other services read. */
+  static final JsonMapper WRITING = new JsonMapper();
+
+  private static final List<JacksonModule> KOTLIN = KotlinModules.find();
+
   static final JsonMapper EXACT_CASE = builder().build();
   static final JsonMapper ANY_CASE =
       builder()
@@ -27,6 +34,7 @@ final class Mappers {
 
   private static JsonMapper.Builder builder() {
     return JsonMapper.builder()
+        .addModules(KOTLIN)
         .addModule(new SimpleModule("floatvalve").setDeserializerModifier(new Modifier()));
   }
 
@@ -68,6 +76,11 @@ final class Mappers {
       Class<?> type = bean.getBeanClass();
       if (TimestampDeserializer.TYPES.contains(type)) {
         return new TimestampDeserializer(standard);
+      }
+      if (KotlinDefaults.isKotlin(type)) {
+        return standard instanceof BeanDeserializerBase fields
+            ? KotlinNames.wrapIfNeeded(fields, bean.get(), WRITING.serializationConfig())
+            : KotlinValueClass.wrapIfNeeded(standard, type);
       }
       ValueDeserializer<?> checked = IntegerDeserializer.wrapIfInteger(type, standard);
       return type.isPrimitive() ? new PrimitiveDeserializer(checked) : checked;
