@@ -2,7 +2,6 @@ package io.floatvalve.internal;
 
 import io.floatvalve.internal.health.TextFormat;
 import java.util.IdentityHashMap;
-import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,7 +13,7 @@ final class HeapWarning {
   private static final Logger LOG = LoggerFactory.getLogger(HeapWarning.class);
 
   private final long heap = Runtime.getRuntime().maxMemory();
-  private final Map<Object, Long> limits = new IdentityHashMap<>();
+  private final IdentityHashMap<Object, Long> limits = new IdentityHashMap<>();
   private boolean warned;
 
   void add(Object owner, long limit) {
