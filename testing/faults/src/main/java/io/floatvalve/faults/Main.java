@@ -9,6 +9,7 @@ import io.floatvalve.faults.backlog.OrderedRestartsScenario;
 import io.floatvalve.faults.backlog.PausedBatchesScenario;
 import io.floatvalve.faults.backlog.PausedInstanceScenario;
 import io.floatvalve.faults.broker.BrokerType;
+import io.floatvalve.faults.heap.SmallHeapScenario;
 import io.floatvalve.faults.load.Load;
 import io.floatvalve.faults.load.LoadScenario;
 import io.floatvalve.faults.load.LoadSetup;
@@ -68,7 +69,8 @@ final class Main implements Callable<Integer> {
 
   @Option(
       names = "--seconds",
-      description = "How long an episode publishes (default: 40) or is idle (default: 300).")
+      description =
+          "How long an episode publishes (default: 40) or is idle (default: 300), or an outage lasts (default: 60).")
   private @Nullable Integer seconds;
 
   @Option(
@@ -201,6 +203,7 @@ final class Main implements Callable<Integer> {
       case PAUSED_INSTANCE -> new PausedInstanceScenario();
       case PAUSED_BATCHES -> new PausedBatchesScenario();
       case IDLE -> new IdleScenario(broker, requireNonNullElse(seconds, 300));
+      case SMALL_HEAP -> new SmallHeapScenario(broker, requireNonNullElse(seconds, 60));
       case STEADY -> new SteadyScenario(minutes);
     };
   }

@@ -16,6 +16,7 @@ enum ScenarioName {
   PAUSED_INSTANCE("seed episodes only repeat parallel", 16),
   PAUSED_BATCHES("seed episodes only repeat parallel", 16),
   IDLE("broker seconds", 1),
+  SMALL_HEAP("broker seconds only repeat", 1),
   STEADY("minutes", 1);
 
   private final String options;
@@ -31,6 +32,10 @@ enum ScenarioName {
   }
 
   int defaultEpisodes() {
-    return this == FAULTS || this == IDLE || this == STEADY ? 1 : 100;
+    return switch (this) {
+      case FAULTS, IDLE, STEADY -> 1;
+      case SMALL_HEAP -> 4;
+      default -> 100;
+    };
   }
 }

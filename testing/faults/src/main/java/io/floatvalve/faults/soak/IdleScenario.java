@@ -115,7 +115,12 @@ public final class IdleScenario extends Scenario {
   }
 
   private void send(Ledger ledger, Messaging service, String destination) {
-    service.publisher(destination).open().publish(Messages.builder(sent).build());
+    // The default limits of so many publishers would exceed the heap, which logs a warning.
+    service
+        .publisher(destination)
+        .memoryLimit(1 << 20)
+        .open()
+        .publish(Messages.builder(sent).build());
     ledger.confirmed(sent++);
   }
 

@@ -1,0 +1,3 @@
+/** A service in a small container. */
+@org.jspecify.annotations.NullMarked
+package io.floatvalve.faults.heap;
