@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.rabbitmq.client.GetResponse;
 import io.floatvalve.Publisher;
 import io.floatvalve.jackson.JsonCodec;
@@ -18,6 +20,8 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class RecipesTest {
   private final Order order = new Order("1", "de");
@@ -72,8 +76,19 @@ final class RecipesTest {
   }
 
   @Test
-  void page_showsTheTestedCode() throws IOException {
-    String page = Files.readString(Path.of("../../docs/recipes.md"));
+  void codecForJackson2_usesItsMapper() throws Exception {
+    var mapper =
+        new ObjectMapper().setPropertyNamingStrategy(PropertyNamingStrategies.UPPER_CAMEL_CASE);
+    var codec = new Jackson2Codec<>(mapper, Order.class);
+
+    assertThat(codec.encode(order).payload()).asString(UTF_8).contains("\"Country\":\"de\"");
+    assertThat(codec.decode(codec.encode(order))).isEqualTo(order);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"recipes.md", "async.md", "kotlin.md"})
+  void page_showsTheTestedCode(String name) throws IOException {
+    String page = Files.readString(Path.of("../../docs", name));
     var blocks =
         Pattern.compile("(?s)<!-- (\\S+) -->\n```\\w+\n(.*?)```").matcher(page).results().toList();
 
