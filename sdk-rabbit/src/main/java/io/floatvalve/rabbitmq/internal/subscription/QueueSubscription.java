@@ -171,7 +171,11 @@ public final class QueueSubscription
   private OrderedPrefetch newOrderedPrefetch(SubscriptionHistory history) {
     OrderedDemand sizes =
         new OrderedDemand(
-            demand, consumed.changesInOrder(), request.maxBytes(), history.unacknowledged());
+            demand,
+            consumed.changesInOrder(),
+            request.maxBytes(),
+            request.unscaledMaxBytes(),
+            history.unacknowledged());
     return new OrderedPrefetch(parts, demand, sizes, waiting, notifier::messageAvailable);
   }
 
@@ -687,6 +691,10 @@ public final class QueueSubscription
         nextOffset = open.streamOffset();
       }
       waiting.clear();
+      if (cause != null && cause.connection()) {
+        // This object stays until the broker is back, and `near` needs only one message.
+        deliveries.releaseAllButHighest(each -> ((ReceivedMessage) each).countedDeliveries());
+      }
       lock.notifyAll();
     }
     timer.remove(acks);
