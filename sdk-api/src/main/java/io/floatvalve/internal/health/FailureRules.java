@@ -45,10 +45,17 @@ final class FailureRules {
             "look in the log for the stack trace. "
                 + switch (failing.source()) {
                   case HANDLER ->
-                      "Messages are retried until the cause is removed. " + backOffAdvice(failing);
+                      (onlyGivesUp(s)
+                              ? "The messages are dead-lettered or discarded. "
+                              : "Messages are retried until the cause is removed. ")
+                          + backOffAdvice(failing);
                   case KEY_FUNCTION -> "No handler is called until that function returns a key";
                   case CODEC -> "Correct the codec, or remove the messages that it cannot decode";
                 }));
+  }
+
+  private static boolean onlyGivesUp(ConsumerSnapshot s) {
+    return s.status().rejected() >= s.failing().attempts() && s.status().allRetries() == 0;
   }
 
   private static String backOffAdvice(Failing failing) {
