@@ -121,6 +121,11 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
         "a pattern of topics needs Pulsar. On RabbitMQ, bind a queue to a topic exchange");
   }
 
+  /** Returns whether this is a client of RabbitMQ that has this node and this virtual host. */
+  public boolean connectsTo(String host, int port, String virtualHost) {
+    return false;
+  }
+
   protected final Publishers publishers() {
     return publishers;
   }

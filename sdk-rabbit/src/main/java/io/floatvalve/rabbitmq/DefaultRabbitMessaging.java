@@ -34,6 +34,7 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
 
   private final RabbitBroker broker;
   private final Declarations declarations;
+  private final ConnectionSettings settings;
   private final String name;
   private final int maxMessageBytes;
 
@@ -45,6 +46,7 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
       MessagingBuilder builder, ConnectionSettings settings, RabbitBroker broker) {
     super(broker, builder.common);
     this.broker = broker;
+    this.settings = settings;
     this.declarations = broker.declarations();
     this.name = "RabbitMQ at " + settings.hosts();
     this.maxMessageBytes = builder.maxMessageBytes;
@@ -61,6 +63,13 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
     }
     declarations.setListener(new DeclarationReporter());
     broker.connectInBackground(this::reportConnectFailure, this::reportConnected);
+  }
+
+  @Override
+  public boolean connectsTo(String host, int port, String virtualHost) {
+    return settings.virtualHost().equals(virtualHost)
+        && settings.endpoints().stream()
+            .anyMatch(each -> each.port() == port && each.host().equalsIgnoreCase(host));
   }
 
   private static boolean isLocal(String uri) {

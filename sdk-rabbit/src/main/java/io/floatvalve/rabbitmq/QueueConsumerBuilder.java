@@ -73,8 +73,9 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
         exclusive,
         streamOffset,
         RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY,
-        retryQueues,
-        retryQueue);
+        retryQueues && !feedsContainer(),
+        retryQueue,
+        feedsContainer());
   }
 
   @Override

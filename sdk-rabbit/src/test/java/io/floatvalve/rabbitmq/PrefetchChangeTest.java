@@ -265,7 +265,14 @@ class PrefetchChangeTest {
     fixture.publish(queue, 0, 2_000);
     RabbitConsumerSettings settings =
         new RabbitConsumerSettings(
-            null, 0, exclusive, null, RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY, true, null);
+            null,
+            0,
+            exclusive,
+            null,
+            RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY,
+            true,
+            null,
+            false);
     List<ReceiveLink> links =
         Stream.generate(() -> subscriptions.open(queue, 1, 1L << 30, settings))
             .limit(consumers)
@@ -386,7 +393,8 @@ class PrefetchChangeTest {
               queue,
               4,
               1L << 30,
-              new RabbitConsumerSettings(null, 0, false, null, Duration.ofMinutes(1), true, null));
+              new RabbitConsumerSettings(
+                  null, 0, false, null, Duration.ofMinutes(1), true, null, false));
       link.setPrefetch(100, 0);
       eventually().until(() -> link.waiting() == 3);
       for (int i = 0; i < 3; i++) {
@@ -455,6 +463,7 @@ class PrefetchChangeTest {
         null,
         RabbitConsumerSettings.ACKNOWLEDGEMENT_DELAY,
         true,
-        null);
+        null,
+        false);
   }
 }

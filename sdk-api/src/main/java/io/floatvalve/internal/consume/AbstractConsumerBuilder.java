@@ -14,6 +14,7 @@ import io.floatvalve.PullConsumer;
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerEndpoint;
+import io.floatvalve.internal.spi.ContainerConsumer;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.Setting;
 import java.time.Duration;
@@ -71,6 +72,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   private boolean ordered;
   private boolean discardFailed;
   private boolean pulls;
+  private boolean feedsContainer;
   private int maxAttempts; // 0 if not set
   private int prefetch; // 0 if not set
 
@@ -362,6 +364,16 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   public MessageConsumer start(MessageHandler<T> handler) {
     Objects.requireNonNull(handler, "handler");
     return consumers.start(settings(), chain().blocking(handler));
+  }
+
+  /** Like {@link #start}, for Spring's listener container. The consumer uses no retry queue. */
+  public final ContainerConsumer startForContainer(MessageHandler<T> handler) {
+    feedsContainer = true;
+    return consumers.start(settings(), chain().blocking(handler));
+  }
+
+  protected final boolean feedsContainer() {
+    return feedsContainer;
   }
 
   @Override

@@ -238,10 +238,13 @@ final class DeliverySettler implements InboundDelivery.Settler {
    * confirmed, or one that is discarded.
    */
   void acknowledgeAfterHandler(InboundDelivery d, Outcome outcome) {
-    Outcome actual = sendAck(d) == Outcome.LOST ? Outcome.LOST : outcome;
+    removeAfterHandler(d, sendAck(d) == Outcome.LOST ? Outcome.LOST : outcome);
+  }
+
+  void removeAfterHandler(InboundDelivery d, Outcome outcome) {
     engine.lock.lock();
     try {
-      remove(d, actual);
+      remove(d, outcome);
       engine.handlers.wakeWaitingThreads();
     } finally {
       engine.lock.unlock();

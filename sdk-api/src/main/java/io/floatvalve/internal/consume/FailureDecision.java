@@ -1,5 +1,6 @@
 package io.floatvalve.internal.consume;
 
+import io.floatvalve.internal.spi.Rejection;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +38,11 @@ record FailureDecision(
      */
     BACK_OFF,
     /** Dead-letter or discard the message, as after its last attempt. */
-    GIVE_UP
+    GIVE_UP,
+    // These leave the message to the broker, with the Rejection of the same name.
+    REJECT,
+    REQUEUE,
+    COUNTED_REQUEUE
   }
 
   static final FailureDecision POSTPONED =
@@ -45,7 +50,18 @@ record FailureDecision(
 
   /** Returns whether the handler may receive the message again. */
   boolean comesAgain() {
-    return kind != Kind.DEAD_LETTER && kind != Kind.DISCARD && kind != Kind.GIVE_UP;
+    return kind != Kind.DEAD_LETTER
+        && kind != Kind.DISCARD
+        && kind != Kind.GIVE_UP
+        && kind != Kind.REJECT;
+  }
+
+  /** Returns false for an outage, and for an outcome that the handler has chosen. */
+  boolean isFailedAttempt() {
+    return switch (kind) {
+      case RETRY, UNREADABLE, REJECT, REQUEUE, COUNTED_REQUEUE -> true;
+      case DEAD_LETTER, DISCARD, POSTPONE, BACK_OFF, GIVE_UP -> false;
+    };
   }
 
   /** Returns whether the handler has asked for a retry after a certain time. */
@@ -59,6 +75,20 @@ record FailureDecision(
 
   static FailureDecision failed(Throwable cause) {
     return new FailureDecision(Kind.RETRY, null, FailureReason.of(cause), cause);
+  }
+
+  /** A consumer with a last attempt retries the message itself, because it must count them. */
+  static FailureDecision rejected(
+      Rejection how, @Nullable Throwable cause, ConsumerSettings settings) {
+    boolean retries = settings.deadLetter() != null || settings.maxAttempts() < Integer.MAX_VALUE;
+    Kind kind =
+        switch (how) {
+          case REJECT -> settings.deadLetter() == null ? Kind.REJECT : Kind.DEAD_LETTER;
+          case REQUEUE -> retries ? Kind.RETRY : Kind.REQUEUE;
+          case COUNTED_REQUEUE -> retries ? Kind.RETRY : Kind.COUNTED_REQUEUE;
+        };
+    String reason = cause == null ? "the listener rejected it" : FailureReason.of(cause);
+    return new FailureDecision(kind, null, reason, cause);
   }
 
   static FailureDecision backOff(Throwable cause, @Nullable Duration retryAfter) {

@@ -9,6 +9,7 @@ import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.RepublishDetails;
+import io.floatvalve.internal.spi.Rejection;
 import io.floatvalve.internal.util.Backoff;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,6 +47,8 @@ import org.jspecify.annotations.Nullable;
  *       original stays unacknowledged. A closing consumer gives up after five tries, and requeues
  *       the original. One that is too large is published without Floatvalve's headers. If it is
  *       still too large, the handler gets the message again.
+ *   <li>Spring's listener container can instead leave a message to the broker: see {@link
+ *       Rejection}.
  * </ol>
  *
  * <p>A {@link RepublishWindow} limits the unconfirmed retries and dead letters. While they cannot
@@ -114,13 +117,15 @@ final class FailureHandler {
       }
       case GIVE_UP -> giveUp(d, decision, "not retried: " + decision.reason());
       case DISCARD -> discard(d, decision, decision.reason());
+      case REJECT -> reject(d, decision);
+      case REQUEUE -> requeue(d, decision, Rejection.REQUEUE);
+      case COUNTED_REQUEUE -> requeue(d, decision, Rejection.COUNTED_REQUEUE);
     }
   }
 
   private void countFailedAttempt(InboundDelivery d, FailureDecision decision) {
-    if (decision.kind() != FailureDecision.Kind.RETRY
-        && decision.kind() != FailureDecision.Kind.UNREADABLE) {
-      return; // the handler has chosen this outcome, so it has not failed
+    if (!decision.isFailedAttempt()) {
+      return;
     }
     Failing.Source source =
         d.keyFailure != null
@@ -231,6 +236,25 @@ final class FailureHandler {
     engine.report(
         Event.Type.DISCARDED, d.describe() + " is discarded (" + reason + ")", decision.cause());
     engine.settler.acknowledgeAfterHandler(d, Outcome.DISCARDED);
+  }
+
+  private void reject(InboundDelivery d, FailureDecision decision) {
+    engine.report(
+        Event.Type.DISCARDED,
+        "%s is rejected (%s). The broker deletes it unless its queue has a dead-letter exchange"
+            .formatted(d.describe(), decision.reason()),
+        decision.cause());
+    d.channel.link().reject(d.received, Rejection.REJECT);
+    engine.settler.removeAfterHandler(d, Outcome.DISCARDED);
+  }
+
+  private void requeue(InboundDelivery d, FailureDecision decision, Rejection how) {
+    reportFailure(d, decision, "the message is requeued");
+    if (d.received.redelivered()) {
+      engine.runLocked(engine.prefetch::failedAgain);
+    }
+    d.channel.link().reject(d.received, how);
+    engine.settler.removeAfterHandler(d, Outcome.REQUEUED);
   }
 
   private void republish(InboundDelivery d, RepublishDetails copy, int tries) {

@@ -23,10 +23,17 @@ final class HandlerWaits {
   /** The messages of handlers for which no thread waits. Guarded by the engine's lock. */
   private final Set<InboundDelivery> ignored = new HashSet<>();
 
+  private volatile boolean abandoned;
+
   HandlerWaits(ConsumerEngine engine, UnsettledDeliveries unsettled) {
     this.engine = engine;
     this.unsettled = unsettled;
     this.changed = engine.lock.newCondition();
+  }
+
+  /** Lets {@link #await} end as if its deadline had passed. */
+  void abandon() {
+    abandoned = true;
   }
 
   /** Must be called when a handler has finished or a message was settled. */
@@ -58,7 +65,7 @@ final class HandlerWaits {
           return true;
         }
         long nanos = deadline - System.nanoTime();
-        if (nanos <= 0) {
+        if (nanos <= 0 || abandoned) {
           return false;
         }
         try {

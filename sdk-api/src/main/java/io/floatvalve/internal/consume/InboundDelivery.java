@@ -5,7 +5,9 @@ import io.floatvalve.Message;
 import io.floatvalve.internal.flow.BackOffRule;
 import io.floatvalve.internal.flow.BackOffRule.OutageFailure;
 import io.floatvalve.internal.flow.BackOffRule.Result;
+import io.floatvalve.internal.spi.ContainerDelivery;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.Rejection;
 import io.floatvalve.internal.spi.ReplyingDelivery;
 import io.floatvalve.internal.spi.TracedDelivery;
 import java.lang.invoke.MethodHandles;
@@ -30,7 +32,11 @@ import org.jspecify.annotations.Nullable;
  * next attempt is another object, so a late call on this one cannot affect it.
  */
 final class InboundDelivery extends UnsettledDeliveries.Entry
-    implements Delivery<Object>, TracedDelivery, ReplyingDelivery, BackOffRule.Member {
+    implements Delivery<Object>,
+        TracedDelivery,
+        ReplyingDelivery,
+        ContainerDelivery,
+        BackOffRule.Member {
   /** Executes what the application decides about a delivery. */
   interface Settler {
     ConsumerSettings settings();
@@ -346,6 +352,26 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
   public boolean discard(String reason) {
     Objects.requireNonNull(reason, "reason");
     return decide(FailureDecision.discard(reason)) || hadNoEffect("discard");
+  }
+
+  @Override
+  public void reject(Rejection how, @Nullable Throwable cause) {
+    decide(FailureDecision.rejected(how, cause, settler.settings()));
+  }
+
+  @Override
+  public void postpone() {
+    decide(FailureDecision.POSTPONED);
+  }
+
+  @Override
+  public boolean waitsOutOutages() {
+    return !settler.settings().exceptions().backOff().isEmpty();
+  }
+
+  @Override
+  public boolean isOutage(Throwable failure) {
+    return settler.settings().exceptions().backsOff(failure);
   }
 
   /**

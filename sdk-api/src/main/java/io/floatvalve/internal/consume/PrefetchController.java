@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class PrefetchController {
   private static final int MIN_FIXED_BLOCKED = 16;
   private static final int MAX_FIXED_PENDING = 10_000;
+  private static final int SPRING_PREFETCH = 250;
   private static final long REQUEUE_EVERY_NANOS = 100_000_000L;
   private static final String PROBING = "one message is enough to test for the end of the outage";
   private static final String FIXED = "it follows the settings and the waiting retries";
@@ -54,6 +55,7 @@ final class PrefetchController {
   private volatile boolean changed; // whether the channel must be updated before the next tick
   private volatile double handlerNanos;
   private int lastWanted;
+  private int callsWithRaisedPrefetch; // how many remain: see failedAgain
   private boolean foundNoMessage;
   private final StuckHandlerDetector stuckDetector = new StuckHandlerDetector(System.nanoTime());
   private long requeuedNanos = System.nanoTime() - REQUEUE_EVERY_NANOS; // used by the timer only
@@ -116,7 +118,30 @@ final class PrefetchController {
     int allowed = isProbing() ? 1 : allowedInHalfASecond();
     return isFixed()
         ? rule.fitting(settings.memoryLimit(), allowed) + unsettled.pending()
-        : rule.wanted(allowed);
+        : Math.max(rule.wanted(allowed), raisedPrefetch());
+  }
+
+  /**
+   * Must be called when a redelivered message fails and is requeued. Such messages return at once,
+   * ahead of all others, so a few of them would fill a low prefetch for ever. Until they are gone,
+   * the consumer prefetches as many messages as Spring's container does.
+   */
+  void failedAgain() {
+    assert engine.lock.isHeldByCurrentThread();
+    changed |= callsWithRaisedPrefetch == 0;
+    callsWithRaisedPrefetch = 2 * springPrefetch();
+    singleMessageStart.setActive(false);
+    redeliveries.end();
+  }
+
+  private int springPrefetch() {
+    return Math.min(settings.maxPrefetch(), SPRING_PREFETCH * settings.concurrency());
+  }
+
+  private int raisedPrefetch() {
+    return callsWithRaisedPrefetch == 0 || isProbing()
+        ? 0
+        : rule.fitting(settings.memoryLimit(), springPrefetch());
   }
 
   private boolean isProbing() {
@@ -164,6 +189,9 @@ final class PrefetchController {
   }
 
   private String prefetchReason() {
+    if (!isFixed() && raisedPrefetch() > 0) {
+      return "requeued messages keep failing";
+    }
     return isProbing() ? PROBING : isFixed() ? FIXED : rule.reason(allowedInHalfASecond());
   }
 
@@ -266,6 +294,7 @@ final class PrefetchController {
   void recordHandlerTime(long nanos, long now) {
     assert engine.lock.isHeldByCurrentThread();
     stuckDetector.recordProgress(now);
+    callsWithRaisedPrefetch = Math.max(0, callsWithRaisedPrefetch - 1);
     rule.handled(
         now,
         nanos,
@@ -323,6 +352,7 @@ final class PrefetchController {
               && (keep == 0
                   || (!isFixed()
                       && !engine.isPullConsumer()
+                      && raisedPrefetch() == 0
                       && rule.isTooMany(observation.waiting())));
       republishes =
           hasExcess

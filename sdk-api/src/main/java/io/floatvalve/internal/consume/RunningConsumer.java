@@ -3,6 +3,7 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.Latency;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.internal.latency.LatencyView;
+import io.floatvalve.internal.spi.ContainerConsumer;
 import io.floatvalve.internal.util.Bounds;
 import java.time.Duration;
 
@@ -10,7 +11,7 @@ import java.time.Duration;
  * The {@link MessageConsumer} that the application gets when it starts a consumer. It forwards each
  * call to the {@link ConsumerEngine}, which stays hidden from the application.
  */
-sealed class RunningConsumer implements MessageConsumer permits RunningPullConsumer {
+sealed class RunningConsumer implements ContainerConsumer permits RunningPullConsumer {
   final ConsumerEngine engine;
 
   RunningConsumer(ConsumerEngine engine) {
@@ -32,6 +33,12 @@ sealed class RunningConsumer implements MessageConsumer permits RunningPullConsu
   @Override
   public Latency latency() {
     return LatencyView.ofConsumer(engine.statusReader.latency());
+  }
+
+  @Override
+  public void closeWithin(Duration timeout) {
+    engine.closer.closeWithin(timeout);
+    engine.handlers.abandon();
   }
 
   @Override

@@ -116,6 +116,11 @@ public interface ReceiveLink {
    */
   boolean ack(Received message);
 
+  /** Leaves a failed message to RabbitMQ, even if that changes the order. */
+  default void reject(Received message, Rejection how) {
+    requeue(List.of(message));
+  }
+
   /**
    * Stops counting a {@linkplain Received#isRevoked revoked} message as unacknowledged. The caller
    * holds a lock.

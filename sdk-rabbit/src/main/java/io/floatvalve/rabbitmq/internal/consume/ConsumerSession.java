@@ -77,7 +77,7 @@ public final class ConsumerSession implements ReceiveSession {
       throw new BrokerException(BrokerException.Kind.INVALID, error, null);
     }
     String queue = request.addresses().get(0).name();
-    if (crashQueues == null && settings.retryQueues()) {
+    if (crashQueues == null && (settings.retryQueues() || settings.feedsContainer())) {
       crashQueues = new CrashQueues(retryConnection, queue);
     }
     SharedConnection connection = connectionOfQueue.apply(queue);

@@ -4,6 +4,7 @@ import io.floatvalve.Health;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.Rejection;
 import io.floatvalve.rabbitmq.internal.management.QueuePolicies;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import io.floatvalve.rabbitmq.internal.message.RepublishProperties;
@@ -234,6 +235,11 @@ public final class ReceiveChannel implements ReceiveLink {
     return message instanceof RetryMessage retry
         ? Objects.requireNonNull(retries).ack(retry)
         : source.ack((ReceivedMessage) message);
+  }
+
+  @Override
+  public void reject(Received message, Rejection how) {
+    source.reject((ReceivedMessage) message, how); // such a consumer has no retry queue
   }
 
   @Override

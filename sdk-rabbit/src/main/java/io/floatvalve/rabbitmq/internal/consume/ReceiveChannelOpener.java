@@ -245,7 +245,8 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
 
   /** Returns null if the consumer has no retry queue to read. */
   private @Nullable RetryQueue retryQueue(AmqpConnection openConnection, FailureQueues queues) {
-    if (settings.retryQueue() == null && declared != null && declared.isAutoDelete()) {
+    if (settings.feedsContainer()
+        || (settings.retryQueue() == null && declared != null && declared.isAutoDelete())) {
       return null;
     }
     try {

@@ -1,9 +1,11 @@
 package io.floatvalve.rabbitmq.internal.message;
 
+import io.floatvalve.internal.spi.Rejection;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,7 @@ public final class DeliveryTracker {
     private ConsumerDeliveries consumer;
     private int moves;
     private State state = State.UNSETTLED;
+    private @Nullable Rejection rejection;
     private @Nullable Entry previous;
     private @Nullable Entry next;
 
@@ -71,7 +74,7 @@ public final class DeliveryTracker {
     SENT,
     // The broker has the message again, but it stays with the application.
     MOVING,
-    ACKED_WHILE_MOVING
+    SETTLED_WHILE_MOVING
   }
 
   private @Nullable Entry first;
@@ -108,7 +111,7 @@ public final class DeliveryTracker {
    */
   public boolean ack(Entry entry) {
     if (entry.state == State.MOVING) {
-      entry.state = State.ACKED_WHILE_MOVING;
+      entry.state = State.SETTLED_WHILE_MOVING;
       return true;
     }
     if (entry.state != State.UNSETTLED) {
@@ -131,6 +134,17 @@ public final class DeliveryTracker {
     entry.state = State.REQUEUED;
     requeued.add(entry);
     return true;
+  }
+
+  /**
+   * Like {@link #requeue}, for a failed delivery. One that is moving is rejected when it is back.
+   */
+  public boolean reject(Entry entry, Rejection how) {
+    boolean settled = entry.state == State.MOVING ? ack(entry) : requeue(entry);
+    if (settled) {
+      entry.rejection = how;
+    }
+    return settled;
   }
 
   /** Returns the deliveries that the broker counts as unacknowledged, oldest first. */
@@ -160,11 +174,15 @@ public final class DeliveryTracker {
           || following.consumer != entry.consumer) {
         commands.addCommand(Commands.REQUEUE_UP_TO, entry.tag);
       }
-      State moving = entry.state == State.ACKED ? State.ACKED_WHILE_MOVING : State.MOVING;
+      State moving =
+          entry.state == State.ACKED || entry.rejection != null
+              ? State.SETTLED_WHILE_MOVING
+              : State.MOVING;
       removeFromList(entry);
       entry.state = moving;
       entry.moves++;
     }
+    requeued.clear();
     acked = 0;
     leadingAcks = 0;
     lastLeading = null;
@@ -172,12 +190,14 @@ public final class DeliveryTracker {
 
   /** Tracks a moved delivery again, with the tag and the consumer of its redelivery. */
   public void continueAs(Entry moved, Entry redelivery) {
-    boolean wasAcked = moved.state == State.ACKED_WHILE_MOVING;
+    boolean wasSettled = moved.state == State.SETTLED_WHILE_MOVING;
     moved.tag = redelivery.tag;
     moved.consumer = redelivery.consumer;
     moved.state = State.UNSETTLED;
     track(moved);
-    if (wasAcked) {
+    if (moved.rejection != null) {
+      requeue(moved);
+    } else if (wasSettled) {
       ack(moved);
     }
   }
@@ -245,7 +265,7 @@ public final class DeliveryTracker {
       if (entry.consumer.suspended) {
         requeued.add(entry);
       } else {
-        commands.addCommand(Commands.REQUEUE, entry.tag);
+        commands.addCommand(Commands.kindOf(entry.rejection), entry.tag);
         removeFromList(entry);
       }
     }
@@ -300,10 +320,20 @@ public final class DeliveryTracker {
     public static final int ACK_UP_TO = 1;
     static final int REQUEUE = 2;
     public static final int REQUEUE_UP_TO = 3;
-    private static final int KIND_BITS = 2;
+    public static final int REJECT = 4;
+    public static final int COUNTED_REQUEUE = 5;
+    private static final int KIND_BITS = 3;
 
     private long[] commands = new long[16];
     private int count;
+
+    private static int kindOf(@Nullable Rejection rejection) {
+      return switch (Objects.requireNonNullElse(rejection, Rejection.REQUEUE)) {
+        case REJECT -> REJECT;
+        case REQUEUE -> REQUEUE;
+        case COUNTED_REQUEUE -> COUNTED_REQUEUE;
+      };
+    }
 
     private void addCommand(int kind, long deliveryTag) {
       if (count == commands.length) {

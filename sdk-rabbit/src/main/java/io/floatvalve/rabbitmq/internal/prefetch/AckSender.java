@@ -201,6 +201,8 @@ public final class AckSender implements ConnectionTimer.Task {
         case Commands.ACK -> channel.basicAck(tag, false);
         case Commands.ACK_UP_TO -> channel.basicAck(tag, true);
         case Commands.REQUEUE_UP_TO -> channel.basicNack(tag, true, true);
+        case Commands.REJECT -> channel.basicNack(tag, false, false);
+        case Commands.COUNTED_REQUEUE -> channel.basicReject(tag, true);
         default -> channel.basicNack(tag, false, true);
       }
     }

@@ -70,6 +70,11 @@ public final class OrderedPrefetch {
     return requeued.isCollecting();
   }
 
+  /** See {@link RequeuedMessages#stopSorting}. */
+  public void stopSorting() {
+    requeued.stopSorting();
+  }
+
   /** Returns whether the engine has this message already, under an earlier delivery tag. */
   public boolean isMoved(ReceivedMessage message) {
     boolean known = moved.recognise(message);

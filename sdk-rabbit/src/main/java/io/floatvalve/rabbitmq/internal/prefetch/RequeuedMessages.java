@@ -18,6 +18,7 @@ final class RequeuedMessages {
   private final ConsumedQueue queue;
   private final WaitingMessages waiting;
   private volatile boolean collecting;
+  private boolean sorts = true;
   private boolean tooMany; // whether the queue has more of them than the channel can receive
 
   RequeuedMessages(ConsumedQueue queue, WaitingMessages waiting) {
@@ -28,7 +29,7 @@ final class RequeuedMessages {
   /** The first message that is not redelivered shows that all requeued ones have arrived. */
   void received(boolean redelivered) {
     if (redelivered) {
-      collecting = !tooMany;
+      collecting |= sorts && !tooMany;
     } else {
       release(false);
     }
@@ -41,6 +42,11 @@ final class RequeuedMessages {
       waiting.sort(Comparator.comparingLong(queue::requeuesOf).reversed());
       collecting = false;
     }
+  }
+
+  /** Must be called if a failed message is requeued. Sorting would put it first again and again. */
+  void stopSorting() {
+    sorts = false;
   }
 
   boolean isCollecting() {

@@ -6,6 +6,7 @@ import com.rabbitmq.client.Envelope;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.Rejection;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
@@ -434,6 +435,23 @@ public final class QueueSubscription
     polled--;
     polledBytes -= message.size();
     switcher.handleSettled();
+  }
+
+  /** Leaves a failed message to the broker, also in an ordered consumer. */
+  public void reject(ReceivedMessage message, Rejection how) {
+    boolean returns = how != Rejection.REJECT;
+    synchronized (lock) {
+      if (closed || (returns && stopped && isRequeuedByClosing())) {
+        return;
+      }
+      if (returns && ordered != null) {
+        ordered.stopSorting();
+      }
+      if (deliveries.reject(message, how)) {
+        countSettled(message);
+        acks.runAt(0);
+      }
+    }
   }
 
   public void requeue(List<ReceivedMessage> messages) {

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param acknowledgementDelay how long an acknowledgement may wait to be sent together with others
  * @param retryQueues whether failed messages wait in a retry queue, instead of in memory
  * @param retryQueue the name of the retry queue; null for the default
+ * @param feedsContainer whether the handler is Spring's listener container. Such a consumer counts
+ *     crashes, but never reads a retry queue, because the application may have its own of that name
  */
 public record RabbitConsumerSettings(
     @Nullable QueueDeclaration queue,
@@ -22,11 +24,13 @@ public record RabbitConsumerSettings(
     @Nullable StreamOffset streamOffset,
     Duration acknowledgementDelay,
     boolean retryQueues,
-    @Nullable String retryQueue) {
+    @Nullable String retryQueue,
+    boolean feedsContainer) {
   public static final Duration ACKNOWLEDGEMENT_DELAY = Duration.ofMillis(20);
 
   public static RabbitConsumerSettings defaults() {
-    return new RabbitConsumerSettings(null, 0, false, null, ACKNOWLEDGEMENT_DELAY, true, null);
+    return new RabbitConsumerSettings(
+        null, 0, false, null, ACKNOWLEDGEMENT_DELAY, true, null, false);
   }
 
   public String retryQueueOf(String source) {

@@ -2,6 +2,7 @@ package io.floatvalve.rabbitmq.internal.message;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.internal.spi.Rejection;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker.Commands;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker.ConsumerDeliveries;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker.Entry;
@@ -40,11 +41,28 @@ class DeliveryTrackerTest {
           switch (commands.kind(i)) {
             case Commands.ACK -> "ack ";
             case Commands.ACK_UP_TO -> "ack up to ";
+            case Commands.REJECT -> "reject ";
+            case Commands.COUNTED_REQUEUE -> "counted requeue ";
             default -> "requeue ";
           };
       sent.add(kind + commands.tag(i));
     }
     return sent;
+  }
+
+  @Test
+  void rejectBeforeOrDuringAMove_isSentOnce_withTheNewTag() {
+    List<Entry> entries = deliver(3);
+    deliveries.reject(entries.get(0), Rejection.REJECT);
+    deliveries.move(entries, commands);
+    deliveries.reject(entries.get(1), Rejection.COUNTED_REQUEUE);
+    deliveries.ack(entries.get(2));
+    assertThat(collectCommands(true)).isEmpty();
+
+    entries.forEach(each -> deliveries.continueAs(each, new Entry(each.tag() + 3, consumer)));
+
+    assertThat(collectCommands(true)).containsExactly("reject 4", "counted requeue 5", "ack 6");
+    assertThat(deliveries.outstanding()).isZero();
   }
 
   @Test

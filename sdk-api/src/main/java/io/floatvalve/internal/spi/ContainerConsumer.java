@@ -1,0 +1,10 @@
+package io.floatvalve.internal.spi;
+
+import io.floatvalve.MessageConsumer;
+import java.time.Duration;
+
+/** A consumer that feeds Spring's listener container, which has its own timeout for stopping. */
+public interface ContainerConsumer extends MessageConsumer {
+  /** Closes the consumer. After the timeout, nothing waits for its handlers any more. */
+  void closeWithin(Duration timeout);
+}
