@@ -3,6 +3,7 @@ package io.floatvalve.spring;
 import io.floatvalve.Event;
 import io.floatvalve.Messaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.spring.internal.container.ContainerReport;
 import io.floatvalve.spring.internal.listener.Listener;
 import io.floatvalve.spring.internal.listener.ListenerRegistry;
 import io.floatvalve.spring.internal.migration.ListenerPropertyWarnings;
@@ -74,7 +75,10 @@ final class ListenerConfiguration {
         beans.getBean(TopologyBeans.class).declareRemaining();
       }
       List<Listener> all = listeners.startAll();
-      overrides.reportUnused(beans);
+      if (!beans.containsBean(QUEUE_BEANS)
+          || !beans.getBean(ContainerReport.class).isAutoStartup()) {
+        overrides.reportUnused(beans);
+      }
       if (!all.isEmpty()) {
         lostSettings(all, beans, environment).forEach(each -> LOG.warn("{}", each));
       }
@@ -122,6 +126,12 @@ final class ListenerConfiguration {
     @Bean(QUEUE_BEANS)
     static SpringRabbitDeclarables floatvalveQueueBeans(ListableBeanFactory beans) {
       return new SpringRabbitDeclarables(beans);
+    }
+
+    @Bean
+    ContainerReport floatvalveContainerReport(
+        ListableBeanFactory beans, SettingOverrides overrides) {
+      return new ContainerReport(beans, overrides);
     }
 
     @Bean

@@ -19,7 +19,8 @@ final class ArchitectureTest {
 
   /** From the highest to the lowest. */
   private static final List<String> PACKAGES =
-      List.of("migration", "topology", "listener", "argument", "properties", "connection");
+      List.of(
+          "container", "migration", "topology", "listener", "argument", "properties", "connection");
 
   @Test
   void eachInternalPackage_isListed() throws IOException {

@@ -19,7 +19,8 @@ public final class BootBeans {
   /**
    * Returns the first bean of a type of Boot's auto-configuration for one of these technologies.
    */
-  static Optional<Object> find(BeanFactory beans, String simpleName, String... technologies) {
+  public static Optional<Object> find(
+      BeanFactory beans, String simpleName, String... technologies) {
     return Stream.of(technologies)
         .flatMap(each -> Stream.of("autoconfigure." + each, each + ".autoconfigure"))
         .<Object>flatMap(

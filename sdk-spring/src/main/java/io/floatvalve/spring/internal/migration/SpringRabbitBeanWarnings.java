@@ -88,12 +88,12 @@ public record SpringRabbitBeanWarnings(ConfigurableListableBeanFactory beans) {
 
   private Stream<String> ownBeans(Class<?> type) {
     return Stream.of(beans.getBeanNamesForType(type, true, false))
-        .filter(name -> !isOfSpringBoot(name));
+        .filter(name -> !isAutoConfigured(name));
   }
 
-  private boolean isOfSpringBoot(String name) {
+  private boolean isAutoConfigured(String name) {
     return beans.containsBeanDefinition(name)
         && String.valueOf(beans.getBeanDefinition(name).getFactoryBeanName())
-            .startsWith("org.springframework.boot.");
+            .matches("(org\\.springframework\\.boot|io\\.floatvalve\\.spring)\\..*");
   }
 }

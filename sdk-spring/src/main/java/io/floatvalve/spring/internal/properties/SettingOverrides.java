@@ -28,6 +28,8 @@ import org.springframework.core.task.VirtualThreadTaskExecutor;
  * precedence over the code, and the code over the defaults.
  */
 public final class SettingOverrides implements BeanPostProcessor {
+  public static final String RABBIT_LISTENERS = "floatvalve.rabbit-listeners";
+
   private static final Logger LOG = LoggerFactory.getLogger(SettingOverrides.class);
   private static final String STRICT = "floatvalve.fail-on-unused-properties";
 
@@ -83,6 +85,11 @@ public final class SettingOverrides implements BeanPostProcessor {
   /** Returns the properties of a listener, those that count most first. */
   public List<ConsumerProperties> ofListener(String name) {
     listeners.add(name);
+    return ofConsumer(name);
+  }
+
+  /** Like {@link #ofListener}, for a consumer to which {@code auto-startup} does not apply. */
+  public List<ConsumerProperties> ofConsumer(String name) {
     List<ConsumerProperties> all = new ArrayList<>(consumers.of(name));
     Collections.reverse(all);
     return all;
@@ -117,7 +124,19 @@ public final class SettingOverrides implements BeanPostProcessor {
     LOG.warn("{}", problem);
   }
 
+  /** Returns whether the property {@value #RABBIT_LISTENERS} is set to this value. */
+  public boolean rabbitListenersAre(boolean on) {
+    String value = environment.getProperty(RABBIT_LISTENERS, "");
+    if (!value.matches("(?i)true|false|")) {
+      throw new MessagingException(
+          "The property %s must be true or false, was '%s'.".formatted(RABBIT_LISTENERS, value),
+          null);
+    }
+    return value.equalsIgnoreCase(String.valueOf(on));
+  }
+
+  /** The way back to Spring's consumers must not fail because of the properties that it leaves. */
   private boolean isStrict() {
-    return environment.getProperty(STRICT, Boolean.class, true);
+    return environment.getProperty(STRICT, Boolean.class, !rabbitListenersAre(false));
   }
 }

@@ -28,6 +28,7 @@ public final class UnknownProperties {
             PropertyNames.of("floatvalve.latency-log", LatencyLogStarter.Settings.class),
             Stream.of(
                 "floatvalve.virtual-host",
+                SettingOverrides.RABBIT_LISTENERS,
                 "floatvalve.shuffle-addresses",
                 "floatvalve.fail-on-unused-properties",
                 "floatvalve.metrics.latency-buckets"))

@@ -1,0 +1,62 @@
+package io.floatvalve.spring.internal.container;
+
+import io.floatvalve.spring.FloatvalveListenerContainerFactory;
+import io.floatvalve.spring.internal.properties.SettingOverrides;
+import org.springframework.amqp.rabbit.config.SimpleRabbitListenerContainerFactory;
+import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
+import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Reports the properties that have no effect in an application whose {@code @RabbitListener}s are
+ * switched. It runs in the first phase, when Spring has created all containers and started none.
+ */
+public record ContainerReport(ListableBeanFactory beans, SettingOverrides overrides)
+    implements SmartLifecycle {
+  @Override
+  public boolean isAutoStartup() {
+    return overrides.rabbitListenersAre(true)
+        || beans
+            .getBeansOfType(SimpleRabbitListenerContainerFactory.class, false, false)
+            .values()
+            .stream()
+            .anyMatch(FloatvalveListenerContainerFactory.class::isInstance);
+  }
+
+  @Override
+  public int getPhase() {
+    return Integer.MIN_VALUE;
+  }
+
+  @Override
+  public void start() {
+    if (overrides.rabbitListenersAre(true)) {
+      beans
+          .getBeanProvider(RabbitListenerEndpointRegistry.class)
+          .forEach(this::warnOfOtherFactories);
+    }
+    if (isAutoStartup()) {
+      overrides.reportUnused(beans);
+    }
+  }
+
+  private void warnOfOtherFactories(RabbitListenerEndpointRegistry registry) {
+    for (Object each :
+        registry.getListenerContainers()) { // their interface differs between versions
+      if (each instanceof AbstractMessageListenerContainer other
+          && !(each instanceof ListenerContainer)) {
+        ListenerContainer.warnOfStaying(
+            other, "its factory is not a FloatvalveListenerContainerFactory");
+      }
+    }
+  }
+
+  @Override
+  public void stop() {}
+
+  @Override
+  public boolean isRunning() {
+    return false;
+  }
+}

@@ -1,0 +1,147 @@
+package io.floatvalve.spring.internal.container;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Envelope;
+import io.floatvalve.Delivery;
+import io.floatvalve.internal.spi.ContainerDelivery;
+import io.floatvalve.internal.spi.Rejection;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.springframework.amqp.ImmediateRequeueAmqpException;
+import org.springframework.amqp.core.Message;
+import org.springframework.amqp.rabbit.support.MessagePropertiesConverter;
+
+/**
+ * One call of a listener, and the {@link Channel} that it sees. An acknowledgement on that channel
+ * settles the delivery. Replies and other commands go to the {@link ReplyChannels}.
+ */
+final class ListenerCall implements InvocationHandler {
+  private static final Class<?>[] CHANNEL = {Channel.class};
+
+  private final Delivery<byte[]> delivery;
+  private final ContainerDelivery control;
+  private final ReplyChannels replies;
+  private volatile @Nullable RuntimeException outage;
+  private volatile @Nullable Exception failedPublish;
+
+  ListenerCall(Delivery<byte[]> delivery, ReplyChannels replies) {
+    this.delivery = delivery;
+    this.control = (ContainerDelivery) delivery;
+    this.replies = replies;
+  }
+
+  /** Returns null for the channel of one of Spring's own consumers. */
+  static @Nullable ListenerCall of(@Nullable Object channel) {
+    return channel instanceof Proxy
+            && Proxy.getInvocationHandler(channel) instanceof ListenerCall call
+        ? call
+        : null;
+  }
+
+  Channel newChannel() {
+    return (Channel) Proxy.newProxyInstance(Channel.class.getClassLoader(), CHANNEL, this);
+  }
+
+  Message toMessage(MessagePropertiesConverter converter, String consumerTag) {
+    var raw = delivery.unwrap(com.rabbitmq.client.Delivery.class);
+    // A replayed dead letter has its original routing key in a header.
+    var envelope =
+        new Envelope(
+            raw.getEnvelope().getDeliveryTag(),
+            delivery.redelivered(),
+            raw.getEnvelope().getExchange(),
+            Objects.requireNonNullElse(delivery.message().routingKey(), ""));
+    var properties = converter.toMessageProperties(raw.getProperties(), envelope, "UTF-8");
+    properties.setConsumerQueue(delivery.source());
+    properties.setConsumerTag(consumerTag);
+    return new Message(delivery.value(), properties);
+  }
+
+  /**
+   * Returns whether the message must wait, whatever Spring decides. The calls that run when an
+   * outage begins only lose their connections, which a bad message can cause too. So they get one
+   * more attempt.
+   */
+  boolean recordIfOutage(RuntimeException failure) {
+    boolean waits =
+        control.isOutage(ListenerFailures.unwrap(failure))
+            || (control.waitsOutOutages()
+                && delivery.attempt() == 1
+                && ListenerFailures.mayBeLostConnection(failure));
+    if (waits) {
+      outage = failure;
+    }
+    return waits;
+  }
+
+  @Nullable RuntimeException outage() {
+    return outage;
+  }
+
+  /** Leaves the message to the broker, unless {@link #end} has a reason to repeat it. */
+  void reject(Rejection how, Throwable failure) {
+    if (outage == null && failedPublish == null) {
+      control.reject(how, ListenerFailures.unwrap(failure));
+    }
+  }
+
+  void postpone() {
+    control.postpone();
+  }
+
+  /** Throws an outage failure to the consumer, which then keeps the message. */
+  void end() throws Exception {
+    RuntimeException failure = outage;
+    if (failure != null) {
+      throw ListenerFailures.unwrap(failure) instanceof Exception own ? own : failure;
+    }
+    if (failedPublish != null) {
+      control.reject(Rejection.COUNTED_REQUEUE, failedPublish); // as when Spring loses its channel
+    }
+  }
+
+  @Override
+  public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+    switch (method.getName()) {
+      case "basicAck" -> delivery.ack();
+      case "basicNack" ->
+          control.reject((boolean) arguments[2] ? Rejection.REQUEUE : Rejection.REJECT, null);
+      case "basicReject" ->
+          control.reject(
+              (boolean) arguments[1] ? Rejection.COUNTED_REQUEUE : Rejection.REJECT, null);
+      case "basicPublish" -> publish(method, arguments);
+      case "basicGet",
+          "basicConsume",
+          "basicCancel",
+          "basicRecover",
+          "txSelect",
+          "close",
+          "abort" ->
+          throw new ImmediateRequeueAmqpException(
+              "The listener of '%s' calls Channel.%s, which needs Spring's own consumers. Give it a SimpleRabbitListenerContainerFactory."
+                  .formatted(delivery.source(), method.getName()));
+      case "equals" -> {
+        return of(arguments[0]) == this;
+      }
+      default -> {
+        return method.getDeclaringClass() == Object.class
+            ? method.invoke(this, arguments)
+            : replies.call(method, arguments);
+      }
+    }
+    return null;
+  }
+
+  private void publish(Method method, Object[] arguments) throws Throwable {
+    try {
+      replies.call(method, arguments);
+      failedPublish = null; // a retry of the reply has succeeded
+    } catch (Exception e) {
+      failedPublish = e;
+      throw e;
+    }
+  }
+}

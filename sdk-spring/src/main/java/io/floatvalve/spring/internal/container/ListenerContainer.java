@@ -1,0 +1,263 @@
+package io.floatvalve.spring.internal.container;
+
+import com.rabbitmq.client.Channel;
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.Rejection;
+import io.floatvalve.spring.FloatvalveListenerContainerFactory;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.aopalliance.aop.Advice;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.amqp.AmqpException;
+import org.springframework.amqp.ImmediateAcknowledgeAmqpException;
+import org.springframework.amqp.core.Queue;
+import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Spring's listener container, fed by Floatvalve's consumers instead of its own. Everything from
+ * {@code executeListener} on remains Spring's: post processors, advices, conversion, error
+ * handlers, replies and observations. Each start decides again whose consumers run.
+ */
+public final class ListenerContainer extends CheckedContainer {
+  private static final Logger LOG =
+      LoggerFactory.getLogger(FloatvalveListenerContainerFactory.class);
+
+  /** Leaves Spring's {@code doStart}, which would otherwise log that the container was stopped. */
+  private static final class Switched extends RuntimeException {
+    private static final long serialVersionUID = 1;
+  }
+
+  private volatile @Nullable QueueConsumers switched; // written under consumersLock
+  private volatile CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
+  private volatile @Nullable Executor executor;
+  private volatile int minConsumers = 1;
+  private volatile int maxConsumers = 1;
+
+  static void warnOfStaying(AbstractMessageListenerContainer container, String reason) {
+    LOG.warn(
+        "The listener of {} stays with Spring's consumers, and Floatvalve's settings do not apply to it: {}.",
+        List.of(container.getQueueNames()),
+        reason);
+  }
+
+  @Override
+  public void setTaskExecutor(Executor chosen) {
+    super.setTaskExecutor(chosen);
+    executor = chosen;
+  }
+
+  @Override
+  public void setConcurrentConsumers(int count) {
+    super.setConcurrentConsumers(count);
+    minConsumers = count;
+    applyChange();
+  }
+
+  @Override
+  public void setMaxConcurrentConsumers(int count) {
+    super.setMaxConcurrentConsumers(count);
+    maxConsumers = count;
+    applyChange();
+  }
+
+  @Override
+  public void setQueueNames(String... queues) {
+    super.setQueueNames(queues);
+    applyChange();
+  }
+
+  @Override
+  public void addQueues(Queue... queues) {
+    super.addQueues(queues);
+    applyChange();
+  }
+
+  @Override
+  public boolean removeQueueNames(String... queues) {
+    boolean removed = super.removeQueueNames(queues);
+    applyChange();
+    return removed;
+  }
+
+  @Override
+  public int getActiveConsumerCount() {
+    return switched == null ? super.getActiveConsumerCount() : Math.max(minConsumers, maxConsumers);
+  }
+
+  @Override
+  protected Advice[] getAdviceChain() {
+    return OutageAdvices.addTo(super.getAdviceChain());
+  }
+
+  private Optional<ApplicationBeans> beans() {
+    return Optional.ofNullable(getApplicationContext())
+        .map(ApplicationBeans::new)
+        .filter(ApplicationBeans::hasStarter);
+  }
+
+  /** Marks the properties of the queues as used, also if the listener starts only later. */
+  @Override
+  protected void doInitialize() {
+    super.doInitialize();
+    beans().ifPresent(beans -> getQueueNamesAsSet().forEach(beans.overrides()::ofConsumer));
+  }
+
+  @Override
+  protected void doStart() {
+    stopped.join();
+    try {
+      super.doStart();
+    } catch (Switched e) {
+      LOG.info("The listener of {} runs on Floatvalve's consumers.", getQueueNamesAsSet());
+    }
+  }
+
+  @Override
+  protected int initializeConsumers() {
+    String obstacle = updateConsumers();
+    if (obstacle == null) {
+      throw new Switched();
+    }
+    stopConsumers().join();
+    warnOfStaying(this, obstacle);
+    return super.initializeConsumers();
+  }
+
+  private void applyChange() {
+    boolean needsSpring;
+    consumersLock.lock();
+    try {
+      needsSpring = switched != null && updateConsumers() != null;
+    } finally {
+      consumersLock.unlock();
+    }
+    if (needsSpring) {
+      stop();
+      start();
+    }
+  }
+
+  /**
+   * Returns why the listener needs Spring's consumers, or null. That includes errors of the broker,
+   * such as a missing queue, because Spring's settings say whether to wait or to fail then.
+   */
+  private @Nullable String updateConsumers() {
+    ApplicationBeans beans = beans().orElse(null);
+    if (beans == null) {
+      return "its factory is not a bean of an application with Floatvalve's auto-configuration";
+    }
+    String obstacle = obstacle(beans);
+    if (obstacle != null) {
+      return obstacle;
+    }
+    QueueConsumers consumers =
+        Objects.requireNonNullElseGet(
+            switched,
+            () ->
+                new QueueConsumers(
+                    beans.messagingFor(getConnectionFactory()).orElseThrow(),
+                    beans.overrides(),
+                    getConnectionFactory(),
+                    this::execute));
+    switched = consumers;
+    int prefetch = getPrefetchCount() == DEFAULT_PREFETCH_COUNT ? 0 : getPrefetchCount();
+    try {
+      redeclareElementsIfNecessary();
+      consumers.update(
+          getQueueNamesAsSet(),
+          new QueueConsumers.Settings(getActiveConsumerCount(), prefetch, executor));
+      return null;
+    } catch (BrokerException | AmqpException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+
+  private void execute(ListenerCall call) {
+    try {
+      executeListener(
+          call.newChannel(), call.toMessage(getMessagePropertiesConverter(), getListenerId()));
+    } catch (RuntimeException | Error e) {
+      if (e instanceof Error || ListenerFailures.isCausedByStop(e)) {
+        call.postpone();
+      } else if (!(e instanceof ImmediateAcknowledgeAmqpException
+          || causeChainHasImmediateAcknowledgeAmqpException(e))) {
+        call.reject(rejectionAfter(e), e);
+      }
+      if (ListenerFailures.stopsContainer(e) && call.outage() == null) {
+        abort(e);
+      }
+    }
+  }
+
+  /** Looks at a failure before the error handler does, which may replace it. */
+  @Override
+  protected void invokeListener(Channel channel, Object data) {
+    try {
+      super.invokeListener(channel, data);
+    } catch (RuntimeException e) {
+      Optional.ofNullable(ListenerCall.of(channel)).ifPresent(call -> call.recordIfOutage(e));
+      throw e;
+    }
+  }
+
+  /**
+   * Newer versions of Spring requeue with {@code basic.reject}, unless the listener takes the
+   * channel.
+   */
+  private Rejection rejectionAfter(Throwable failure) {
+    if (!ListenerFailures.requeues(failure, isDefaultRequeueRejected())) {
+      return Rejection.REJECT;
+    }
+    Object listener = Objects.requireNonNull(getMessageListener());
+    Method takesChannel = ReflectionUtils.findMethod(listener.getClass(), "maySettleDelivery");
+    return takesChannel != null
+            && Boolean.FALSE.equals(ReflectionUtils.invokeMethod(takesChannel, listener))
+        ? Rejection.COUNTED_REQUEUE
+        : Rejection.REQUEUE;
+  }
+
+  private void abort(Throwable failure) {
+    LOG.error("The listener of {} stops after a fatal error.", getQueueNamesAsSet(), failure);
+    stop(() -> {});
+    publishConsumerFailedEvent("The listener has thrown a fatal error", true, failure);
+    if (failure instanceof Error error) {
+      getJavaLangErrorHandler().handle(error);
+    }
+  }
+
+  @Override
+  protected void shutdownAndWaitOrCallback(@Nullable Runnable callback) {
+    CompletableFuture<Void> closing;
+    consumersLock.lock();
+    try {
+      closing = switched == null ? null : stopConsumers();
+    } finally {
+      consumersLock.unlock();
+    }
+    if (closing == null) {
+      super.shutdownAndWaitOrCallback(callback);
+    } else if (callback == null) {
+      closing.join();
+    } else {
+      var unused = closing.whenComplete((done, failure) -> callback.run());
+    }
+  }
+
+  private CompletableFuture<Void> stopConsumers() {
+    QueueConsumers running = switched;
+    if (running != null) {
+      switched = null;
+      running.pause();
+      stopped = running.close(Duration.ofMillis(getShutdownTimeout()));
+    }
+    return stopped;
+  }
+}

@@ -1,0 +1,71 @@
+package io.floatvalve.spring.internal.container;
+
+import java.io.EOFException;
+import java.net.SocketException;
+import java.sql.SQLException;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.springframework.amqp.AmqpException;
+import org.springframework.amqp.AmqpRejectAndDontRequeueException;
+import org.springframework.amqp.ImmediateRequeueAmqpException;
+
+/**
+ * Interprets the exceptions of Spring's container. Some are known only by their simple names,
+ * because their packages differ between the versions of spring-rabbit.
+ */
+final class ListenerFailures {
+  private static final int MAX_CAUSES = 100;
+
+  private ListenerFailures() {}
+
+  private static Stream<Throwable> causes(Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+  }
+
+  private static boolean is(String name, Throwable failure) {
+    return failure instanceof AmqpException && failure.getClass().getSimpleName().equals(name);
+  }
+
+  static boolean isCausedByStop(Throwable failure) {
+    return is("MessageRejectedWhileStoppingException", failure);
+  }
+
+  static boolean stopsContainer(Throwable failure) {
+    return failure instanceof Error || is("FatalListenerExecutionException", failure);
+  }
+
+  /** The outermost exception that asks for a requeue or a reject decides. */
+  static boolean requeues(Throwable failure, boolean byDefault) {
+    return causes(failure)
+        .filter(
+            each ->
+                each instanceof ImmediateRequeueAmqpException
+                    || each instanceof AmqpRejectAndDontRequeueException)
+        .findFirst()
+        .map(ImmediateRequeueAmqpException.class::isInstance)
+        .orElse(byDefault);
+  }
+
+  /** Returns the application's own exception, for the log and for {@code explain()}. */
+  static Throwable unwrap(Throwable failure) {
+    return causes(failure)
+        .filter(
+            each ->
+                each.getCause() == null
+                    || !(is("ListenerExecutionFailedException", each)
+                        || is("AmqpRejectAndDontRequeueException", each)))
+        .findFirst()
+        .orElse(failure);
+  }
+
+  /** Pools report a connection that they have closed without an SQL state. */
+  static boolean mayBeLostConnection(Throwable failure) {
+    return causes(failure)
+        .anyMatch(
+            each ->
+                each instanceof SocketException
+                    || each instanceof EOFException
+                    || (each instanceof SQLException sql
+                        && (sql.getSQLState() == null || sql.getSQLState().matches("(08|57P).*"))));
+  }
+}

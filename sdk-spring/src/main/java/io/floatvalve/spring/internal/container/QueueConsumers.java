@@ -1,0 +1,163 @@
+package io.floatvalve.spring.internal.container;
+
+import io.floatvalve.Messaging;
+import io.floatvalve.internal.consume.AbstractConsumerBuilder;
+import io.floatvalve.internal.spi.ContainerConsumer;
+import io.floatvalve.internal.util.Daemons;
+import io.floatvalve.spring.internal.properties.ConsumerProperties;
+import io.floatvalve.spring.internal.properties.SettingOverrides;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.amqp.rabbit.connection.ConnectionFactory;
+
+/**
+ * The consumers of a container from one start until the next stop, one for each queue. They share
+ * the listener's concurrency. The caller of {@link #update} and {@link #pause} holds the
+ * container's lock.
+ */
+final class QueueConsumers {
+  /** The container's settings. {@code prefetch} is for each call, or 0 if it adapts. */
+  record Settings(int concurrency, int prefetch, @Nullable Executor executor) {}
+
+  /** They are short, because a retry waits in memory, and can hold up the messages behind it. */
+  private static final Duration[] RETRY_DELAYS =
+      Stream.of(1, 2, 4, 8).map(Duration::ofSeconds).toArray(Duration[]::new);
+
+  private static final int MAX_PREFETCH = 65_535;
+
+  /** RabbitMQ's default consumer timeout. */
+  private static final Duration LONGEST_CALL = Duration.ofMinutes(30);
+
+  private final Messaging messaging;
+  private final SettingOverrides overrides;
+  private final ReplyChannels replies;
+  private final Consumer<ListenerCall> listener;
+  private final Map<String, ContainerConsumer> current = new HashMap<>();
+  private final Set<ContainerConsumer> open = ConcurrentHashMap.newKeySet(); // also replaced ones
+  private final Set<Thread> callers = new HashSet<>(); // guarded by itself
+  private Semaphore freeCalls = new Semaphore(0);
+  private int concurrency;
+  private volatile boolean paused;
+
+  QueueConsumers(
+      Messaging messaging,
+      SettingOverrides overrides,
+      ConnectionFactory connections,
+      Consumer<ListenerCall> listener) {
+    this.messaging = messaging;
+    this.overrides = overrides;
+    this.replies = new ReplyChannels(connections);
+    this.listener = listener;
+  }
+
+  /**
+   * Starts the missing consumers. Those that are no longer needed finish their calls in the
+   * background.
+   */
+  void update(Set<String> queues, Settings settings) {
+    boolean resized = concurrency != settings.concurrency();
+    if (resized) {
+      concurrency = settings.concurrency();
+      freeCalls = new Semaphore(concurrency, true);
+    }
+    for (String queue : List.copyOf(current.keySet())) {
+      if (resized || !queues.contains(queue)) {
+        var unused = close(current.remove(queue), LONGEST_CALL);
+      }
+    }
+    queues.forEach(
+        queue -> open.add(current.computeIfAbsent(queue, any -> start(queue, settings))));
+  }
+
+  private ContainerConsumer start(String queue, Settings settings) {
+    Optional<Integer> ownConcurrency = property(queue, ConsumerProperties::concurrency);
+    int calls = ownConcurrency.orElse(concurrency);
+    var builder = (AbstractConsumerBuilder<byte[], ?>) messaging.consumer(queue);
+    builder.concurrency(concurrency);
+    if (calls == 1
+        && property(queue, ConsumerProperties::ordered).orElse(true)
+        && !property(queue, ConsumerProperties::orderedByKey).orElse(false)) {
+      builder.ordered();
+    }
+    if (settings.prefetch() > 0) {
+      builder.prefetch((int) Math.min(MAX_PREFETCH, (long) calls * settings.prefetch()));
+    }
+    if (overrides.consumerDefaults().map(ConsumerProperties::retryDelays).isEmpty()) {
+      builder.retryDelays(RETRY_DELAYS);
+    }
+    Optional.ofNullable(settings.executor()).ifPresent(builder::executor);
+    Semaphore free = ownConcurrency.map(Semaphore::new).orElse(freeCalls);
+    return builder.startForContainer(delivery -> handle(new ListenerCall(delivery, replies), free));
+  }
+
+  private <V> Optional<V> property(String queue, Function<ConsumerProperties, @Nullable V> value) {
+    return overrides.ofConsumer(queue).stream()
+        .flatMap(each -> Stream.ofNullable(value.apply(each)))
+        .findFirst();
+  }
+
+  private void handle(ListenerCall call, Semaphore free) throws Exception {
+    free.acquire();
+    try {
+      synchronized (callers) {
+        callers.add(Thread.currentThread());
+      }
+      if (paused) {
+        call.postpone();
+      } else {
+        listener.accept(call);
+      }
+    } finally {
+      synchronized (callers) {
+        callers.remove(Thread.currentThread());
+      }
+      free.release();
+    }
+    call.end();
+  }
+
+  /** Lets no further call start. */
+  void pause() {
+    open.forEach(each -> each.pause(Duration.ZERO));
+    paused = true;
+  }
+
+  /**
+   * Closes all consumers, and then interrupts the calls that still run. By then the broker has
+   * requeued their messages, so the failure of such a call cannot reject one.
+   */
+  CompletableFuture<Void> close(Duration timeout) {
+    return CompletableFuture.allOf(
+            open.stream().map(each -> close(each, timeout)).toArray(CompletableFuture<?>[]::new))
+        .whenComplete(
+            (done, failure) -> {
+              synchronized (callers) {
+                callers.forEach(Thread::interrupt);
+              }
+              replies.close();
+            });
+  }
+
+  private CompletableFuture<Void> close(ContainerConsumer consumer, Duration timeout) {
+    consumer.pause(Duration.ZERO);
+    return CompletableFuture.runAsync(
+        () -> {
+          consumer.closeWithin(timeout);
+          open.remove(consumer);
+        },
+        task -> Daemons.named("floatvalve-stop-listener", task).start());
+  }
+}

@@ -1,0 +1,5 @@
+/** Feeds spring-rabbit's listener container from Floatvalve's consumers. */
+@NullMarked
+package io.floatvalve.spring.internal.container;
+
+import org.jspecify.annotations.NullMarked;
