@@ -60,6 +60,12 @@
       <artifactId>h2</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <version>42.7.13</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-spring-boot-starter</artifactId>
       <version>${project.version}</version>

@@ -23,7 +23,7 @@ final class Applications {
   /** Returns those of spring-rabbit and Floatvalve, for a small application that starts quickly. */
   static Class<?>[] rabbitAutoConfigurations() {
     return ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
-        .filter(each -> each.matches(".*\\.(Rabbit|Floatvalve)AutoConfiguration"))
+        .filter(each -> each.matches(".*\\.(Rabbit|RabbitListeners|Floatvalve)AutoConfiguration"))
         .map(each -> ClassUtils.resolveClassName(each, null))
         .toArray(Class<?>[]::new);
   }

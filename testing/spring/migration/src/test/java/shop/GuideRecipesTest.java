@@ -44,12 +44,13 @@ import shop.GuideRun.Outcome;
 import shop.GuideRun.Version;
 
 /**
- * Runs each recipe of {@code docs/from-spring-rabbit.md} before and after the move, as described in
- * {@link GuideRun}. No recipe may drop a message that spring-rabbit has handled or kept.
+ * Runs each recipe of {@code docs/to-floatvalve-listener.md} before and after the move, as
+ * described in {@link GuideRun}. No recipe may drop a message that spring-rabbit has handled or
+ * kept.
  */
 @NeedsRabbit
 final class GuideRecipesTest {
-  private static final Path GUIDE = Path.of("../../../../docs/from-spring-rabbit.md");
+  private static final Path GUIDE = Path.of("../../../../docs/to-floatvalve-listener.md");
   private static final String ORDERS = "floatvalve.consumers.orders.";
 
   /** More than the five attempts that a message has by default. */

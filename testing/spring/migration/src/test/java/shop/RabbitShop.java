@@ -20,7 +20,8 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * A service with spring-rabbit, before and after the steps of {@code docs/from-spring-rabbit.md}.
+ * A service with spring-rabbit, before and after the steps of {@code
+ * docs/to-floatvalve-listener.md}.
  */
 final class RabbitShop {
   private RabbitShop() {}

@@ -23,7 +23,7 @@ import services.Service.Kind;
 /**
  * Stops a Spring Boot service, or its broker, while clients send orders. The service with
  * Floatvalve must not lose an order. The same service with spring-rabbit is only measured, for
- * {@code docs/from-spring-rabbit.md}.
+ * {@code docs/to-floatvalve-listener.md}.
  */
 @NeedsRabbit(ownProcess = true)
 final class OrdersServiceTest {
