@@ -122,6 +122,9 @@ public final class ListenerContainer extends CheckedContainer {
 
   @Override
   protected int initializeConsumers() {
+    if (!isActive()) {
+      return 0; // another thread has stopped the container
+    }
     String obstacle = updateConsumers();
     if (obstacle == null) {
       throw new Switched();

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -75,7 +76,7 @@ final class QueueConsumers {
     }
     for (String queue : List.copyOf(current.keySet())) {
       if (resized || !queues.contains(queue)) {
-        var unused = close(current.remove(queue), LONGEST_CALL);
+        var unused = close(Objects.requireNonNull(current.remove(queue)), LONGEST_CALL);
       }
     }
     queues.forEach(
