@@ -24,6 +24,7 @@ public class FloatvalveListenerContainerFactory extends SimpleRabbitListenerCont
   /** Creates a factory with the defaults of spring-rabbit. It must become a bean. */
   public FloatvalveListenerContainerFactory() {}
 
+  /** Returns a container that chooses its consumers each time it starts. */
   @Override
   protected final SimpleMessageListenerContainer createContainerInstance() {
     return new ListenerContainer();
