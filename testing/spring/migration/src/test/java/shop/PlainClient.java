@@ -27,6 +27,7 @@ final class PlainClient implements AutoCloseable {
     var factory = new ConnectionFactory();
     factory.setHost(broker.host());
     factory.setPort(broker.port());
+    factory.setAutomaticRecoveryEnabled(false);
     connection = factory.newConnection();
     channel = connection.createChannel();
     channel.confirmSelect();
