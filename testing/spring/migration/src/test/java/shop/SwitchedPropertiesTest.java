@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static shop.ListenerService.SIMPLE;
 import static shop.PlainClient.numbers;
 
+import io.floatvalve.Messaging;
+import io.floatvalve.Metric;
 import io.floatvalve.spring.FloatvalveListenerContainerFactory;
 import io.floatvalve.testkit.NeedsRabbit;
 import java.sql.SQLException;
@@ -156,6 +158,32 @@ final class SwitchedPropertiesTest extends SwitchFixture {
             () ->
                 assertThat(service.explain().replaceAll("\\s+", " "))
                     .contains("java.lang.ArithmeticException", "are dead-lettered or discarded"));
+  }
+
+  @Test
+  void rejectedMessage_hasAnEndToEndLatency() {
+    var service =
+        service(true)
+            .with(SIMPLE + "default-requeue-rejected=false")
+            .start(
+                queue,
+                body -> {
+                  throw new ArithmeticException();
+                });
+    Messaging messaging = service.context.getBean(Messaging.class);
+
+    messaging.publisher(queue).open().publish(new byte[1]);
+
+    eventually()
+        .untilAsserted(
+            () ->
+                assertThat(messaging.metrics())
+                    .filteredOn(
+                        each ->
+                            each.name().endsWith("latency.count")
+                                && each.tags().containsValue("end_to_end"))
+                    .map(Metric::value)
+                    .containsExactly(1.0));
   }
 
   @Test

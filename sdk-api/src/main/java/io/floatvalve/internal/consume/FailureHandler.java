@@ -241,6 +241,7 @@ final class FailureHandler {
   }
 
   private void reject(InboundDelivery d, FailureDecision decision) {
+    engine.settler.recordGivenUp(d);
     engine.report(
         Event.Type.DISCARDED,
         "%s is rejected (%s). The broker deletes it unless its queue has a dead-letter exchange"
