@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A callback of a publish future cannot wait, and one confirm can start thousands of them. So a
  * callback may fill the queue beyond 1,000 messages, up to the {@code memoryLimit}. Once a callback
  * has published, other callers wait at a quarter of that limit, so that they leave space for it.
+ * That ends when they have published as much as the whole limit, and no callback has published
+ * again.
  *
  * <p>A message gets the outcome {@code NotSent} instead if it is too large, the publisher is closed
  * or fenced, its timeout expires, the waiting thread is interrupted, or the queue is full and the
@@ -50,7 +52,7 @@ final class SendQueueAdmission {
   private final RateLimits limits;
   private final DelayCause delayCause;
   private final Condition space;
-  private boolean hasChains; // whether a callback has ever published
+  private long reservedForBytes; // others leave space until they have published this many
   private int waiters; // threads that wait in awaitSpace
 
   /**
@@ -103,8 +105,12 @@ final class SendQueueAdmission {
               + ". Raise the limit or the timeout";
       return new NotSent(message, Reason.TOO_LARGE, detail);
     }
-    hasChains |= isChained();
     NotSent notSent = waitOrReject(pending);
+    if (isChained()) {
+      reservedForBytes = settings.memoryLimit().bytes();
+    } else if (notSent == null) {
+      reservedForBytes -= pending.bytes;
+    }
     if (overdue == pending) {
       overdue = null;
     }
@@ -186,7 +192,7 @@ final class SendQueueAdmission {
 
   /** The messages of an unavailable partition do not count, or they would stop all others. */
   private boolean leavesSpaceForChains(int divisor) {
-    return !hasChains
+    return reservedForBytes <= 0
         || queue.bytes() + engine.recovery().latest().inFlight().bytes()
             <= settings.memoryLimit().bytes() / divisor;
   }

@@ -963,6 +963,27 @@ class PublisherEngineTest {
   }
 
   @Test
+  void singleCallback_doesNotLimitOtherCallersForGood() throws Exception {
+    var publisher = builder().memoryLimit(1_000).openEngine();
+    var channel = broker.nextChannel();
+    var chain = publisher.publish(text("a")).thenCompose(outcome -> publisher.publish(text("b")));
+    var waited = new ArrayList<CompletableFuture<?>>(List.of(chain));
+    for (int tag = 1; tag <= 3; tag++) {
+      if (tag == 3) {
+        waited.add(publisher.publish(Message.of(new byte[1_000])));
+      }
+      channel.awaitSent(1);
+      channel.listener.confirmed(tag, false, null);
+    }
+    waited.forEach(CompletableFuture::join);
+
+    var half = publisher.publish(Message.of(new byte[500]));
+    var more = publisher.publish(Message.of(new byte[400]));
+
+    assertThat(List.of(half, more)).noneMatch(CompletableFuture::isDone);
+  }
+
+  @Test
   void callback_mayFillTheMemoryLimit_whileOtherCallersLeaveSpaceForIt() throws Exception {
     var publisher = builder().maxInFlight(1).memoryLimit(2_000_000).openEngine();
     var channel = broker.nextChannel();
