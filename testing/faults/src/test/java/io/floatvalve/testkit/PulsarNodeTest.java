@@ -17,6 +17,7 @@ import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.SubscriptionInitialPosition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class PulsarNodeTest {
   @Test
+  @Tag("long")
   void confirmedMessages_surviveKillAndRestart() throws Exception {
     long startNanos = System.nanoTime();
     try (PulsarNode node = PulsarNode.start()) {
@@ -41,6 +43,7 @@ class PulsarNodeTest {
   }
 
   @Test
+  @Tag("long")
   void jvmOptions_overrideTheDefaults() throws Exception {
     List<String> options = List.of("-Xmx512m", "-XX:-UseSerialGC", "-XX:+UseParallelGC");
     try (PulsarNode node = PulsarNode.start(List.of(), options)) {

@@ -19,11 +19,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RabbitNodeTest {
   @Test
   @NeedsRabbit(ownProcess = true)
+  @Tag("long")
   void node_keepsItsDataAfterStopAndKill() throws Exception {
     RabbitNode shared = RabbitNode.shared();
     Path folder;
@@ -66,6 +68,7 @@ class RabbitNodeTest {
 
   @Test
   @NeedsRabbit(ownProcess = true)
+  @Tag("long")
   void queueThatWasWrittenToDisk_survivesAKill() throws Exception {
     try (RabbitNode node = RabbitNode.start()) {
       if (!node.usesKhepri()) {
