@@ -120,6 +120,7 @@ class DocumentationTest {
     try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"));
         Stream<Path> others = Files.list(ROOT)) {
       List<Path> pages = new ArrayList<>(Stream.concat(docs, others).toList());
+      pages.add(ROOT.resolve("examples/README.md"));
       pages.add(Path.of("orders", "README.md"));
       pages.removeIf(page -> !page.toString().endsWith(".md"));
       return pages;
