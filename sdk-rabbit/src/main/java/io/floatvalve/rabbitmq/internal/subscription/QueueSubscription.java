@@ -661,7 +661,8 @@ public final class QueueSubscription
    */
   @Override
   public void closeAfterFailure(boolean connection, String detail) {
-    closeAfter(ChannelLoss.of(connection, detail));
+    // A command that waits for its answer can fail before the loss of its connection is reported.
+    closeAfter(ChannelLoss.of(connection || !channel.getConnection().isOpen(), detail));
   }
 
   private void closeAfter(ChannelLoss cause) {
