@@ -1,6 +1,7 @@
 package io.floatvalve.internal.consume;
 
 import io.floatvalve.internal.health.BrokerStatisticsReader;
+import io.floatvalve.internal.util.BugReport;
 import io.floatvalve.internal.util.Ticker;
 import java.time.Duration;
 import java.util.Optional;
@@ -101,6 +102,6 @@ final class ConsumerTimer {
 
   private static void logFailure(Throwable bug) {
     LOG.warn(
-        "A timer task of a consumer failed. The consumer continues. Please report this bug", bug);
+        "A timer task of a consumer failed. The consumer continues. " + BugReport.REQUEST, bug);
   }
 }

@@ -2,6 +2,7 @@ package io.floatvalve.pulsar.internal.publish;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.PublishLink;
+import io.floatvalve.internal.util.BugReport;
 import io.floatvalve.internal.util.Ticker;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.message.MessageMapper;
@@ -191,10 +192,7 @@ public final class TopicProducer implements PublishLink {
             "the broker treats it as a duplicate: its sequence id is not higher than the last one");
       }
     } catch (Throwable e) {
-      LOG.error(
-          "Processing the outcome of message {} failed. This is a bug in Floatvalve: please report it",
-          sequence,
-          e);
+      LOG.error("Processing the outcome of message {} failed. " + BugReport.REQUEST, sequence, e);
     }
   }
 
