@@ -10,6 +10,7 @@ import com.rabbitmq.client.MissedHeartbeatException;
 import com.rabbitmq.client.ShutdownListener;
 import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.client.TopologyRecoveryException;
+import io.floatvalve.internal.util.BugReport;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;
@@ -437,7 +438,7 @@ public final class AmqpConnection {
 
     private static void logFailedCallback(String what, Throwable e) {
       LOG.error(
-          "Floatvalve's {} callback for RabbitMQ's client has failed. Please report this bug",
+          "Floatvalve's {} callback for RabbitMQ's client has failed. " + BugReport.REQUEST,
           what,
           e);
     }

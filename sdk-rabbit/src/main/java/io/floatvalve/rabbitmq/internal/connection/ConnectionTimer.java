@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.connection;
 
+import io.floatvalve.internal.util.BugReport;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
@@ -119,7 +120,7 @@ public final class ConnectionTimer implements Runnable {
       task.run(out);
     } catch (Exception e) {
       LOG.error(
-          "{} has failed, so acknowledgements or retries may be late. Please report this bug",
+          "{} has failed, so acknowledgements or retries may be late. " + BugReport.REQUEST,
           task,
           e);
     }
