@@ -229,6 +229,9 @@ public final class PublisherEngine implements AutoCloseable {
       pending.deadlineNanos = shared.next(pending.deadlineNanos, decider.progressNanos());
     }
     NotSent notSent = admission.awaitSpace(pending);
+    if (shared != null) {
+      shared.update(pending.deadlineNanos, decider.progressNanos());
+    }
     if (notSent == null) {
       queue.add(pending);
       deadlines.add(pending);

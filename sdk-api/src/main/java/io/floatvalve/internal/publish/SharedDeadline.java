@@ -20,10 +20,18 @@ final class SharedDeadline {
    * @param progress see {@link OutcomeDecider#progressNanos}
    */
   long next(long ownNanos, long progress) {
+    update(ownNanos, progress);
+    return nanos;
+  }
+
+  /**
+   * Must also be called after a message has waited for space. Otherwise a confirm at the start of
+   * that wait would give the next message a whole new timeout.
+   */
+  void update(long deadlineNanos, long progress) {
     if (progress != seenProgress) {
       seenProgress = progress;
-      nanos = ownNanos;
+      nanos = deadlineNanos;
     }
-    return nanos;
   }
 }

@@ -11,6 +11,7 @@ import io.floatvalve.simulation.broker.SimulatedBroker.Style;
 import java.util.Collections;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -104,6 +105,25 @@ final class PublishTimeoutTest {
 
     assertThat(Time.now()).isBetween(69.5, 70.5);
     assertThat(sender.outcomes).containsOnlyKeys(Kind.CONFIRMED, Kind.UNKNOWN, Kind.NOT_SENT);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void listThatWaitsForSpace_givesUp_oneTimeoutAfterTheLastConfirm(Style style) {
+    broker.style(style);
+    Sender sender = onASlowLink(each -> each.memoryLimit(1_000_000));
+    Time.inBackground(
+        () -> {
+          Time.sleep(0.15);
+          sender.instance.network.stall(1_000);
+        });
+    // The first confirm frees too little space for the third message.
+    var list = Stream.of(100_000, 800_000, 800_000, 800_000).map(byte[]::new).toList();
+
+    assertThatThrownBy(() -> sender.publisher.publishAll(list))
+        .isInstanceOf(PublishException.class);
+
+    assertThat(Time.now()).isBetween(30.0, 31.0);
   }
 
   @Test
