@@ -172,6 +172,7 @@ public final class BrokerFixture implements AutoCloseable {
         1000,
         32 << 20,
         32 << 20,
+        () -> 32 << 20,
         List.of(Duration.ofMillis(200)),
         null,
         1,

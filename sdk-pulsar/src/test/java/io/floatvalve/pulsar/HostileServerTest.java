@@ -88,6 +88,7 @@ final class HostileServerTest {
         10,
         1L << 20,
         1L << 20,
+        () -> 1L << 20,
         List.of(),
         null,
         like.generation(),

@@ -56,6 +56,7 @@ final class OpeningTest {
         10,
         1 << 20,
         1 << 20,
+        () -> 1 << 20,
         List.of(),
         null,
         1,

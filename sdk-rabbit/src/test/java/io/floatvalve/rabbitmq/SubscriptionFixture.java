@@ -46,6 +46,7 @@ final class SubscriptionFixture implements AutoCloseable, ReceiveLink.Listener {
                 10_000,
                 maxBytes,
                 maxBytes,
+                () -> maxBytes,
                 List.of(Duration.ofMillis(200)),
                 null,
                 GENERATIONS.incrementAndGet(),

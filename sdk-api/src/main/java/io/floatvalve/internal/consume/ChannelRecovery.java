@@ -166,6 +166,7 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
                 settings.maxPrefetch(),
                 settings.memoryLimit().bytes(),
                 settings.memoryLimit().unscaled(),
+                engine.memory::bytes,
                 settings.retryDelays(),
                 settings.deadLetter(),
                 next.generation,

@@ -90,6 +90,7 @@ final class ConsumerEngine {
   private final Consumer<ConsumerEngine> onClosed;
   final ConsumerSettings settings;
   final int maxInHandlers;
+  final SharedHeap.Share memory;
 
   private final boolean pulls;
 
@@ -122,6 +123,7 @@ final class ConsumerEngine {
       Broker broker,
       ConsumerSettings settings,
       boolean pulls,
+      SharedHeap heap,
       ConsumerTimer timer,
       Executor recoveryThreads,
       StartupWait startup) {
@@ -131,6 +133,7 @@ final class ConsumerEngine {
     this.settings = settings;
     this.maxInHandlers = settings.maxInHandlers();
     this.pulls = pulls;
+    this.memory = new SharedHeap.Share(heap, settings.memoryLimit(), maxInHandlers);
     this.ticks = timer.entry(this::runTimerTasks);
     this.checkedNanos = now;
     this.suspension = new Suspension(this, timer, recoveryThreads);

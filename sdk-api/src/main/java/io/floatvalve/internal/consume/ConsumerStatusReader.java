@@ -165,7 +165,7 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
         new Limits(
             engine.maxInHandlers,
             pulls,
-            settings.memoryLimit().bytes(),
+            engine.memory.bytes(),
             settings.ordering(),
             observation == null || channel == null ? "" : channel.link().traits().note());
     String consumerName = observation == null || channel == null ? "" : channel.link().name();

@@ -6,7 +6,6 @@ import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
-import io.floatvalve.internal.util.MemoryLimit;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -411,8 +410,7 @@ final class MessageSelector {
       wakeAt(now + WINDOW_CHECK_NANOS, now);
       return null;
     }
-    MemoryLimit memoryLimit = settings.memoryLimit();
-    atLimit = !engine.prefetch.mayPoll(blocked()) || unsettled.bytes() >= memoryLimit.bytes();
+    atLimit = !engine.prefetch.mayPoll(blocked()) || unsettled.bytes() >= engine.memory.bytes();
     if (atLimit || (settings.ordering() == Ordering.TOTAL && keys.isAnyBusy())) {
       return null;
     }
@@ -421,7 +419,7 @@ final class MessageSelector {
       return null;
     }
     if (unsettled.count(Stage.WAITING) + unsettled.count(Stage.HANDLING) > 0
-        && !memoryLimit.fits(unsettled.bytes(), next.size)) {
+        && unsettled.bytes() + next.size > settings.memoryLimit().unscaled()) {
       // The message waits until enough other messages are settled. A message that is larger than
       // the limit waits until no other message is left.
       waitingMessage = next;
@@ -442,6 +440,7 @@ final class MessageSelector {
       return null;
     }
     int size = received.size();
+    engine.memory.record(size);
     engine.prefetch.received(received, size, link.waiting(), now);
     engine.arrived(received);
     int attempts = engine.recovery.earlierAttempts().remove(received, now);

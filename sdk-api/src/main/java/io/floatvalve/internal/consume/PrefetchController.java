@@ -117,7 +117,7 @@ final class PrefetchController {
   private int wanted() {
     int allowed = isProbing() ? 1 : allowedInHalfASecond();
     return isFixed()
-        ? rule.fitting(settings.memoryLimit().bytes(), allowed) + unsettled.pending()
+        ? rule.fitting(engine.memory.bytes(), allowed) + unsettled.pending()
         : Math.max(rule.wanted(allowed), raisedPrefetch());
   }
 
@@ -141,7 +141,7 @@ final class PrefetchController {
   private int raisedPrefetch() {
     return callsWithRaisedPrefetch == 0 || isProbing()
         ? 0
-        : rule.fitting(settings.memoryLimit().bytes(), springPrefetch());
+        : rule.fitting(engine.memory.bytes(), springPrefetch());
   }
 
   private boolean isProbing() {
@@ -238,7 +238,7 @@ final class PrefetchController {
     }
     return blocked - unsettled.pending() < Math.max(MIN_FIXED_BLOCKED, settings.prefetch())
         && unsettled.pending() < MAX_FIXED_PENDING
-        && unsettled.pendingBytes() < settings.memoryLimit().bytes();
+        && unsettled.pendingBytes() < engine.memory.bytes();
   }
 
   void received(Received message, int size, int buffered, long now) {
@@ -393,6 +393,7 @@ final class PrefetchController {
   private void measure(long now, ConsumerChannel channel, Observation observation, int running) {
     BackOffController backOff = engine.backOff();
     boolean stuck = stuckDetector.isStuck(now, running >= backOff.limit(), rule.handlerNanos());
+    rule.setMaxBytes(engine.memory.bytes());
     rule.tick(
         now,
         new PrefetchRule.Sample(

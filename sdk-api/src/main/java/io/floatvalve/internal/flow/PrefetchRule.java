@@ -60,11 +60,11 @@ public final class PrefetchRule {
   private final int maxAhead;
   private final int usualAhead;
   private final int maxReserve;
-  private final long maxBytes;
   private final MessageSize size = new MessageSize();
   private final HandlerSpeed speed = new HandlerSpeed();
 
   private final ArrivalRateCap arrivalCap;
+  private long maxBytes;
   private int ahead;
   private String aheadReason = "that is enough for a broker nearby";
   private int firstAhead;
@@ -114,6 +114,11 @@ public final class PrefetchRule {
     reserveLimit = maxReserve;
     growNanos = now;
     shrinkNanos = now;
+  }
+
+  /** Changes the memory limit for payloads. The maximum of the reserve stays the same. */
+  public void setMaxBytes(long bytes) {
+    maxBytes = bytes;
   }
 
   /** Returns how many messages that could start are wanted. */

@@ -3,6 +3,7 @@ package io.floatvalve.internal.spi;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,6 +92,7 @@ public interface Broker {
    * @param maxBytes the maximum total payload size of the messages that wait for a handler, in
    *     bytes. The same limit applies separately to the messages in handlers
    * @param unscaledMaxBytes what {@code maxBytes} would be with a large heap
+   * @param currentMaxBytes {@code maxBytes}, or more while the consumer has a share of a small heap
    * @param retryDelays the delays between attempts to handle a message, ascending; may be empty
    * @param deadLetter the queue or topic for dead letters, or null
    * @param generation a number that identifies the consuming channel in this process, at least 1.
@@ -108,6 +110,7 @@ public interface Broker {
       int maxPrefetch,
       long maxBytes,
       long unscaledMaxBytes,
+      LongSupplier currentMaxBytes,
       List<Duration> retryDelays,
       @Nullable Address deadLetter,
       long generation,

@@ -23,7 +23,15 @@ class SuspensionTest extends ConsumerFixture {
     ConsumerTimer timer = new ConsumerTimer();
     ConsumerEngine engine =
         new ConsumerEngine(
-            event -> {}, closed -> {}, broker, settings, true, timer, threads, new StartupWait());
+            event -> {},
+            closed -> {},
+            broker,
+            settings,
+            true,
+            new SharedHeap(),
+            timer,
+            threads,
+            new StartupWait());
     try {
       PullQueue queue = new PullQueue(engine);
       engine.open();

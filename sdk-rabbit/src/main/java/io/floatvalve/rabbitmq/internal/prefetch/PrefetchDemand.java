@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.prefetch;
 
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +34,7 @@ public final class PrefetchDemand {
 
   private final int handlers;
   private final int maxWaiting;
-  private final long maxBytes;
+  private final LongSupplier maxBytes;
   // The estimated size of the largest messages; 0 before the first message.
   private double peakBytes;
   private boolean sizeKnown;
@@ -50,9 +51,9 @@ public final class PrefetchDemand {
    *
    * @param handlers how many handlers can run at the same time
    * @param maxWaiting the most messages that wait although they could start
-   * @param maxBytes the memory limit for waiting messages, in bytes
+   * @param maxBytes the current memory limit, in bytes
    */
-  public PrefetchDemand(int handlers, int maxWaiting, long maxBytes) {
+  public PrefetchDemand(int handlers, int maxWaiting, LongSupplier maxBytes) {
     this.handlers = handlers;
     this.maxWaiting = maxWaiting;
     this.maxBytes = maxBytes;
@@ -119,7 +120,8 @@ public final class PrefetchDemand {
 
   /** Returns how many messages fit into twice the memory limit. Blocked ones have a known size. */
   private int fitting(double bytes) {
-    return (int) Math.max(1, blocked + (2.0 * maxBytes - blockedBytes) / Math.max(1, bytes));
+    return (int)
+        Math.max(1, blocked + (2.0 * maxBytes.getAsLong() - blockedBytes) / Math.max(1, bytes));
   }
 
   int fitting() {

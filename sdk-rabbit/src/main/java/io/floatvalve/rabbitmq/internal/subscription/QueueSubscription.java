@@ -138,7 +138,8 @@ public final class QueueSubscription
     this.stream = consumed.stream();
     this.timer = connection.timer();
     this.consumed = consumed;
-    this.demand = new PrefetchDemand(request.handlers(), request.maxPrefetch(), request.maxBytes());
+    this.demand =
+        new PrefetchDemand(request.handlers(), request.maxPrefetch(), request.currentMaxBytes());
     // The consumer tags begin with this name. The channel can have several consumers, because each
     // change of the prefetch starts a new one.
     this.name =

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class PrefetchDemandTest {
-  private final PrefetchDemand demand = new PrefetchDemand(16, 1_000, 32 << 20);
+  private final PrefetchDemand demand = new PrefetchDemand(16, 1_000, () -> 32 << 20);
 
   @Test
   void constantPrefetch_doesNotFallWithTheHeap() {
-    PrefetchDemand small = new PrefetchDemand(16, 1_000, 4 << 20);
+    PrefetchDemand small = new PrefetchDemand(16, 1_000, () -> 4 << 20);
     small.setWaiting(4, 0, 0);
 
     assertThat(new OrderedDemand(small, false, 4 << 20, 32 << 20, 0).first()).isEqualTo(64);

@@ -110,6 +110,10 @@ final class Rows {
             .consume(Consuming.ORDERED, 100)
             .smallHeap()
             .busy(),
+        new Row(RABBIT, "consume/1mb-small-heap", 150)
+            .bytes(MB)
+            .consume(Consuming.UNORDERED, 500)
+            .smallHeap(),
         new Row(RABBIT, "service/30-queues", 300)
             .queues(30)
             .steady(60)

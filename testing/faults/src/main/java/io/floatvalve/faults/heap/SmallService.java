@@ -45,6 +45,7 @@ final class SmallService {
   }
 
   private final AtomicInteger numbers = new AtomicInteger(1_000_000); // above those of the backlog
+  private final AtomicInteger callsWithoutBroker = new AtomicInteger();
   private final int size;
   private volatile Phase phase = Phase.NO_DATABASE;
 
@@ -114,6 +115,9 @@ final class SmallService {
   private void store(Delivery<byte[]> delivery) {
     if (phase == Phase.NO_DATABASE) {
       throw new IllegalStateException("the database is down");
+    }
+    if (phase == Phase.NO_BROKER) { // These cannot be acknowledged, so they explain duplicates.
+      System.out.println("figure:" + callsWithoutBroker.incrementAndGet() + ":handled in " + phase);
     }
     System.out.println("handled:" + Messages.number(delivery.value()));
   }
