@@ -66,7 +66,7 @@ final class ConfirmTracker implements PublishLink.Listener {
   long blockedNanos;
   long openedNanos;
   long acceptingSince; // when the channel was last opened, reconnected or unblocked
-  long advancedNanos = System.nanoTime(); // when the oldest message was last confirmed or nacked
+  long advancedNanos; // when the oldest message was last confirmed or nacked
   private long aloneSequence; // sequence number of the last message with isSentAlone()
   private long nackingSince; // time of the first nack after the last confirm; 0 for none
   private boolean retired; // sends no more messages; replaced when none is unconfirmed
@@ -92,6 +92,8 @@ final class ConfirmTracker implements PublishLink.Listener {
     this.generation = generation;
     this.counts = counts;
     PublisherSettings settings = engine.settings();
+    // A new channel is no progress, so this time is too early to restart a timeout.
+    this.advancedNanos = System.nanoTime() - settings.timeout().toNanos();
     this.inFlight = new InFlightWindow<>(settings.maxInFlight(), settings.memoryLimit().unscaled());
     this.window =
         new ConfirmWindow(

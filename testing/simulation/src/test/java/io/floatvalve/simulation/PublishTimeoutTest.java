@@ -126,6 +126,20 @@ final class PublishTimeoutTest {
     assertThat(Time.now()).isBetween(30.0, 31.0);
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void reconnectWithoutAConfirm_doesNotRestartTheTimeout(Style style) {
+    Sender sender = new Sender(broker.style(style));
+    broker.delayConfirms(1_000);
+    sender.instance.network.cut(15);
+    Time.sleep(1);
+
+    assertThatThrownBy(() -> sender.publisher.publishAll(Collections.nCopies(3, new byte[1])))
+        .isInstanceOf(PublishException.class);
+
+    assertThat(Time.now()).isBetween(31.0, 32.0);
+  }
+
   @Test
   void messageForAFrozenPartition_timesOut_whileOthersAreConfirmed() {
     Sender sender = new Sender(broker.style(Style.PULSAR).partitions(100));
