@@ -67,7 +67,11 @@ final class RabbitCopies {
       sequence++;
       toQueue = queue.equals(frame.arguments().get("routing-key"));
     } else if (frame.kind() == AmqpTap.Kind.HEADER) {
-      int number = Integer.parseInt(frame.properties().orElseThrow().getMessageId());
+      String id = frame.properties().orElseThrow().getMessageId();
+      if (id == null && !toQueue) {
+        return; // the empty message with which a consumer counts crashes
+      }
+      int number = Integer.parseInt(id);
       if (fromBroker) {
         unconfirmed.values().removeIf(copy -> copy.number() == number);
       } else if (toQueue) {
