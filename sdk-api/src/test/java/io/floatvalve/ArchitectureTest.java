@@ -95,6 +95,7 @@ final class ArchitectureTest {
               "PrefetchUpdater",
               "RecentFailure",
               "ReplyConfirms",
+              "SharedHeap",
               "SlowHandlers"),
           // The state of messages.
           Set.of(
