@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * brokers. The expected cause is the one that was injected. {@code FLOATVALVE_RUNS} names another
  * folder of runs.
  */
+@Tag("slow")
 final class RecordedRunsTest {
   private static final Map<String, String> CAUSES =
       Map.of(

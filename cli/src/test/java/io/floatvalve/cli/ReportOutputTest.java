@@ -12,12 +12,14 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The sentences, the values under the pointer and the CSV of {@code floatvalve report}. */
+@Tag("slow")
 final class ReportOutputTest {
   private final Path csv;
   private final Logs logs;
