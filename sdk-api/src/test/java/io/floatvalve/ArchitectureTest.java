@@ -57,6 +57,7 @@ final class ArchitectureTest {
           // The calls of the handler.
           Set.of(
               "BatchCall",
+              "DecodedDelivery",
               "Decoder",
               "Dispatcher",
               "HandlerChain",

@@ -38,7 +38,9 @@ final class BatchCall<T> {
   private static final int MAX_OUTAGE_FAILURES = 3;
 
   private record Member<T>(
-      InboundDelivery received, Delivery<T> decoded, CompletableFuture<@Nullable Void> result) {}
+      InboundDelivery received,
+      DecodedDelivery<T> decoded,
+      CompletableFuture<@Nullable Void> result) {}
 
   private final HandlerChain<T> chain;
   private final BatchHandler<T> handler;
@@ -73,8 +75,8 @@ final class BatchCall<T> {
       if (timed != null) {
         timed.beginPart(List.of(each));
       }
-      Delivery<T> decoded = decodeInOrder(each, stoppedKeys);
-      if (decoded != null) {
+      DecodedDelivery<T> decoded = new DecodedDelivery<>(each);
+      if (decodeInOrder(decoded, stoppedKeys)) {
         open.add(intercept(new Member<>(each, decoded, new CompletableFuture<>())));
       }
       if (timed != null) {
@@ -109,13 +111,14 @@ final class BatchCall<T> {
         });
   }
 
-  private @Nullable Delivery<T> decodeInOrder(InboundDelivery d, Set<KeyOrder.Key> stopped) {
+  private boolean decodeInOrder(DecodedDelivery<T> delivery, Set<KeyOrder.Key> stopped) {
+    InboundDelivery d = delivery.inbound;
     if (stopped.contains(d.key)) {
       d.decide(FailureDecision.POSTPONED);
-      return null;
+      return false;
     }
-    Delivery<T> decoded = chain.decode(d);
-    if (decoded == null) {
+    boolean decoded = delivery.decode(chain.decoder);
+    if (!decoded) {
       stop(d, stopped);
     }
     return decoded;
@@ -225,7 +228,7 @@ final class BatchCall<T> {
       if (failedInARow >= MAX_OUTAGE_FAILURES && d.decide(FailureDecision.POSTPONED)) {
         failure = new NotHandled();
       } else if (d.isUndecided()) {
-        failure = decodeInOrder(d, stopped) != null ? call(List.of(each)) : new NotHandled();
+        failure = decodeInOrder(each.decoded, stopped) ? call(List.of(each)) : new NotHandled();
         int weight = d.hasRequestedDelay() ? MAX_OUTAGE_FAILURES : 1;
         failedInARow =
             d.result() == Result.OUTAGE_FAILURE || backsOff(each, failure)
@@ -260,7 +263,7 @@ final class BatchCall<T> {
     }
     Throwable failure = null;
     try {
-      handler.handle(batch.stream().map(Member::decoded).toList());
+      handler.handle(batch.stream().<Delivery<T>>map(Member::decoded).toList());
     } catch (Throwable e) { // the code of the application can throw anything
       failure = e;
     }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HandlerChain<T> {
 
-  private final Decoder<T> decoder;
+  final Decoder<T> decoder;
   private final @Nullable Interceptor interceptor;
 
   HandlerChain(Decoder<T> decoder, @Nullable Interceptor interceptor) {
@@ -88,20 +88,9 @@ final class HandlerChain<T> {
   }
 
   /** Returns null if the message cannot be decoded or has no key. The attempt has then failed. */
-  @SuppressWarnings("unchecked") // the value comes from the decoder
   @Nullable Delivery<T> decode(InboundDelivery received) {
-    Throwable keyFailure = received.keyFailure;
-    if (keyFailure != null) {
-      received.decide(FailureDecision.failed(keyFailure));
-      return null;
-    }
-    try {
-      received.value = decoder.decode(received);
-      return (Delivery<T>) (Delivery<?>) received;
-    } catch (Throwable e) { // the code of the application can throw anything
-      received.decide(FailureDecision.unreadable(e));
-      return null;
-    }
+    DecodedDelivery<T> delivery = new DecodedDelivery<>(received);
+    return delivery.decode(decoder) ? delivery : null;
   }
 
   /** The future of {@code publishAsync} completes normally even if the message was not stored. */

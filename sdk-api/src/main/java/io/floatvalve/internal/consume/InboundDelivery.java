@@ -1,18 +1,13 @@
 package io.floatvalve.internal.consume;
 
-import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.internal.flow.BackOffRule;
 import io.floatvalve.internal.flow.BackOffRule.OutageFailure;
 import io.floatvalve.internal.flow.BackOffRule.Result;
-import io.floatvalve.internal.spi.ContainerDelivery;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
-import io.floatvalve.internal.spi.Rejection;
-import io.floatvalve.internal.spi.ReplyingDelivery;
-import io.floatvalve.internal.spi.TracedDelivery;
+import io.floatvalve.internal.spi.ReplyingDelivery.Reply;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -22,21 +17,16 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to handle a received message. It is the {@link Delivery} that the application gets,
- * and also holds the engine's state for that attempt, such as its channel, its key and its {@link
- * FailureDecision}. It applies the {@link ExceptionRules} to a failure. If the message is a
- * request, it sends the reply, and keeps one that could not be sent for a later try.
+ * One attempt to handle a received message. It holds the engine's state for that attempt, such as
+ * its channel, its key and its {@link FailureDecision}. It applies the {@link ExceptionRules} to a
+ * failure. If the message is a request, it sends the reply, and keeps one that could not be sent
+ * for a later try. The application uses it through a {@link DecodedDelivery}.
  *
  * <p>The application, the return of the handler, a timeout and a closing consumer can all try to
  * settle the message at the same time. Only the first of them succeeds: see {@link #tryDecide}. The
  * next attempt is another object, so a late call on this one cannot affect it.
  */
-final class InboundDelivery extends UnsettledDeliveries.Entry
-    implements Delivery<Object>,
-        TracedDelivery,
-        ReplyingDelivery,
-        ContainerDelivery,
-        BackOffRule.Member {
+final class InboundDelivery extends UnsettledDeliveries.Entry implements BackOffRule.Member {
   /** Executes what the application decides about a delivery. */
   interface Settler {
     ConsumerSettings settings();
@@ -95,8 +85,6 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
 
   @SuppressWarnings("unused") // accessed through STATE
   private volatile int state;
-
-  @Nullable Object value; // the decoded message; set before the handler is called
 
   private @Nullable String traceId; // set before the handler is called
 
@@ -278,19 +266,11 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     redeliveries.add(redelivery);
   }
 
-  @Override
-  @SuppressWarnings("NullAway") // a codec may return null
-  public Object value() {
-    return value;
-  }
-
-  @Override
-  public Message message() {
+  Message message() {
     return received.message();
   }
 
-  @Override
-  public String source() {
+  String source() {
     String source = received.source();
     return source == null ? settler.settings().addresses().get(0).name() : source;
   }
@@ -300,8 +280,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     return Math.max(0, Math.min(received.attempts(), MAX_ATTEMPTS)) + localAttempts + 1;
   }
 
-  @Override
-  public boolean redelivered() {
+  boolean redelivered() {
     return lastOutageFailure != null
         || needsOwnCall
         || localAttempts > 0
@@ -309,72 +288,16 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
         || received.redelivered();
   }
 
-  @Override
-  public boolean ack() {
-    return acknowledge() || hadNoEffect("ack");
-  }
-
   boolean acknowledge() {
     return tryDecideAfterReply() && settler.acknowledge(this);
   }
 
   /** Returns false, as the result of a call of the application that did not settle the message. */
-  private boolean hadNoEffect(String method) {
+  boolean hadNoEffect(String method) {
     if (state == ACKNOWLEDGED_BY_RETURN) {
       settler.reportLateCall(this, method);
     }
     return false;
-  }
-
-  @Override
-  public boolean retry() {
-    return decide(FailureDecision.retry(null)) || hadNoEffect("retry");
-  }
-
-  @Override
-  public boolean retryAfter(Duration delay) {
-    if (Objects.requireNonNull(delay, "delay").isNegative()
-        || delay.compareTo(Duration.ofDays(1)) > 0) {
-      throw new IllegalArgumentException("delay must be from 0 to 1 day, was " + delay);
-    }
-    return decide(FailureDecision.retry(delay)) || hadNoEffect("retryAfter");
-  }
-
-  @Override
-  public boolean deadLetter(String reason) {
-    Objects.requireNonNull(reason, "reason");
-    if (settler.settings().deadLetter() == null) {
-      throw new IllegalStateException(
-          settler.settings().displayName()
-              + " has no destination for dead letters. Set deadLetter(...), or call discard(reason)");
-    }
-    return decide(FailureDecision.deadLetter(reason)) || hadNoEffect("deadLetter");
-  }
-
-  @Override
-  public boolean discard(String reason) {
-    Objects.requireNonNull(reason, "reason");
-    return decide(FailureDecision.discard(reason)) || hadNoEffect("discard");
-  }
-
-  @Override
-  public void reject(Rejection how, @Nullable Throwable cause) {
-    decide(FailureDecision.rejected(how, cause, settler.settings()));
-  }
-
-  @Override
-  public void postpone() {
-    decide(FailureDecision.POSTPONED);
-  }
-
-  @Override
-  public boolean waitsOutOutages() {
-    return !settler.settings().exceptions().backOff().isEmpty();
-  }
-
-  @Override
-  public boolean isOutage(Throwable failure) {
-    return settler.settings().exceptions().backsOff(failure);
   }
 
   /**
@@ -386,8 +309,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     return tryDecideAfterReply() && settler.decide(this, ruled);
   }
 
-  @Override
-  public boolean reply(Reply reply) {
+  boolean reply(Reply reply) {
     SentReply sent = new SentReply(reply, reply.send());
     sentReply = sent;
     return isUndecided() || sent.awaitConfirm();
@@ -398,13 +320,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry
     return state == ACKNOWLEDGED_BY_RETURN || state == KEPT_FOR_REPLY ? sentReply : null;
   }
 
-  @Override
-  public <N> N unwrap(Class<N> type) {
-    return Objects.requireNonNull(type, "type").cast(received.nativeMessage());
-  }
-
-  @Override
-  public void setTraceId(String traceId) {
+  void setTraceId(String traceId) {
     this.traceId = traceId;
   }
 

@@ -19,6 +19,7 @@ final class ServiceProcess implements AutoCloseable {
   private final Ledger ledger;
   private final Process process;
   private final Thread reader;
+  private volatile String lastOutput = "it printed no reason";
 
   ServiceProcess(Ledger ledger, String... arguments) throws IOException {
     this.ledger = ledger;
@@ -49,7 +50,10 @@ final class ServiceProcess implements AutoCloseable {
       case "published" -> ledger.published(Integer.parseInt(fields[1]));
       case "outcome" -> ledger.outcome(Integer.parseInt(fields[1]), Kind.valueOf(fields[2]));
       case "figure" -> keepHighest(fields[2], Integer.parseInt(fields[1]));
-      default -> System.out.println("  service: " + line);
+      default -> {
+        lastOutput = line;
+        System.out.println("  service: " + line);
+      }
     }
   }
 
@@ -64,7 +68,9 @@ final class ServiceProcess implements AutoCloseable {
   /** Throws if the service ends within this time. */
   void survive(int seconds) throws IOException, InterruptedException {
     if (process.waitFor(seconds, TimeUnit.SECONDS)) {
-      throw new IllegalStateException("the service has ended with code " + process.exitValue());
+      reader.join();
+      throw new IllegalStateException(
+          "the service has ended with code " + process.exitValue() + ": " + lastOutput);
     }
     keepHighest("MiB resident", Integer.parseInt(status("" + process.pid(), "VmHWM")) >> 10);
     keepHighest("connections", connections());
@@ -94,7 +100,8 @@ final class ServiceProcess implements AutoCloseable {
     }
   }
 
-  void enter(SmallService.Phase phase) throws IOException {
+  void enter(SmallService.Phase phase) throws IOException, InterruptedException {
+    survive(0);
     process.outputWriter(UTF_8).append(phase.name()).append('\n').flush();
   }
 
