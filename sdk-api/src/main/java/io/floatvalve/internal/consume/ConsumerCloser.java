@@ -34,7 +34,7 @@ final class ConsumerCloser {
    * Stops receiving messages, requeues messages that no handler has started, and waits until the
    * running handlers have returned and the acknowledgements were sent.
    *
-   * @param awaitHandlers whether to wait for running handlers
+   * @param awaitHandlers whether to wait for running handlers, retries and dead letters
    * @return false if a handler is still running, or if the broker may redeliver messages
    */
   private boolean drain(Duration timeout, boolean awaitHandlers) {
@@ -106,7 +106,7 @@ final class ConsumerCloser {
       return true;
     }
     drained = true;
-    return drain(timeout, !engine.isPullConsumer());
+    return drain(timeout, true);
   }
 
   void closeWithin(Duration timeout) {
@@ -120,7 +120,7 @@ final class ConsumerCloser {
     try {
       long deadline = System.nanoTime() + timeout.toNanos();
       if (!engine.isClosed()) {
-        boolean unused = drain(timeout, !engine.isPullConsumer() && !drained);
+        boolean unused = drain(timeout, !drained);
         closeChannel(Duration.ofNanos(Math.max(MIN_CLOSE_NANOS, deadline - System.nanoTime())));
       }
     } finally {

@@ -48,7 +48,8 @@ final class HandlerWaits {
    * wait, because unacknowledged messages would be redelivered and handled twice.
    *
    * @param deadline the {@link System#nanoTime} at which the wait ends
-   * @param untilAcknowledged whether to also wait until all messages are settled
+   * @param untilAcknowledged whether to also wait until all messages are settled. A pull consumer
+   *     waits only for its retries and dead letters
    * @return false if the deadline has passed
    */
   boolean await(long deadline, boolean untilAcknowledged) {
@@ -57,11 +58,7 @@ final class HandlerWaits {
     engine.lock.lock();
     try {
       while (true) {
-        ConsumerEngine.Receiver current = engine.receiver();
-        boolean done =
-            (current == null || current.inHandlers() <= ignored.size())
-                && unsettled.count(Stage.REPLYING) == 0;
-        if (done && (!untilAcknowledged || unsettled.unacknowledged() <= ignoredUnacknowledged())) {
+        if (isDone(untilAcknowledged)) {
           return true;
         }
         long nanos = deadline - System.nanoTime();
@@ -83,6 +80,16 @@ final class HandlerWaits {
         Thread.currentThread().interrupt();
       }
     }
+  }
+
+  private boolean isDone(boolean untilAcknowledged) {
+    if (untilAcknowledged && engine.isPullConsumer()) {
+      return unsettled.count(Stage.FAILED) == 0; // the application may never settle the others
+    }
+    ConsumerEngine.Receiver current = engine.receiver();
+    return (current == null || current.inHandlers() <= ignored.size())
+        && unsettled.count(Stage.REPLYING) == 0
+        && (!untilAcknowledged || unsettled.unacknowledged() <= ignoredUnacknowledged());
   }
 
   /** Waits while a condition holds. It is checked under the engine's lock, at least every 50 ms. */

@@ -64,6 +64,7 @@ public record AfterUpgrade(Storage storage, String uri, String source, Path fold
             }
             delivery.deadLetter(BeforeUpgrade.REASON);
           });
+      orders.awaitResults("dead_lettered", 2 * Orders.COUNT);
     }
   }
 

@@ -60,6 +60,18 @@ record Orders(Messaging messaging, String source) implements AutoCloseable {
         consumer.poll(Duration.ofMinutes(1)), "an expected message did not arrive in a minute");
   }
 
+  /** In 0.2.0, a pull consumer does not wait for its retries and dead letters when it closes. */
+  void awaitResults(String result, int count) throws InterruptedException {
+    Instant deadline = Instant.now().plusSeconds(60);
+    while (messaging.metrics().stream()
+        .noneMatch(each -> each.tags().containsValue(result) && each.value() >= count)) {
+      if (Instant.now().isAfter(deadline)) {
+        throw new AssertionError("fewer than " + count + " messages have the result " + result);
+      }
+      Thread.sleep(20);
+    }
+  }
+
   static List<String> ids(String... groups) {
     return List.of(groups).stream()
         .flatMap(group -> IntStream.range(0, COUNT).mapToObj(i -> group + "-" + i))

@@ -30,6 +30,7 @@ public final class OutageAfterUpgrade {
                 .containsOnlyKeys(Orders.message(OutageBeforeUpgrade.ID).headers().keySet());
             delivery.retryAfter(Duration.ofMinutes(10));
           });
+      orders.awaitResults("retried", 1);
     }
   }
 }

@@ -136,6 +136,29 @@ interface PullContract {
   }
 
   @Test
+  default void closeOfAPullConsumer_waitsForItsRetriesAndDeadLetters(Fixture fixture)
+      throws Exception {
+    fixture.publish("m", 20);
+    List<Delivery<String>> held = new ArrayList<>();
+    try (PullConsumer<String> consumer =
+        fixture.consumer().prefetch(20).deadLetter(fixture.deadLetterDestination()).pull()) {
+      while (held.size() < 20) {
+        held.add(poll(consumer));
+      }
+      held.subList(0, 19).forEach(each -> each.deadLetter("unknown customer"));
+      held.get(19).retryAfter(Duration.ofMillis(100));
+    }
+
+    assertThat(fixture.deadLetters()).hasSize(19);
+    try (PullConsumer<String> next = fixture.consumer().pull()) {
+      Delivery<String> again = poll(next);
+      assertThat(again.value()).isEqualTo(held.get(19).value());
+      assertThat(again.attempt()).isEqualTo(2);
+      assertThat(again.ack()).isTrue();
+    }
+  }
+
+  @Test
   @AllBrokerVersions
   default void pauseOfAPullConsumer_stillAcceptsAcknowledgements(Fixture fixture) throws Exception {
     fixture.publish("m", 5);
