@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.floatvalve</groupId>
   <artifactId>floatvalve-bom</artifactId>
-  <version>0.3.0</version>
+  <version>0.4.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Floatvalve BOM</name>
   <description>The versions of all Floatvalve artifacts.</description>
