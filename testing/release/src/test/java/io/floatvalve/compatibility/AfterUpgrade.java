@@ -128,7 +128,7 @@ public record AfterUpgrade(Storage storage, String uri, String source, Path fold
   }
 
   private void expectLatencyLogToContinue(Orders orders) throws IOException {
-    Map<String, Long> before = countLatencies();
+    Map<String, Long> before = countLatencies(folder);
     assertThat(before).containsEntry("orders.publish", 3L * Orders.COUNT);
 
     try (LatencyLog log = LatencyLog.open(folder, Duration.ofMillis(100));
@@ -137,12 +137,12 @@ public record AfterUpgrade(Storage storage, String uri, String source, Path fold
       publisher.publish(Orders.message("new"));
     }
 
-    Map<String, Long> after = countLatencies();
+    Map<String, Long> after = countLatencies(folder);
     before.forEach((tag, count) -> assertThat(after).containsEntry(tag, count + 1));
   }
 
   /** Returns how many values all logs in the folder have for each tag. */
-  private Map<String, Long> countLatencies() throws IOException {
+  static Map<String, Long> countLatencies(Path folder) throws IOException {
     Map<String, Long> counts = new HashMap<>();
     try (var files = Files.newDirectoryStream(folder, "latency-*.hlog")) {
       for (Path file : files) {

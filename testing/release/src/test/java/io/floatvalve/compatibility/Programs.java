@@ -25,20 +25,17 @@ final class Programs {
 
   private static final Path RELEASED_JARS =
       Path.of(System.getenv("HOME"), ".cache/floatvalve/released");
-  private static final Path CLASSES = Path.of("target/released-programs");
-  private static final List<Class<?>> SOURCES =
-      List.of(
-          Orders.class,
-          BeforeUpgrade.class,
-          AfterUpgrade.class,
-          OutageBeforeUpgrade.class,
-          OutageAfterUpgrade.class);
 
   private final String compiledAgainst;
+  private final Path classes;
+  private final List<Class<?>> sources =
+      new ArrayList<>(List.of(Orders.class, BeforeUpgrade.class));
   private boolean compiled;
 
-  Programs(String compiledAgainst) {
+  Programs(String compiledAgainst, Class<?>... programs) {
     this.compiledAgainst = compiledAgainst;
+    classes = Path.of("target/released-programs", compiledAgainst);
+    sources.addAll(List.of(programs));
   }
 
   void run(String version, Class<?> program, Path folder, String... arguments) throws Exception {
@@ -54,7 +51,7 @@ final class Programs {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp"));
-    command.addAll(List.of(CLASSES + File.pathSeparator + classPathWith(jars), program.getName()));
+    command.addAll(List.of(classes + File.pathSeparator + classPathWith(jars), program.getName()));
     command.addAll(List.of(arguments));
     execute(command, folder, 3);
     assertThat(Path.of(Files.readString(folder.resolve(BeforeUpgrade.JAR_FILE)))).hasParent(jars);
@@ -66,8 +63,8 @@ final class Programs {
     }
     List<String> arguments = new ArrayList<>(List.of("-proc:none", "-encoding", "UTF-8"));
     arguments.addAll(
-        List.of("-d", CLASSES.toString(), "-cp", classPathWith(jarsOf(compiledAgainst, folder))));
-    SOURCES.forEach(
+        List.of("-d", classes.toString(), "-cp", classPathWith(jarsOf(compiledAgainst, folder))));
+    sources.forEach(
         each -> arguments.add("src/test/java/" + each.getName().replace('.', '/') + ".java"));
     ByteArrayOutputStream errors = new ByteArrayOutputStream();
     int exitCode =
@@ -113,7 +110,7 @@ final class Programs {
   }
 
   /** Links the programs that were compiled against the release with the code of this JVM. */
-  private static final class ProgramLoader extends ClassLoader {
+  private final class ProgramLoader extends ClassLoader {
     ProgramLoader() {
       super(Programs.class.getClassLoader());
     }
@@ -125,7 +122,7 @@ final class Programs {
         return super.loadClass(name, resolve);
       }
       try {
-        byte[] bytes = Files.readAllBytes(CLASSES.resolve(name.replace('.', '/') + ".class"));
+        byte[] bytes = Files.readAllBytes(classes.resolve(name.replace('.', '/') + ".class"));
         return defineClass(name, bytes, 0, bytes.length);
       } catch (IOException e) {
         throw new ClassNotFoundException(name, e);

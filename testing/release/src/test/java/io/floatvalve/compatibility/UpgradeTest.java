@@ -45,30 +45,37 @@ final class UpgradeTest {
   private static final String FIRST_RELEASE = "db3740f1";
   private static final String SECOND_RELEASE = "cc727b10";
   private static final String THIRD_RELEASE = "29669aa0";
-  private static final String LAST_RELEASE = "99949fab";
+  private static final String FOURTH_RELEASE = "99949fab";
+  private static final String LAST_RELEASE = "ea48a140";
 
-  private static final Programs programs = new Programs(LAST_RELEASE);
+  /** They also run on 0.2.0. {@link Format5Test} has programs that are compiled against 0.3.0. */
+  private static final Programs programs =
+      new Programs(
+          FOURTH_RELEASE, AfterUpgrade.class, OutageBeforeUpgrade.class, OutageAfterUpgrade.class);
 
   private final String source = "orders-" + UUID.randomUUID();
 
   @TempDir Path folder;
 
   @ParameterizedTest
-  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, LAST_RELEASE})
+  @ValueSource(
+      strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, LAST_RELEASE})
   @NeedsRabbit
   void defaultQueueOfARelease_isReadWhole(String release, RabbitNode node) throws Exception {
     changeVersion(release, CURRENT, Storage.DEFAULT_QUEUE, node.uri());
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, LAST_RELEASE})
+  @ValueSource(
+      strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, LAST_RELEASE})
   @NeedsRabbit
   void classicQueueOfARelease_isReadWhole(String release, RabbitNode node) throws Exception {
     changeVersion(release, CURRENT, Storage.CLASSIC_QUEUE, node.uri());
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, LAST_RELEASE})
+  @ValueSource(
+      strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, LAST_RELEASE})
   @NeedsPulsar
   void topicOfARelease_isReadWhole(String release, PulsarNode node) throws Exception {
     changeVersion(release, CURRENT, Storage.TOPIC, node.serviceUrl());
@@ -79,6 +86,8 @@ final class UpgradeTest {
     FIRST_RELEASE + ", DEFAULT_QUEUE",
     SECOND_RELEASE + ", DEFAULT_QUEUE",
     THIRD_RELEASE + ", DEFAULT_QUEUE",
+    FOURTH_RELEASE + ", DEFAULT_QUEUE",
+    FOURTH_RELEASE + ", CLASSIC_QUEUE",
     LAST_RELEASE + ", DEFAULT_QUEUE",
     LAST_RELEASE + ", CLASSIC_QUEUE"
   })
@@ -89,7 +98,8 @@ final class UpgradeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, LAST_RELEASE})
+  @ValueSource(
+      strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, LAST_RELEASE})
   @NeedsPulsar
   void topicOfTheCurrentCode_isReadWholeByARelease(String release, PulsarNode node)
       throws Exception {
@@ -126,6 +136,8 @@ final class UpgradeTest {
   static List<Arguments> writersAndReadersOfFormat4() {
     return List.of(
         Arguments.of(THIRD_RELEASE, CURRENT),
+        Arguments.of(FOURTH_RELEASE, CURRENT),
+        Arguments.of(CURRENT, FOURTH_RELEASE),
         Arguments.of(LAST_RELEASE, CURRENT),
         Arguments.of(CURRENT, LAST_RELEASE));
   }
@@ -174,7 +186,7 @@ final class UpgradeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {THIRD_RELEASE, LAST_RELEASE})
+  @ValueSource(strings = {THIRD_RELEASE, FOURTH_RELEASE, LAST_RELEASE})
   @NeedsPulsar
   void deadLettersThatNameTheirTopic_areReplayedWithoutThatName(String release, PulsarNode node)
       throws Exception {
