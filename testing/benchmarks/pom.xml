@@ -35,6 +35,18 @@
       <artifactId>floatvalve-testing-kit</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-testing-faults</artifactId>
+      <version>${project.version}</version>
+      <exclusions>
+        <!-- Only its accounting of messages is used. -->
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

@@ -62,6 +62,9 @@ public interface Broker extends Closeable {
   /** Stops the broker, and starts it again with its data after this time. */
   void restart(Duration downtime) throws InterruptedException;
 
+  /** Raises or clears the memory alarm, for all clients. Only RabbitMQ has one. */
+  void setMemoryAlarm(boolean on);
+
   Detour openDetour() throws IOException;
 
   Queue createQueue(String name, QueueSettings settings) throws Exception;

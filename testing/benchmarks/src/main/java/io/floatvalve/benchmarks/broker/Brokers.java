@@ -10,6 +10,7 @@ public final class Brokers implements Closeable {
   private final int detoursAtOnce;
   private final List<String> pulsarConfiguration;
   private @Nullable Broker rabbit;
+  private @Nullable Broker rabbitForAlarms;
   private @Nullable Broker pulsar;
 
   public Brokers(int detoursAtOnce, List<String> pulsarConfiguration) {
@@ -30,11 +31,22 @@ public final class Brokers implements Closeable {
     return pulsar;
   }
 
+  /** Returns a second RabbitMQ, whose alarms do not reach the clients of the first one. */
+  public synchronized Broker rabbitForAlarms() {
+    if (rabbitForAlarms == null) {
+      rabbitForAlarms = new RabbitBroker();
+    }
+    return rabbitForAlarms;
+  }
+
   @Override
   public synchronized void close() throws IOException {
     try {
       if (rabbit != null) {
         rabbit.close();
+      }
+      if (rabbitForAlarms != null) {
+        rabbitForAlarms.close();
       }
     } finally {
       if (pulsar != null) {

@@ -9,9 +9,10 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Publishes with amqp-client and asynchronous confirms. Only one thread may publish. */
+/** Publishes with amqp-client and asynchronous confirms. Thread-safe. */
 public final class ConfirmingChannel {
   private final NavigableMap<Long, CompletableFuture<Boolean>> open = new ConcurrentSkipListMap<>();
   private final Channel channel;
@@ -36,7 +37,7 @@ public final class ConfirmingChannel {
   }
 
   /** The future says whether the message was confirmed. */
-  public CompletableFuture<Boolean> publish(@Nullable String key, byte[] payload) {
+  public synchronized CompletableFuture<Boolean> publish(@Nullable String key, byte[] payload) {
     CompletableFuture<Boolean> outcome = new CompletableFuture<>();
     long tag = channel.getNextPublishSeqNo();
     open.put(tag, outcome);
@@ -46,6 +47,13 @@ public final class ConfirmingChannel {
       complete(tag, tag, false);
     }
     return outcome;
+  }
+
+  /** Waits until all messages have an outcome, but no longer than this. */
+  public void flush(int seconds) {
+    CompletableFuture.allOf(open.values().toArray(CompletableFuture<?>[]::new))
+        .completeOnTimeout(null, seconds, TimeUnit.SECONDS)
+        .join();
   }
 
   private void complete(long first, long last, boolean confirmed) {

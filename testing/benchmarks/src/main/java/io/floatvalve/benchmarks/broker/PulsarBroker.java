@@ -51,6 +51,11 @@ final class PulsarBroker implements Broker {
   }
 
   @Override
+  public void setMemoryAlarm(boolean on) {
+    throw new UnsupportedOperationException("Pulsar has no memory alarm");
+  }
+
+  @Override
   public Detour openDetour() {
     FaultProxy proxy = pulsar.openProxy();
     String url = "pulsar://" + proxy.host() + ":" + proxy.port();

@@ -18,6 +18,7 @@ final class RabbitBroker implements Broker {
   private static final int CONFIRM_MILLIS = 60_000;
 
   private final RabbitNode node = RabbitNode.start();
+  private boolean alarm;
 
   @Override
   public Kind kind() {
@@ -34,6 +35,14 @@ final class RabbitBroker implements Broker {
     node.stop();
     Thread.sleep(downtime.toMillis());
     node.restart();
+  }
+
+  @Override
+  public synchronized void setMemoryAlarm(boolean on) {
+    if (alarm != on) {
+      node.setMemoryAlarm(on);
+      alarm = on;
+    }
   }
 
   @Override

@@ -7,20 +7,19 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.ConfirmingChannel;
 import java.io.IOException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
+import java.util.ArrayList;
+import java.util.List;
 
 /** amqp-client with confirms, its automatic recovery, and a pool of threads for the handlers. */
 final class AmqpClientLibrary implements Library {
-  private static final int PREFETCH = 250;
-
   private final Row row;
   private final Connection connection;
-  private final ExecutorService handlers = Executors.newFixedThreadPool(HANDLERS);
+  private final PlainHandlers handlers;
+  private final List<ConfirmingChannel> senders = new ArrayList<>();
 
   AmqpClientLibrary(Row row, Address address) throws Exception {
     this.row = row;
+    handlers = new PlainHandlers(row);
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(address.url());
     connection = factory.newConnection();
@@ -29,24 +28,28 @@ final class AmqpClientLibrary implements Library {
   @Override
   public Sender openSender(String queue) throws IOException {
     ConfirmingChannel channel = new ConfirmingChannel(connection, queue);
+    senders.add(channel);
     return number -> channel.publish(row.key(number), row.payload(number));
   }
 
   @Override
   public void startConsumer(String queue, Handler handler) throws IOException {
     Channel channel = connection.createChannel();
-    channel.basicQos(PREFETCH);
+    channel.basicQos(handlers.prefetch());
     channel.basicConsume(
         queue,
         false,
         (tag, delivery) ->
-            handlers.execute(
-                () ->
-                    settle(
-                        channel,
-                        delivery.getEnvelope().getDeliveryTag(),
-                        handler.succeeds(delivery.getBody()))),
+            handlers.submit(
+                handler,
+                delivery.getBody(),
+                succeeded -> settle(channel, delivery.getEnvelope().getDeliveryTag(), succeeded)),
         tag -> {});
+  }
+
+  @Override
+  public void startIdleConsumer(String queue) throws IOException {
+    startConsumer(queue, numbers -> {});
   }
 
   private static void settle(Channel channel, long tag, boolean succeeded) {
@@ -63,12 +66,8 @@ final class AmqpClientLibrary implements Library {
 
   @Override
   public void close() {
-    handlers.shutdown();
-    try {
-      boolean unused = handlers.awaitTermination(30, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    handlers.close();
+    senders.forEach(each -> each.flush(CLOSE_SECONDS));
     connection.abort();
   }
 }

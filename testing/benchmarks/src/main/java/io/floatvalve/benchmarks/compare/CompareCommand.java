@@ -9,8 +9,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -20,12 +23,15 @@ import picocli.CommandLine.Parameters;
     name = "compare",
     description = {
       "Runs ordinary services on the last release and on this code, and prints what differs.",
-      "Exits with 1 if a figure is worse, and with 2 if something could not be measured."
+      "Exits with 1 if a figure is worse or behind the plain client, and with 2 if something could not be measured."
     },
     exitCodeOnExecutionException = Summary.NOT_MEASURED,
     mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "ROW", description = "Runs only the rows whose names contain this text.")
+  @Parameters(
+      paramLabel = "ROW",
+      description =
+          "Runs only the rows whose names contain this text, or the drawn row with this name.")
   private List<String> names = new ArrayList<>();
 
   @Option(
@@ -33,6 +39,19 @@ public final class CompareCommand implements Callable<Integer> {
       paramLabel = "COMMIT",
       description = "Compares with this commit instead of the last release.")
   private String commit = "last";
+
+  @Option(
+      names = "--seed",
+      paramLabel = "N",
+      description = "Draws 20 rows instead of using the fixed ones.")
+  private @Nullable Long seed;
+
+  @Option(
+      names = "--runs",
+      paramLabel = "N",
+      description =
+          "The most runs of each side in a row. Fewer than 5 can mistake noise for a difference.")
+  private int runs = RowResults.RUNS;
 
   @Option(names = "--list", description = "Only prints the names of the rows.")
   private boolean list;
@@ -42,13 +61,22 @@ public final class CompareCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    for (String name : names) {
-      if (Rows.matching(List.of(name)).isEmpty()) {
+    if (runs < 1) {
+      System.err.println("--runs must be at least 1.");
+      return Summary.NOT_MEASURED;
+    }
+    List<Row> all =
+        seed == null ? Rows.all() : DrawnRow.draw(seed).stream().map(DrawnRow::toRow).toList();
+    Map<String, Row> chosen = new TreeMap<>();
+    for (String name : names.isEmpty() ? List.of("") : names) {
+      List<Row> matching = Rows.matching(all, name);
+      if (matching.isEmpty()) {
         System.err.println("No row has '" + name + "' in its name. --list prints the names.");
         return Summary.NOT_MEASURED;
       }
+      matching.forEach(row -> chosen.put(row.name, row));
     }
-    List<Row> rows = Rows.matching(names);
+    List<Row> rows = List.copyOf(chosen.values());
     if (list) {
       rows.forEach(row -> System.out.println(row.name));
       return 0;
@@ -68,7 +96,7 @@ public final class CompareCommand implements Callable<Integer> {
     return summary.exitCode();
   }
 
-  private static Summary compare(List<Row> rows, Release release, Path logs) throws Exception {
+  private Summary compare(List<Row> rows, Release release, Path logs) throws Exception {
     Instant start = Instant.now();
     Consumer<String> progress =
         running -> {
@@ -76,8 +104,10 @@ public final class CompareCommand implements Callable<Integer> {
           System.err.printf(
               Locale.ROOT, "%2d:%02d  %s%n", time.toMinutes(), time.toSecondsPart(), running);
         };
+    List<RowResults> results = rows.stream().map(row -> new RowResults(row, runs)).toList();
     try (Brokers brokers = new Brokers(Schedule.TRIALS_AT_ONCE, List.of())) {
-      return new Summary(release.name(), new Schedule(brokers, release, logs, progress).run(rows));
+      new Schedule(brokers, release, logs, progress).run(results);
     }
+    return new Summary(release.name(), results);
   }
 }

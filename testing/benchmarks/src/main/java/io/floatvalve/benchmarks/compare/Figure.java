@@ -4,11 +4,15 @@ package io.floatvalve.benchmarks.compare;
 enum Figure {
   CRASHES("crashes", 0, 0),
   NOT_CONFIRMED("not confirmed", 0.2, 0),
+  NO_OUTCOME("without an outcome", 0, 0),
   NOT_HANDLED("not handled in time", 0.2, 0),
   LOST("lost", 0, 0),
+  DEAD_LETTERS("good dead letters", 0, 0),
   DOUBLED("doubled", 0.5, 0),
   OVERTAKEN("overtaken", 0, 0),
   TIME("time, ms", 0.15, 150),
+  STANDSTILL("longest standstill, ms", 0.5, 1_000),
+  START("start, ms", 0.3, 200),
   LATENCY("median latency, ms", 0.3, 10),
   LONGEST_CALL("longest call, ms", 0.3, 300),
   CPU("CPU time, ms", 0.2, 200),
@@ -38,6 +42,6 @@ enum Figure {
 
   /** Returns whether this must be 0 in every run, so that it has no noise. */
   boolean breaksAPromise() {
-    return this == LOST || this == OVERTAKEN;
+    return this == NO_OUTCOME || this == LOST || this == DEAD_LETTERS || this == OVERTAKEN;
   }
 }

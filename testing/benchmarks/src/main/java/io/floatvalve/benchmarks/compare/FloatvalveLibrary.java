@@ -12,8 +12,8 @@ import io.floatvalve.Publisher;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
+import java.io.IOException;
 import java.net.ConnectException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -22,29 +22,36 @@ import java.util.stream.Collectors;
 
 /** Floatvalve with its defaults. This class also runs on releases, so it uses only their API. */
 final class FloatvalveLibrary implements Library {
-  private static final int BATCH_SIZE = 50;
-  private static final Duration WAIT = Duration.ofMillis(200);
-
+  private final QueueNames names;
   private final Row row;
   private final Messaging messaging;
   private final List<CompletableFuture<Void>> pollers = new ArrayList<>();
   private volatile boolean closing;
 
-  FloatvalveLibrary(Row row, Address address) {
+  FloatvalveLibrary(Row row, QueueNames names, Address address) {
+    this.names = names;
     this.row = row;
     messaging = address.connect();
   }
 
   @Override
   public Sender openSender(String queue) {
-    return new PublisherSender(messaging.publisher(queue, new NumberCodec(row)).open());
+    return new PublisherSender(
+        messaging
+            .publisher(queue, new NumberCodec(row))
+            .blockIfQueueFull(row.blocksIfQueueFull)
+            .open());
   }
 
   @Override
   public void startConsumer(String queue, Handler handler) {
     ConsumerBuilder<Integer> builder =
         messaging.consumer(queue, new NumberCodec(row)).subscription(Broker.SUBSCRIPTION);
-    if (row.trouble == Row.Trouble.HANDLER_OUTAGE) {
+    if (row.hasDeadLetters) {
+      builder.deadLetter(names.deadLetters());
+    }
+    if (row.has(Row.Trouble.HANDLER_OUTAGE)
+        || (row.has(Row.Trouble.OUTAGE_UNTIL_LAST_START) && row.restarts > 0)) {
       builder.backOffOn(ConnectException.class);
     }
     MessageHandler<Integer> single = delivery -> handler.handle(List.of(delivery.value()));
@@ -55,8 +62,8 @@ final class FloatvalveLibrary implements Library {
       case BY_KEY -> builder.orderedBy(Message::key).start(single);
       case BATCHES ->
           builder.startBatch(
-              BATCH_SIZE,
-              WAIT,
+              row.batchSize,
+              row.batchWait,
               batch -> handler.handle(batch.stream().map(Delivery::value).toList()));
       case PULL -> {
         PullConsumer<Integer> consumer = builder.pull();
@@ -67,17 +74,23 @@ final class FloatvalveLibrary implements Library {
     }
   }
 
+  @Override
+  public void startIdleConsumer(String queue) {
+    messaging.consumer(queue).subscription(Broker.SUBSCRIPTION).start(delivery -> {});
+  }
+
   private void poll(PullConsumer<Integer> consumer, Handler handler) {
     try {
       while (!closing) {
-        Delivery<Integer> delivery = consumer.poll(WAIT);
-        if (delivery == null) {
+        List<Delivery<Integer>> batch = Batches.collect(row, consumer::poll, () -> !closing);
+        if (batch.isEmpty()) {
           continue;
         }
-        if (handler.succeeds(delivery.message().payload())) {
-          delivery.ack();
-        } else {
-          delivery.retry();
+        try {
+          handler.handle(batch.stream().map(Delivery::value).toList());
+          batch.forEach(Delivery::ack);
+        } catch (IOException e) {
+          batch.forEach(Delivery::retry);
         }
       }
     } catch (InterruptedException e) {

@@ -31,24 +31,15 @@ interface Library extends Closeable {
 
   interface Handler {
     void handle(List<Integer> numbers) throws IOException, InterruptedException;
-
-    default boolean succeeds(byte[] payload) {
-      try {
-        handle(List.of(Row.numberOf(payload)));
-        return true;
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return false;
-      } catch (IOException e) {
-        return false;
-      }
-    }
   }
 
-  /** The plain clients run as many handlers at once as Floatvalve does by default. */
-  int HANDLERS = 16;
+  /** How long a service on a plain client waits for its calls or confirms when it closes. */
+  int CLOSE_SECONDS = 20;
 
   Sender openSender(String queue) throws IOException;
 
   void startConsumer(String queue, Handler handler) throws IOException;
+
+  /** Starts a consumer with default settings on a queue that stays empty. */
+  void startIdleConsumer(String queue) throws IOException;
 }

@@ -23,7 +23,10 @@ final class Network implements Closeable {
   /** Confirms become late just before the burst that follows a quiet time. */
   private static final int LATE_FROM_MILLIS = 4_600;
 
+  private static final int STALL_MILLIS = 3_000;
+
   private final Row row;
+  private final Broker broker;
   private final Broker.Detour detour;
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final List<Future<?>> changes = new ArrayList<>();
@@ -31,6 +34,7 @@ final class Network implements Closeable {
 
   Network(Row row, Broker broker) throws IOException {
     this.row = row;
+    this.broker = broker;
     detour = broker.openDetour().withRoundTrip(Duration.ofMillis(row.roundTripMillis));
     detour.proxy().rate(FaultProxy.Direction.TO_BROKER, row.linkBytesPerSecond);
   }
@@ -39,7 +43,7 @@ final class Network implements Closeable {
     return detour.address();
   }
 
-  /** Called when the service starts its work. */
+  /** Called when the service has started its work. */
   void start() {
     FaultProxy proxy = detour.proxy();
     var unused =
@@ -48,11 +52,18 @@ final class Network implements Closeable {
             0,
             50,
             TimeUnit.MILLISECONDS);
-    if (row.trouble == Row.Trouble.LATE_CONFIRMS) {
+    if (row.has(Row.Trouble.LATE_CONFIRMS)) {
       at(LATE_FROM_MILLIS, () -> proxy.delay(FaultProxy.Direction.FROM_BROKER, CONFIRM_DELAY));
-    } else if (row.trouble == Row.Trouble.BROKER_OUTAGE) {
+    } else if (row.has(Row.Trouble.BROKER_OUTAGE)) {
       at(Row.OUTAGE_START_MILLIS, () -> proxy.refuse().cut(FaultProxy.Cut.RESET));
       at(Row.OUTAGE_END_MILLIS, proxy::accept);
+    } else if (row.has(Row.Trouble.STALL)) {
+      at(Row.OUTAGE_START_MILLIS, proxy::stall);
+      at(Row.OUTAGE_START_MILLIS + STALL_MILLIS, proxy::unstall);
+    } else if (row.has(Row.Trouble.ALARM)) {
+      at(Row.OUTAGE_START_MILLIS, Executors.callable(() -> broker.setMemoryAlarm(true)));
+      at(Row.OUTAGE_END_MILLIS - 500, () -> proxy.cut(FaultProxy.Cut.RESET));
+      at(Row.OUTAGE_END_MILLIS, Executors.callable(() -> broker.setMemoryAlarm(false)));
     }
   }
 

@@ -3,8 +3,8 @@ package io.floatvalve.benchmarks.compare;
 import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
 import java.io.IOException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.Producer;
@@ -16,17 +16,27 @@ import org.apache.pulsar.client.api.TypedMessageBuilder;
 final class PulsarClientLibrary implements Library {
   private final Row row;
   private final PulsarClient client;
-  private final ExecutorService handlers = Executors.newFixedThreadPool(HANDLERS);
-  private final Semaphore freeHandlers = new Semaphore(HANDLERS);
+  private final PlainHandlers handlers;
+  private final Semaphore space;
+  private final List<Producer<byte[]>> producers = new ArrayList<>();
 
   PulsarClientLibrary(Row row, Address address) throws IOException {
     this.row = row;
+    handlers = new PlainHandlers(row);
+    // Only keys need messages beyond those of the running calls, to reach all threads.
+    space =
+        new Semaphore(
+            row.consuming == Row.Consuming.BY_KEY
+                ? handlers.prefetch()
+                : row.consuming.handlers * row.batchSize);
     client = address.configure(PulsarClient.builder().serviceUrl(address.url())).build();
   }
 
   @Override
   public Sender openSender(String topic) throws IOException {
-    Producer<byte[]> producer = client.newProducer().topic(topic).blockIfQueueFull(true).create();
+    Producer<byte[]> producer =
+        client.newProducer().topic(topic).blockIfQueueFull(row.blocksIfQueueFull).create();
+    producers.add(producer);
     return number -> {
       TypedMessageBuilder<byte[]> message = producer.newMessage().value(row.payload(number));
       String key = row.key(number);
@@ -36,23 +46,41 @@ final class PulsarClientLibrary implements Library {
 
   @Override
   public void startConsumer(String topic, Handler handler) throws IOException {
+    subscribe(
+        topic,
+        handler,
+        switch (row.consuming) {
+          case ORDERED -> SubscriptionType.Failover;
+          case BY_KEY -> SubscriptionType.Key_Shared;
+          case NONE, UNORDERED, BATCHES, PULL -> SubscriptionType.Shared;
+        });
+  }
+
+  @Override
+  public void startIdleConsumer(String topic) throws IOException {
+    subscribe(topic, numbers -> {}, SubscriptionType.Shared);
+  }
+
+  private void subscribe(String topic, Handler handler, SubscriptionType type) throws IOException {
     client
         .newConsumer()
         .topic(topic)
         .subscriptionName(Broker.SUBSCRIPTION)
-        .subscriptionType(SubscriptionType.Shared)
+        .subscriptionType(type)
         .negativeAckRedeliveryDelay(1, TimeUnit.SECONDS) // like Floatvalve's first retry
         .messageListener(
             (consumer, message) -> {
-              freeHandlers.acquireUninterruptibly();
-              handlers.execute(
-                  () -> {
-                    if (handler.succeeds(message.getData())) {
+              space.acquireUninterruptibly();
+              handlers.submit(
+                  handler,
+                  message.getData(),
+                  succeeded -> {
+                    if (succeeded) {
                       var unused = consumer.acknowledgeAsync(message);
                     } else {
                       consumer.negativeAcknowledge(message);
                     }
-                    freeHandlers.release();
+                    space.release();
                   });
             })
         .subscribe();
@@ -60,9 +88,14 @@ final class PulsarClientLibrary implements Library {
 
   @Override
   public void close() throws IOException {
-    freeHandlers.acquireUninterruptibly(HANDLERS);
-    handlers.shutdown();
-    freeHandlers.release(HANDLERS);
+    handlers.close();
+    for (Producer<byte[]> each : producers) {
+      each.flushAsync()
+          .handle((done, e) -> true)
+          .completeOnTimeout(false, CLOSE_SECONDS, TimeUnit.SECONDS)
+          .join();
+    }
+    space.release(row.messages); // The client waits for its listeners.
     client.close();
   }
 }

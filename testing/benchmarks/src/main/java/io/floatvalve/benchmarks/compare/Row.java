@@ -3,11 +3,13 @@ package io.floatvalve.benchmarks.compare;
 import io.floatvalve.benchmarks.broker.Broker;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** One service in one situation. {@link Rows} sets its fields, and nothing changes them later. */
+/** One service in one situation. Nothing changes its fields once it has been defined. */
 final class Row {
   enum Publishing {
     /** A plain client fills the queue before the service starts. */
@@ -18,16 +20,22 @@ final class Row {
   }
 
   enum Consuming {
-    NONE,
-    UNORDERED,
-    ORDERED,
-    BY_KEY,
-    BATCHES,
-    PULL
+    NONE(0),
+    UNORDERED(16),
+    ORDERED(1),
+    BY_KEY(16),
+    BATCHES(16),
+    PULL(1);
+
+    /** How many calls Floatvalve runs at once by default. The plain clients run as many. */
+    final int handlers;
+
+    Consuming(int handlers) {
+      this.handlers = handlers;
+    }
   }
 
   enum Trouble {
-    NONE,
     LATE_CONFIRMS,
     BROKER_OUTAGE,
     HANDLER_OUTAGE,
@@ -35,7 +43,15 @@ final class Row {
     /** Every tenth message fails once. */
     RETRIES,
     /** The service closes and starts again when it has handled half of the messages. */
-    RESTART
+    RESTART,
+    /** Calls fail in an instance that will restart, and hang in one that will be killed. */
+    OUTAGE_UNTIL_LAST_START,
+    /** The network passes nothing on for 3 s. */
+    STALL,
+    /** A memory alarm, at whose end all connections are lost. */
+    ALARM,
+    /** SIGTERM, and SIGKILL after the grace period. A new process continues to consume. */
+    SIGTERM
   }
 
   /** When an outage begins and ends, counted from the first message. */
@@ -52,7 +68,18 @@ final class Row {
   IntUnaryOperator plannedMillis = number -> 0;
   Consuming consuming = Consuming.NONE;
   int handlerMillis;
-  Trouble trouble = Trouble.NONE;
+  int batchSize = 1;
+  Duration batchWait = Duration.ofMillis(200);
+  int listSize;
+  boolean blocksIfQueueFull = true;
+  boolean forwards;
+  boolean hasDeadLetters;
+  private final Set<Trouble> troubles = EnumSet.noneOf(Trouble.class);
+  int restarts;
+  int kills;
+  int killAfterMillis;
+  int idleConsumers;
+  int idlePublishers;
   Map<String, Object> queueArguments = Map.of();
   int partitions = 1;
   int queues = 1;
@@ -67,6 +94,7 @@ final class Row {
     this.name = broker + "/" + name;
     this.broker = broker;
     this.messages = messages;
+    listSize = messages;
   }
 
   Row bytes(int size) {
@@ -100,8 +128,63 @@ final class Row {
     return this;
   }
 
+  Row listsOf(int size) {
+    listSize = size;
+    return this;
+  }
+
+  Row neverBlock() {
+    blocksIfQueueFull = false;
+    return this;
+  }
+
+  /** Sets the size of a batch, or how many messages a service pulls before it acknowledges. */
+  Row batchesOf(int size) {
+    batchSize = size;
+    return this;
+  }
+
+  Row onlyFullBatches() {
+    batchWait = Duration.ofHours(1);
+    return this;
+  }
+
+  /** Lets the handler publish each message to another queue, and wait for its confirm. */
+  Row forward() {
+    forwards = true;
+    return this;
+  }
+
+  Row deadLetters() {
+    hasDeadLetters = true;
+    return this;
+  }
+
   Row trouble(Trouble what) {
-    trouble = what;
+    troubles.add(what);
+    return this;
+  }
+
+  /** Lets the service close and start again this often, each time soon after its first call. */
+  Row restarts(int count) {
+    restarts = count;
+    return this;
+  }
+
+  /** Kills the process this often after its restarts, each time this long after its first call. */
+  Row kills(int count, int afterMillis) {
+    kills = count;
+    killAfterMillis = afterMillis;
+    return this;
+  }
+
+  Row idleConsumers(int count) {
+    idleConsumers = count;
+    return this;
+  }
+
+  Row idlePublishers(int count) {
+    idlePublishers = count;
     return this;
   }
 
@@ -109,6 +192,21 @@ final class Row {
   Row classic() {
     queueArguments = Map.of("x-queue-type", "classic");
     return this;
+  }
+
+  /** Uses a quorum queue with the broker's default, which is 20 deliveries from RabbitMQ 4 on. */
+  Row deliveryLimit() {
+    queueArguments = Map.of("x-queue-type", "quorum");
+    return this;
+  }
+
+  Row singleActiveConsumer() {
+    queueArguments = Map.of("x-queue-type", "quorum", "x-single-active-consumer", true);
+    return this;
+  }
+
+  Row oneBusyPartitionOf(int count) {
+    return partitions(count).keys(Keys.ONE_PARTITION);
   }
 
   Row partitions(int count) {
@@ -137,8 +235,8 @@ final class Row {
     return this;
   }
 
-  Row smallHeap() {
-    heapMegabytes = 128;
+  Row heap(int megabytes) {
+    heapMegabytes = megabytes;
     return this;
   }
 
@@ -159,9 +257,17 @@ final class Row {
     return Duration.ofSeconds(30 + 2L * expectedSeconds);
   }
 
-  boolean hasPlainEquivalent() {
-    return (consuming == Consuming.NONE || consuming == Consuming.UNORDERED)
-        && trouble != Trouble.HANDLER_OUTAGE;
+  boolean has(Trouble trouble) {
+    return troubles.contains(trouble);
+  }
+
+  /** Returns how many processes one run has, one after the other. */
+  int processes() {
+    return 1 + kills + (has(Trouble.SIGTERM) && !endsAtSigterm() ? 1 : 0);
+  }
+
+  boolean endsAtSigterm() {
+    return has(Trouble.SIGTERM) && consuming == Consuming.NONE;
   }
 
   boolean promisesOrder() {
@@ -173,7 +279,7 @@ final class Row {
   }
 
   boolean hasFailingKey(int number) {
-    return trouble == Trouble.FAILING_KEY && number % 10 == 0;
+    return has(Trouble.FAILING_KEY) && number % 10 == 0;
   }
 
   @Nullable String key(int number) {

@@ -6,6 +6,7 @@ import static io.floatvalve.benchmarks.compare.Contender.THIS_CODE;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * noise: times of 3.0 to 3.3 s differ from 4.0 to 4.4 s, but not from 3.2 to 4.4 s. While a figure
  * differs, the row gets more runs, up to five for each side. With equal code, chance puts these in
  * such an order once in 126 times, and rarely exceeds the margin too.
+ *
+ * <p>This code is also held against the plain client, in the same way: it may neither lose more
+ * messages, nor take more than twice as long. That wide margin needs only three runs.
  */
 final class RowResults {
   enum Verdict {
@@ -28,13 +32,17 @@ final class RowResults {
   /** The values of one figure in the runs of one contender. */
   record Range(long lowest, long median, long highest) {}
 
-  private static final int RUNS = 5;
+  static final int RUNS = 5;
+  private static final int PLAIN_RUNS = 3;
+  private static final int PLAIN_FACTOR = 2;
 
   final Row row;
+  private final int mostRuns;
   private final List<Run> runs = new ArrayList<>();
 
-  RowResults(Row row) {
+  RowResults(Row row, int mostRuns) {
     this.row = row;
+    this.mostRuns = mostRuns;
   }
 
   void add(Run run) {
@@ -47,23 +55,28 @@ final class RowResults {
 
   /** Returns the runs that are needed next. The two sides take turns at being first. */
   List<Contender> nextRuns() {
-    long done = runs.stream().filter(run -> run.contender() == RELEASE).count();
+    long done = count(RELEASE);
     List<Contender> next = new ArrayList<>();
-    if (done == 0 && row.hasPlainEquivalent()) {
+    int plainRuns = isBehindPlain() ? Math.min(mostRuns, PLAIN_RUNS) : 1;
+    for (long run = count(PLAIN_CLIENT); run < plainRuns; run++) {
       next.add(PLAIN_CLIENT); // As the first one, it also warms up the broker.
     }
-    for (long pair = done; pair < wantedPairs(done); pair++) {
+    for (long pair = done; pair < Math.max(plainRuns, wantedPairs(done)); pair++) {
       next.addAll(pair % 2 == 0 ? List.of(RELEASE, THIS_CODE) : List.of(THIS_CODE, RELEASE));
     }
     return next;
   }
 
+  private long count(Contender contender) {
+    return runs.stream().filter(run -> run.contender() == contender).count();
+  }
+
   private long wantedPairs(long done) {
     if (done == 0) {
-      return row.needsTheProcessor ? 2 : 1;
+      return row.needsTheProcessor ? Math.min(mostRuns, 2) : 1;
     }
     int step = row.needsTheProcessor ? 1 : 2;
-    return has(Verdict.BETTER) || has(Verdict.WORSE) ? Math.min(RUNS, done + step) : done;
+    return has(Verdict.BETTER) || has(Verdict.WORSE) ? Math.min(mostRuns, done + step) : done;
   }
 
   boolean has(Verdict verdict) {
@@ -81,19 +94,47 @@ final class RowResults {
     return paysForMoreWork ? Verdict.SAME : verdict;
   }
 
-  private Verdict difference(Figure figure) {
-    Range release = range(RELEASE, figure);
-    Range current = range(THIS_CODE, figure);
-    if (release == null || current == null) {
-      return Verdict.SAME;
-    }
-    if (isAbove(figure, current, release)) {
-      return Verdict.WORSE;
-    }
-    return isAbove(figure, release, current) ? Verdict.BETTER : Verdict.SAME;
+  boolean isBehindPlain() {
+    return Stream.of(Figure.values()).anyMatch(this::isBehindPlain);
   }
 
-  private static boolean isAbove(Figure figure, Range one, Range other) {
+  boolean isBehindPlain(Figure figure) {
+    if (figure == Figure.TIME) {
+      return isSlowerThanPlain(KnownPrice.of(row).map(KnownPrice::factor).orElse(PLAIN_FACTOR));
+    }
+    return figure == Figure.LOST && isAbove(figure, THIS_CODE, PLAIN_CLIENT);
+  }
+
+  /** Returns the price without which this row would fail. */
+  Optional<KnownPrice> pricePaid() {
+    return KnownPrice.of(row)
+        .filter(price -> isSlowerThanPlain(PLAIN_FACTOR) && !isSlowerThanPlain(price.factor()));
+  }
+
+  private boolean isSlowerThanPlain(int factor) {
+    Range plain = range(PLAIN_CLIENT, Figure.TIME);
+    Range current = range(THIS_CODE, Figure.TIME);
+    return plain != null
+        && current != null
+        && current.lowest > plain.highest
+        && current.median > factor * plain.median
+        && Stream.of(Figure.NOT_CONFIRMED, Figure.NOT_HANDLED)
+            .noneMatch(failures -> isAbove(failures, PLAIN_CLIENT, THIS_CODE));
+  }
+
+  private Verdict difference(Figure figure) {
+    if (isAbove(figure, THIS_CODE, RELEASE)) {
+      return Verdict.WORSE;
+    }
+    return isAbove(figure, RELEASE, THIS_CODE) ? Verdict.BETTER : Verdict.SAME;
+  }
+
+  private boolean isAbove(Figure figure, Contender contender, Contender reference) {
+    Range one = range(contender, figure);
+    Range other = range(reference, figure);
+    if (one == null || other == null) {
+      return false;
+    }
     if (figure.breaksAPromise() && other.highest == 0) {
       return one.highest > 0;
     }

@@ -19,21 +19,26 @@ final class Rows {
   private Rows() {}
 
   static List<Row> all() {
-    return Stream.of(onBoth(RABBIT), onlyOnRabbit(), onBoth(PULSAR), onlyOnPulsar())
+    return Stream.of(
+            onBoth(RABBIT), onlyOnRabbit(), livesOnRabbit(), onBoth(PULSAR), onlyOnPulsar())
         .flatMap(List::stream)
         .sorted(Comparator.comparing(row -> row.name))
         .toList();
   }
 
   static Row named(String name) {
-    return all().stream().filter(row -> row.name.equals(name)).findFirst().orElseThrow();
+    return all().stream()
+        .filter(row -> row.name.equals(name))
+        .findFirst()
+        .or(() -> DrawnRow.named(name))
+        .orElseThrow();
   }
 
-  /** Returns the rows whose names contain one of some texts, or all rows if there is no text. */
-  static List<Row> matching(List<String> texts) {
-    return all().stream()
-        .filter(row -> texts.isEmpty() || texts.stream().anyMatch(row.name::contains))
-        .toList();
+  /** Returns the drawn row with this name, or else those rows whose names contain the text. */
+  static List<Row> matching(List<Row> rows, String text) {
+    return DrawnRow.named(text)
+        .map(List::of)
+        .orElseGet(() -> rows.stream().filter(row -> row.name.contains(text)).toList());
   }
 
   private static List<Row> onBoth(Broker.Kind broker) {
@@ -49,6 +54,25 @@ final class Rows {
             .publish(Publishing.LIST)
             .link(MB)
             .lasts(40),
+        new Row(broker, "publish/never-block-stall", 300)
+            .bytes(100 * KB)
+            .publishAt(number -> Row.OUTAGE_START_MILLIS + 200 + 5 * number)
+            .neverBlock()
+            .trouble(Trouble.STALL)
+            .heap(256),
+        new Row(broker, "publish/sigterm-slow-link", 800)
+            .bytes(50 * KB)
+            .publish(Publishing.ASYNC)
+            .link(500 * KB)
+            .trouble(Trouble.SIGTERM)
+            .lasts(35),
+        new Row(broker, "consume/pull-100-beside-idle", 300)
+            .bytes(100 * KB)
+            .consume(Consuming.PULL, 1_000)
+            .batchesOf(100)
+            .onlyFullBatches()
+            .idleConsumers(7)
+            .heap(256),
         new Row(broker, "consume/failing-key", 1_500)
             .keys(Keys.EVEN)
             .consume(Consuming.BY_KEY, 30)
@@ -67,6 +91,7 @@ final class Rows {
             .trouble(Trouble.RETRIES),
         new Row(broker, "consume/batches-restart", 3_000)
             .consume(Consuming.BATCHES, 1_000)
+            .batchesOf(50)
             .trouble(Trouble.RESTART),
         new Row(broker, "service/light-traffic", 60).steady(20).consume(Consuming.UNORDERED, 5),
         new Row(broker, "service/broker-outage", 1_000)
@@ -74,7 +99,7 @@ final class Rows {
             .steady(100)
             .consume(Consuming.UNORDERED, 5)
             .trouble(Trouble.BROKER_OUTAGE)
-            .smallHeap());
+            .heap(128));
   }
 
   private static List<Row> onlyOnRabbit() {
@@ -108,16 +133,48 @@ final class Rows {
         new Row(RABBIT, "consume/ordered-4mb-small-heap", 40)
             .bytes(4 * MB)
             .consume(Consuming.ORDERED, 100)
-            .smallHeap()
+            .heap(128)
             .busy(),
         new Row(RABBIT, "consume/1mb-small-heap", 150)
             .bytes(MB)
             .consume(Consuming.UNORDERED, 500)
-            .smallHeap(),
+            .heap(128),
         new Row(RABBIT, "service/30-queues", 300)
             .queues(30)
             .steady(60)
             .consume(Consuming.UNORDERED, 5));
+  }
+
+  private static List<Row> livesOnRabbit() {
+    return List.of(
+        new Row(RABBIT, "consume/restart-loop-delivery-limit", 5_000)
+            .keys(Keys.EVEN)
+            .consume(Consuming.BY_KEY, 5)
+            .deliveryLimit()
+            .restarts(26)
+            .trouble(Trouble.OUTAGE_UNTIL_LAST_START)
+            .lasts(45),
+        new Row(RABBIT, "consume/keyed-jobs-after-a-kill", 48)
+            .keys(Keys.EVEN)
+            .consume(Consuming.BY_KEY, 2_000)
+            .deadLetters()
+            .restarts(3)
+            .kills(1, 2_000)
+            .trouble(Trouble.OUTAGE_UNTIL_LAST_START)
+            .lasts(45),
+        new Row(RABBIT, "consume/ordered-kills-in-long-calls", 20)
+            .consume(Consuming.ORDERED, 50)
+            .deadLetters()
+            .restarts(3)
+            .kills(4, 13_000)
+            .trouble(Trouble.OUTAGE_UNTIL_LAST_START)
+            .lasts(60),
+        new Row(RABBIT, "service/forward-alarm", 1_000)
+            .consume(Consuming.UNORDERED, 80)
+            .forward()
+            .deadLetters()
+            .trouble(Trouble.ALARM)
+            .lasts(15));
   }
 
   private static List<Row> onlyOnPulsar() {
@@ -132,10 +189,15 @@ final class Rows {
             .busy(),
         new Row(PULSAR, "consume/backlog", 150_000).consume(Consuming.UNORDERED, 0).busy(),
         new Row(PULSAR, "consume/ordered-far", 400).consume(Consuming.ORDERED, 10).roundTrip(20),
+        new Row(PULSAR, "consume/one-of-64-partitions", 1_000)
+            .oneBusyPartitionOf(64)
+            .consume(Consuming.UNORDERED, 100)
+            .roundTrip(20)
+            .lasts(30),
         new Row(PULSAR, "consume/1mb-small-heap", 150)
             .bytes(MB)
             .consume(Consuming.UNORDERED, 500)
-            .smallHeap(),
+            .heap(128),
         new Row(PULSAR, "service/32-partitions", 500)
             .partitions(32)
             .keys(Keys.EVEN)

@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks.compare;
 
+import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.broker.Brokers;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,6 +20,8 @@ import java.util.stream.IntStream;
  */
 final class Schedule {
   static final int TRIALS_AT_ONCE = 20;
+  private static final int PROCESSES_AT_ONCE = 50;
+  private static final int FEW_RESTARTS = 5;
 
   /**
    * The time that each service of a row gets for its first messages, before the next row starts.
@@ -43,8 +46,7 @@ final class Schedule {
     this.progress = progress;
   }
 
-  List<RowResults> run(List<Row> rows) throws Exception {
-    List<RowResults> all = rows.stream().map(RowResults::new).toList();
+  void run(List<RowResults> all) throws Exception {
     while (!nextGroup(all).isEmpty()) {
       runNextGroup(all);
     }
@@ -56,7 +58,6 @@ final class Schedule {
         }
       }
     }
-    return all;
   }
 
   void runNextGroup(List<RowResults> all) throws Exception {
@@ -78,7 +79,7 @@ final class Schedule {
     int startMillis = 0;
     for (RowResults each : waiting) {
       List<Contender> next = each.nextRuns();
-      if (!next.isEmpty() && group.size() + next.size() <= TRIALS_AT_ONCE) {
+      if (!next.isEmpty() && fits(each.row, next.size(), group)) {
         for (Contender contender : next) {
           group.add(new Entry(each, contender, startMillis));
         }
@@ -88,12 +89,27 @@ final class Schedule {
     return group;
   }
 
+  private static boolean fits(Row row, int trials, List<Entry> group) {
+    List<Row> others = group.stream().map(each -> each.results.row).toList();
+    int processes = trials * row.processes() + others.stream().mapToInt(Row::processes).sum();
+    return group.size() + trials <= TRIALS_AT_ONCE
+        && (processes <= PROCESSES_AT_ONCE || group.isEmpty())
+        && others.stream().noneMatch(other -> disturbEachOther(row, other));
+  }
+
+  /** An alarm reaches all clients of its broker, and a loop of restarts keeps a broker busy. */
+  private static boolean disturbEachOther(Row one, Row other) {
+    return (one.has(Row.Trouble.ALARM) && other.has(Row.Trouble.ALARM))
+        || (one.broker == other.broker && Math.min(one.restarts, other.restarts) > FEW_RESTARTS);
+  }
+
   /** No JVM starts, and no queue is filled or read, while a service is measured. */
   private void runTogether(List<Entry> group) throws Exception {
     int size = group.size();
     int preparedAtOnce = 2 * Runtime.getRuntime().availableProcessors();
     List<Trial> trials = forEach(size, preparedAtOnce, i -> prepare(group.get(i)));
     try {
+      trials.forEach(Trial::open); // one after the other, because the start is timed
       var unused =
           forEach(
               size,
@@ -116,7 +132,9 @@ final class Schedule {
 
   private Trial prepare(Entry entry) throws Exception {
     Row row = entry.results.row;
-    return new Trial(row, entry.contender, brokers.get(row.broker), release, logs);
+    Broker broker =
+        row.has(Row.Trouble.ALARM) ? brokers.rabbitForAlarms() : brokers.get(row.broker);
+    return new Trial(row, entry.contender, broker, release, logs);
   }
 
   private static <T> List<T> forEach(int count, int atOnce, Step<T> step)

@@ -17,6 +17,8 @@ final class ServiceProcess implements Closeable {
   /** The exit code of a JVM with {@code ExitOnOutOfMemoryError}. */
   private static final int OUT_OF_MEMORY = 3;
 
+  private static final int ENDED_BY_SIGTERM = 143;
+
   private final Process process;
   private final Duration limit;
 
@@ -31,7 +33,10 @@ final class ServiceProcess implements Closeable {
     command.addAll(List.of("-XX:+DisplayVMOutputToStderr", "-Xlog:disable", "-cp", classPath));
     command.add(ServiceMain.class.getName());
     command.addAll(arguments);
-    process = new ProcessBuilder(command).redirectError(log.toFile()).start();
+    process =
+        new ProcessBuilder(command)
+            .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
+            .start();
     limit = row.limit().plusMinutes(2);
   }
 
@@ -50,14 +55,21 @@ final class ServiceProcess implements Closeable {
     }
   }
 
-  /** Writes a line, and then reads one. */
-  Optional<String> ask(String line) {
+  /** Lets the process take its next step, and waits for that. Returns false if it has ended. */
+  boolean step() {
     try {
-      process.outputWriter(UTF_8).append(line).append('\n').flush();
+      process.outputWriter(UTF_8).append('\n').flush();
     } catch (IOException e) {
-      return Optional.empty();
+      return false;
     }
-    return read();
+    return read().isPresent();
+  }
+
+  /** Sends SIGTERM, and waits for the grace period at most. Returns false after a crash. */
+  boolean terminate(Duration grace) throws InterruptedException {
+    process.toHandle().destroy(); // Process.destroy() would also close its input.
+    return !process.waitFor(grace.toMillis(), TimeUnit.MILLISECONDS)
+        || process.exitValue() == ENDED_BY_SIGTERM;
   }
 
   /** Waits for the end of the process. */

@@ -13,13 +13,10 @@ record Summary(String release, List<RowResults> rows) {
   static final int NOT_MEASURED = 2;
 
   int exitCode() {
-    if (count(Verdict.WORSE) > 0) {
+    if (count(Verdict.WORSE) > 0 || behindPlain() > 0) {
       return WORSE;
     }
-    boolean broken =
-        rows.stream()
-            .flatMap(each -> each.runs().stream())
-            .anyMatch(run -> run.broken() && run.contender() != Contender.PLAIN_CLIENT);
+    boolean broken = rows.stream().flatMap(each -> each.runs().stream()).anyMatch(Run::broken);
     return broken ? NOT_MEASURED : 0;
   }
 
@@ -27,7 +24,7 @@ record Summary(String release, List<RowResults> rows) {
     List<String> lines = new ArrayList<>();
     for (RowResults each : rows) {
       for (Figure figure : Figure.values()) {
-        if (allFigures || each.verdict(figure) != Verdict.SAME) {
+        if (allFigures || each.verdict(figure) != Verdict.SAME || each.isBehindPlain(figure)) {
           lines.add(line(each, figure));
         }
       }
@@ -39,9 +36,14 @@ record Summary(String release, List<RowResults> rows) {
     }
     rows.forEach(each -> lines.addAll(warnings(each)));
     lines.add(
-        "Rows compared with %s: %s. With a worse figure: %s. With a better figure: %s."
-            .formatted(release, rows.size(), count(Verdict.WORSE), count(Verdict.BETTER)));
+        "Rows compared with %s: %s. With a worse figure: %s. With a better figure: %s. Behind the plain client: %s."
+            .formatted(
+                release, rows.size(), count(Verdict.WORSE), count(Verdict.BETTER), behindPlain()));
     return String.join("\n", lines) + "\n";
+  }
+
+  private long behindPlain() {
+    return rows.stream().filter(RowResults::isBehindPlain).count();
   }
 
   private long count(Verdict verdict) {
@@ -54,7 +56,21 @@ record Summary(String release, List<RowResults> rows) {
     results.runs().stream()
         .filter(Run::broken)
         .forEach(run -> warnings.add("A service has crashed or hung. Its log: " + run.log()));
-    for (Figure figure : List.of(Figure.CRASHES, Figure.LOST, Figure.OVERTAKEN)) {
+    results
+        .pricePaid()
+        .ifPresent(
+            price ->
+                warnings.add(
+                    "%s takes %s ms, and the plain client %s. That is a known price: %s."
+                        .formatted(
+                            results.row.name,
+                            cell(results.range(Contender.THIS_CODE, Figure.TIME)),
+                            cell(results.range(Contender.PLAIN_CLIENT, Figure.TIME)),
+                            price.reason())));
+    for (Figure figure : Figure.values()) {
+      if (figure != Figure.CRASHES && !figure.breaksAPromise()) {
+        continue;
+      }
       RowResults.Range range = results.range(Contender.THIS_CODE, figure);
       if (range != null && range.highest() > 0 && results.verdict(figure) == Verdict.SAME) {
         warnings.add(
@@ -80,6 +96,9 @@ record Summary(String release, List<RowResults> rows) {
           case BETTER -> "better";
           case WORSE -> "WORSE";
         };
+    if (results.isBehindPlain(figure)) {
+      verdict += (verdict.isEmpty() ? "" : ", ") + "BEHIND THE PLAIN CLIENT";
+    }
     return line.add(verdict).toString();
   }
 

@@ -1,13 +1,8 @@
 package io.floatvalve.benchmarks.flow;
 
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -33,32 +28,11 @@ record Combination(Handler handler, Work work, Source source, Situation situatio
   static List<Combination> pairwise(long seed) {
     List<Combination> possible = new ArrayList<>(all());
     possible.removeIf(each -> each.whyImpossible().isPresent());
-    Collections.shuffle(possible, new Random(seed));
-    Map<Combination, Set<String>> newPairs = new LinkedHashMap<>();
-    possible.forEach(each -> newPairs.put(each, each.pairs()));
-    List<Combination> chosen = new ArrayList<>();
-    while (!newPairs.isEmpty()) {
-      Combination best =
-          Collections.max(
-                  newPairs.entrySet(), Comparator.comparingInt(each -> each.getValue().size()))
-              .getKey();
-      chosen.add(best);
-      Set<String> covered = best.pairs();
-      newPairs.values().forEach(each -> each.removeAll(covered));
-      newPairs.values().removeIf(Set::isEmpty);
-    }
-    return chosen;
+    return Pairwise.choose(possible, Combination::values, seed, Integer.MAX_VALUE);
   }
 
   Set<String> pairs() {
-    List<String> values = values();
-    Set<String> pairs = new HashSet<>();
-    for (int i = 0; i < values.size(); i++) {
-      for (int j = 0; j < i; j++) {
-        pairs.add(values.get(j) + " " + values.get(i));
-      }
-    }
-    return pairs;
+    return Pairwise.pairs(values());
   }
 
   Optional<String> whyImpossible() {

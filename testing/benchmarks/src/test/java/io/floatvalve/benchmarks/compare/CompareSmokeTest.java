@@ -17,8 +17,8 @@ final class CompareSmokeTest {
 
   @Test
   @NeedsRabbit(ownProcess = true)
-  void consumerOnRabbit_isMeasuredWithEachContender() throws Exception {
-    expectAllMessages("rabbit/service/light-traffic");
+  void consumerOnRabbit_thatASecondProcessReplaces_isMeasuredWithEachContender() throws Exception {
+    expectAllMessages("rabbit/quorum/forward/small/near/heap-256mb/sigterm");
   }
 
   @Test
@@ -28,7 +28,7 @@ final class CompareSmokeTest {
   }
 
   private void expectAllMessages(String row) throws Exception {
-    RowResults results = new RowResults(Rows.named(row));
+    RowResults results = new RowResults(Rows.named(row), 1);
     Release release = Release.build(Path.of("../.."), "last");
 
     try (Brokers brokers = new Brokers(Contender.values().length, List.of())) {
@@ -45,11 +45,14 @@ final class CompareSmokeTest {
               Figure.CRASHES,
               Figure.NOT_CONFIRMED,
               Figure.NOT_HANDLED,
+              Figure.NO_OUTCOME,
+              Figure.DEAD_LETTERS,
               Figure.LOST,
               Figure.OVERTAKEN)
           .containsOnly(0L);
       assertThat(run.figures())
-          .extractingByKeys(Figure.TIME, Figure.CONNECTIONS, Figure.THREADS, Figure.HEAP)
+          .extractingByKeys(
+              Figure.TIME, Figure.START, Figure.CONNECTIONS, Figure.THREADS, Figure.HEAP)
           .allMatch(value -> value > 0);
     }
   }

@@ -12,7 +12,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class SummaryTest {
-  private final RowResults results = new RowResults(Rows.named("rabbit/consume/failing-key"));
+  private final RowResults results =
+      new RowResults(Rows.named("rabbit/consume/failing-key"), RowResults.RUNS);
   private final Summary summary = new Summary("release", List.of(results));
 
   /** Each case has as many values as the row must ask for. */
@@ -73,6 +74,7 @@ final class SummaryTest {
   private void measure(Figure figure, String release, String current) {
     Map<Contender, Iterator<Long>> values =
         Map.of(Contender.RELEASE, numbers(release), Contender.THIS_CODE, numbers(current));
+    results.add(new Run(Contender.PLAIN_CLIENT, Map.of(), false, Path.of("log")));
     while (!results.nextRuns().isEmpty()) {
       for (Contender each : results.nextRuns()) {
         results.add(new Run(each, Map.of(figure, values.get(each).next()), false, Path.of("log")));

@@ -25,6 +25,7 @@ public final class Ledger {
   // The names of the counts that other classes read.
   public static final String PUBLISHED = "published";
   public static final String CONFIRMED = "confirmed";
+  public static final String DUPLICATES = "duplicates";
   public static final String FAULTS = "faults";
 
   private static final int NUMBERS_SHOWN = 10;
@@ -136,7 +137,7 @@ public final class Ledger {
 
   /** Records the outcome of a message whose content the caller has compared. */
   public synchronized void account(String what, int number) {
-    count(accounted.get(number) ? "duplicates" : what);
+    count(accounted.get(number) ? DUPLICATES : what);
     duplicates.set(number, accounted.get(number));
     accounted.set(number);
     received(number);

@@ -1,0 +1,110 @@
+package io.floatvalve.benchmarks.compare;
+
+import io.floatvalve.benchmarks.compare.Row.Consuming;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * The threads that call the handler of a service on a plain client. To keep the order of a key, the
+ * same thread handles all of its messages. A thread repeats a failed call itself if the order
+ * matters or the database is down. Otherwise, the message goes back to the broker.
+ */
+final class PlainHandlers {
+
+  /** It keeps its payload until it is settled, as in a real service. */
+  private record Received(Library.Handler handler, ByteBuffer payload, Consumer<Boolean> settle) {}
+
+  private final Row row;
+  private final List<BlockingQueue<Received>> queues;
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final CountDownLatch open = new CountDownLatch(1);
+
+  PlainHandlers(Row row) {
+    this.row = row;
+    queues =
+        Stream.<BlockingQueue<Received>>generate(LinkedBlockingQueue::new)
+            .limit(row.consuming == Consuming.BY_KEY ? row.consuming.handlers : 1)
+            .toList();
+    for (int i = 0; i < row.consuming.handlers; i++) {
+      BlockingQueue<Received> queue = queues.get(i % queues.size());
+      threads.execute(() -> work(queue));
+    }
+  }
+
+  /** Returns the default of spring-rabbit, or what fills all batches. */
+  int prefetch() {
+    return Math.max(250, row.consuming.handlers * row.batchSize);
+  }
+
+  /** {@code settle} is told whether the call has succeeded. */
+  void submit(Library.Handler handler, byte[] payload, Consumer<Boolean> settle) {
+    // The keys of one partition have the same remainder, so their hash is spread first.
+    int hash = (Objects.hashCode(row.key(Row.numberOf(payload))) * 0x9E3779B9) >>> 16;
+    queues
+        .get(Math.floorMod(hash, queues.size()))
+        .add(new Received(handler, ByteBuffer.wrap(payload), settle));
+  }
+
+  private void work(BlockingQueue<Received> queue) {
+    try {
+      while (isOpen()) {
+        List<Received> batch = nextBatch(queue);
+        if (!batch.isEmpty() && isOpen()) {
+          handle(batch);
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** One thread collects at a time, or each would get a part of the same batch. */
+  private List<Received> nextBatch(BlockingQueue<Received> queue) throws InterruptedException {
+    synchronized (queue) {
+      return Batches.collect(
+          row, wait -> queue.poll(wait.toNanos(), TimeUnit.NANOSECONDS), this::isOpen);
+    }
+  }
+
+  private void handle(List<Received> batch) throws InterruptedException {
+    List<Integer> numbers = batch.stream().map(each -> Row.numberOf(each.payload.array())).toList();
+    do {
+      try {
+        batch.get(0).handler.handle(numbers);
+        batch.forEach(each -> each.settle.accept(true));
+        return;
+      } catch (IOException e) {
+        if (!row.promisesOrder() && !(e instanceof ConnectException)) {
+          batch.forEach(each -> each.settle.accept(false));
+          return;
+        }
+      }
+    } while (!open.await(1, TimeUnit.SECONDS));
+  }
+
+  private boolean isOpen() {
+    return open.getCount() > 0;
+  }
+
+  /** Waits for the running calls. */
+  void close() {
+    open.countDown();
+    threads.shutdown();
+    try {
+      boolean unused = threads.awaitTermination(Library.CLOSE_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
