@@ -78,6 +78,11 @@ final class OwnedProcesses {
     }
     owned.forEach(process -> process.descendants().forEach(all::add));
     all.addAll(owned);
+    if (first != null) {
+      // Its CPU time counts for the stage of ./check only if its parent sees it end.
+      first.destroyForcibly();
+      awaitEnd(first, Duration.ofSeconds(2));
+    }
     all.forEach(ProcessHandle::destroyForcibly);
     all.forEach(process -> awaitEnd(process, Duration.ofSeconds(10)));
     owned.clear();
