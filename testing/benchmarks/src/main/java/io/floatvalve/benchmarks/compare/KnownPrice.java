@@ -16,7 +16,11 @@ record KnownPrice(Predicate<Row> rows, int factor, String reason) {
           new KnownPrice(
               row -> row.broker == Broker.Kind.PULSAR && row.keys == Keys.ALL_DIFFERENT,
               20,
-              "Floatvalve batches by key to keep the order of each key, and Pulsar's client does not"));
+              "Floatvalve batches by key to keep the order of each key, and Pulsar's client does not"),
+          new KnownPrice(
+              row -> row.name.equals("pulsar/publish/burst-after-quiet"),
+              4,
+              "late confirms look like a quota, so the window grows slowly"));
 
   static Optional<KnownPrice> of(Row row) {
     return ALL.stream().filter(each -> each.rows.test(row)).findFirst();

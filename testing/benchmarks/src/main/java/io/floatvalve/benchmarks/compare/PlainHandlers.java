@@ -23,7 +23,8 @@ import java.util.stream.Stream;
 final class PlainHandlers {
 
   /** It keeps its payload until it is settled, as in a real service. */
-  private record Received(Library.Handler handler, ByteBuffer payload, Consumer<Boolean> settle) {}
+  private record Received(
+      Library.Handler handler, int number, ByteBuffer payload, Consumer<Boolean> settle) {}
 
   private final Row row;
   private final List<BlockingQueue<Received>> queues;
@@ -49,11 +50,12 @@ final class PlainHandlers {
 
   /** {@code settle} is told whether the call has succeeded. */
   void submit(Library.Handler handler, byte[] payload, Consumer<Boolean> settle) {
+    int number = Row.numberOf(payload);
     // The keys of one partition have the same remainder, so their hash is spread first.
-    int hash = (Objects.hashCode(row.key(Row.numberOf(payload))) * 0x9E3779B9) >>> 16;
+    int hash = (Objects.hashCode(row.key(number)) * 0x9E3779B9) >>> 16;
     queues
         .get(Math.floorMod(hash, queues.size()))
-        .add(new Received(handler, ByteBuffer.wrap(payload), settle));
+        .add(new Received(handler, number, ByteBuffer.wrap(payload), settle));
   }
 
   private void work(BlockingQueue<Received> queue) {
@@ -78,7 +80,7 @@ final class PlainHandlers {
   }
 
   private void handle(List<Received> batch) throws InterruptedException {
-    List<Integer> numbers = batch.stream().map(each -> Row.numberOf(each.payload.array())).toList();
+    List<Integer> numbers = batch.stream().map(each -> each.number).toList();
     do {
       try {
         batch.get(0).handler.handle(numbers);
