@@ -113,6 +113,9 @@ public final class ObservationInterceptor implements Interceptor {
   @Override
   public CompletionStage<?> handle(
       String source, Delivery<?> delivery, Callable<CompletionStage<?>> next) throws Exception {
+    if (delivery instanceof TracedDelivery traced && traced.isTracedByHandler()) {
+      return next.call();
+    }
     Message message = delivery.message();
     ReceiverContext<Message> context =
         new ReceiverContext<>(ObservationInterceptor::textHeader, Kind.CONSUMER);

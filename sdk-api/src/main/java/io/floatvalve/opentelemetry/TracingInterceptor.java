@@ -149,6 +149,9 @@ public final class TracingInterceptor implements Interceptor {
   @Override
   public CompletionStage<?> handle(
       String source, Delivery<?> delivery, Callable<CompletionStage<?>> next) throws Exception {
+    if (delivery instanceof TracedDelivery traced && traced.isTracedByHandler()) {
+      return next.call();
+    }
     Message message = delivery.message();
     SpanBuilder builder = span("process", "process", SpanKind.CONSUMER, source, message);
     SpanContext carried = Span.fromContext(extract(message, Context.root())).getSpanContext();

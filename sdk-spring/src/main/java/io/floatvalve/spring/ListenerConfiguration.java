@@ -131,7 +131,7 @@ final class ListenerConfiguration {
     @Bean
     ContainerReport floatvalveContainerReport(
         ListableBeanFactory beans, SettingOverrides overrides) {
-      return new ContainerReport(beans, overrides);
+      return new ContainerReport(beans, overrides, FloatvalveListenerContainerFactory.class);
     }
 
     @Bean

@@ -14,6 +14,7 @@ import io.floatvalve.PullConsumer;
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerEndpoint;
+import io.floatvalve.internal.spi.Container;
 import io.floatvalve.internal.spi.ContainerConsumer;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.Setting;
@@ -73,7 +74,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   private boolean ordered;
   private boolean discardFailed;
   private boolean pulls;
-  private boolean feedsContainer;
+  private @Nullable Container container;
   private int maxAttempts; // 0 if not set
   private int prefetch; // 0 if not set
 
@@ -339,7 +340,8 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
         deadLetter,
         rateLimits,
         consumers.timeouts,
-        nativeSettings());
+        nativeSettings(),
+        container);
   }
 
   private int handlers() {
@@ -368,13 +370,13 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   }
 
   /** Like {@link #start}, for Spring's listener container. The consumer uses no retry queue. */
-  public final ContainerConsumer startForContainer(MessageHandler<T> handler) {
-    feedsContainer = true;
+  public final ContainerConsumer startForContainer(Container fed, MessageHandler<T> handler) {
+    container = fed;
     return consumers.start(settings(), chain().blocking(handler));
   }
 
   protected final boolean feedsContainer() {
-    return feedsContainer;
+    return container != null;
   }
 
   @Override

@@ -5,6 +5,8 @@ import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.Container;
+import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveSession;
 import io.floatvalve.internal.spi.StartupWait;
@@ -136,10 +138,20 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
       return;
     }
     try {
+      Container container = settings.container();
+      if (container != null && newest != null) {
+        container.connect();
+      }
       ConsumerChannel next = open();
       reported = "";
       startup.brokerAnswered();
-      startUsing(next);
+      if (container != null
+          && settings.ordering() == Ordering.NONE
+          && container.replacesUnordered(next.link().isSingleActive())) {
+        next.link().close(settings.timeouts().consumerClose());
+      } else {
+        startUsing(next);
+      }
       started.complete(null);
     } catch (Throwable e) { // also unexpected exceptions of an adapter: try again
       if (e instanceof BrokerException known
@@ -288,6 +300,32 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
       channel.markLost();
       channel.link().close(timeout);
       reopenChannel(1);
+    }
+  }
+
+  /** Closes a channel that works in the background, and then treats it like any lost one. */
+  void closeAsLost(ConsumerChannel channel, String reason) {
+    engine.lock.lock();
+    try {
+      if (channel.isLost()) {
+        return;
+      }
+      channel.markLost();
+    } finally {
+      engine.lock.unlock();
+    }
+    Runnable close =
+        () -> {
+          try {
+            channel.link().close(settings.timeouts().consumerClose());
+          } finally {
+            lost(channel, reason);
+          }
+        };
+    try {
+      threads.execute(close);
+    } catch (Throwable e) { // such as an OutOfMemoryError, if no thread can be started
+      close.run();
     }
   }
 

@@ -146,11 +146,7 @@ final class ConsumerEngine {
     this.settler = new DeliverySettler(this, unsettled, keys);
     this.failures = new FailureHandler(this, timer, log);
     this.replies =
-        new ReplyConfirms(
-            unsettled,
-            timer,
-            d -> settler.acknowledgeAfterHandler(d, UnsettledDeliveries.Outcome.ACKNOWLEDGED),
-            failures::retryLocally);
+        new ReplyConfirms(unsettled, timer, settler::settleAfterReply, failures::retryReply);
     this.statistics = new ConsumerStatistics(this, broker.hasQuotas(), now);
     this.idleHandlers = new IdleHandlers(settings, selector, keys);
     this.slowHandlers = new SlowHandlers(unsettled, settings.timeouts().handlerWarning());

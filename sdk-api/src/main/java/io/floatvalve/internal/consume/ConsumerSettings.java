@@ -3,6 +3,7 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.Message;
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.Container;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.internal.util.MemoryLimit;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param executor runs the handlers; null for Floatvalve's own threads
  * @param maxAttempts the number of attempts after which a message is dead-lettered or discarded
  * @param nativeSettings the adapter's own settings
+ * @param container Spring's listener container, if the consumer feeds one
  */
 record ConsumerSettings(
     String name,
@@ -51,12 +53,17 @@ record ConsumerSettings(
     @Nullable Address deadLetter,
     List<RateLimit> rateLimits,
     Timeouts timeouts,
-    @Nullable Object nativeSettings) {
+    @Nullable Object nativeSettings,
+    @Nullable Container container) {
   private static final int MAX_IN_BATCHES = 10_000;
 
   /** Returns the name of this consumer in events and exceptions. */
   String displayName() {
     return "consumer '" + name + "'";
+  }
+
+  boolean hasLastAttempt() {
+    return deadLetter != null || maxAttempts < Integer.MAX_VALUE;
   }
 
   /** Returns how many messages keep all handlers busy. */

@@ -2,6 +2,7 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
+import io.floatvalve.internal.spi.Container;
 import io.floatvalve.internal.spi.ContainerDelivery;
 import io.floatvalve.internal.spi.Rejection;
 import io.floatvalve.internal.spi.ReplyingDelivery;
@@ -108,6 +109,32 @@ final class DecodedDelivery<T>
   @Override
   public void reject(Rejection how, @Nullable Throwable cause) {
     inbound.decide(FailureDecision.rejected(how, cause, settings()));
+  }
+
+  @Override
+  public void settleAfter(Reply sent) {
+    inbound.settleAfter(sent);
+  }
+
+  @Override
+  public void closeChannel(String reason) {
+    inbound.settler.closeChannel(inbound.channel, reason);
+  }
+
+  @Override
+  public boolean isChannelLost() {
+    return inbound.channel.isLost();
+  }
+
+  @Override
+  public boolean hasLastAttempt() {
+    return settings().hasLastAttempt();
+  }
+
+  @Override
+  public boolean isTracedByHandler() {
+    Container container = settings().container();
+    return container != null && container.createsSpans();
   }
 
   @Override

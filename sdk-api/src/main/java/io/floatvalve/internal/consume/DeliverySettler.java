@@ -207,16 +207,47 @@ final class DeliverySettler implements InboundDelivery.Settler {
     recordHandled(d, d.decision, now);
     Outcome outcome = d.outcome;
     InboundDelivery.SentReply reply = d.awaitedReply();
+    InboundDelivery.SentReply beforeGivingUp = d.sentBeforeGivingUp();
     if (outcome != null) {
       remove(d, outcome);
     } else if (d.stage() == Stage.SETTLED_IN_HANDLER) {
       remove(d, Outcome.LOST); // does not count LOST, because the real outcome was already counted
     } else if (reply != null) {
-      engine.replies.await(d, reply);
+      awaitReply(d, reply);
+    } else if (beforeGivingUp != null) {
+      d.afterReply = d.decision;
+      d.decision = null;
+      awaitReply(d, beforeGivingUp);
     }
     if (engine.isStopped()) {
       engine.handlers.wakeWaitingThreads();
     }
+  }
+
+  /** A container's next call does not wait for the broker, except for a dead letter. */
+  private void awaitReply(InboundDelivery d, InboundDelivery.SentReply reply) {
+    FailureDecision after = d.afterReply;
+    if (settings().container() != null
+        && (after == null || after.kind() == FailureDecision.Kind.REJECT)) {
+      releaseKey(d);
+      d.key = null;
+    }
+    engine.replies.await(d, reply);
+  }
+
+  /** Settles a message whose reply is confirmed. Caller must not hold the lock. */
+  void settleAfterReply(InboundDelivery d) {
+    FailureDecision after = d.afterReply;
+    if (after == null) {
+      acknowledgeAfterHandler(d, Outcome.ACKNOWLEDGED);
+    } else {
+      engine.failures.execute(d, after);
+    }
+  }
+
+  @Override
+  public void closeChannel(ConsumerChannel channel, String reason) {
+    engine.recovery.closeAsLost(channel, reason);
   }
 
   /**
@@ -226,12 +257,16 @@ final class DeliverySettler implements InboundDelivery.Settler {
   void remove(InboundDelivery d, Outcome outcome) {
     assert engine.lock.isHeldByCurrentThread();
     unsettled.remove(d, outcome);
+    releaseKey(d);
+    for (InboundDelivery each : d.removeRedeliveries()) {
+      unsettled.addReady(each);
+    }
+  }
+
+  private void releaseKey(InboundDelivery d) {
     InboundDelivery next = keys.release(d);
     if (next != null) {
       unsettled.addReady(next);
-    }
-    for (InboundDelivery each : d.removeRedeliveries()) {
-      unsettled.addReady(each);
     }
   }
 

@@ -85,7 +85,7 @@ record FailureDecision(
   /** A consumer with a last attempt retries the message itself, because it must count them. */
   static FailureDecision rejected(
       Rejection how, @Nullable Throwable cause, ConsumerSettings settings) {
-    boolean retries = settings.deadLetter() != null || settings.maxAttempts() < Integer.MAX_VALUE;
+    boolean retries = settings.hasLastAttempt();
     Kind kind =
         switch (how) {
           case REJECT -> settings.deadLetter() == null ? Kind.REJECT : Kind.DEAD_LETTER;

@@ -416,6 +416,26 @@ final class FailureHandler {
     }
   }
 
+  /**
+   * Lets a request wait until its reply is sent again. The reply of a container can go to any
+   * exchange, and so may never succeed. Therefore, the consumer's delays and last attempt apply to
+   * it.
+   */
+  void retryReply(InboundDelivery d, long usualDelayNanos, String failure) {
+    if (settings.container() == null) {
+      retryLocally(d, usualDelayNanos);
+    } else if (d.failedReplies < settings.maxAttempts()) {
+      engine.report(
+          Event.Type.HANDLER_FAILED,
+          "the reply to " + d.describe() + " is sent again later, because " + failure,
+          null);
+      retryLocally(d, settings.delayAfter(d.failedReplies).toNanos());
+    } else {
+      String reason = "attempt " + d.failedReplies + " to send its reply failed: " + failure;
+      giveUp(d, new FailureDecision(FailureDecision.Kind.GIVE_UP, null, reason, null), reason);
+    }
+  }
+
   /** Lets a message wait in memory. It is requeued instead if the consumer closes. */
   void retryLocally(InboundDelivery d, long delayNanos) {
     InboundDelivery next = engine.settler.prepareRetry(d, FailureDecision.Kind.RETRY);

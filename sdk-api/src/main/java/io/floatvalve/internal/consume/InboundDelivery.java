@@ -37,6 +37,8 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements BackOff
 
     void abandon(List<InboundDelivery> messages);
 
+    void closeChannel(ConsumerChannel channel, String reason);
+
     void reportFailureOfSettledMessage(InboundDelivery d, Throwable failure);
 
     void reportLateCall(InboundDelivery d, String method);
@@ -93,6 +95,9 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements BackOff
   // Written by ReplyConfirms.
   @Nullable Reply unsentReply;
   int failedReplies;
+
+  /** Replaces the acknowledgement that follows the reply. Written by DeliverySettler. */
+  @Nullable FailureDecision afterReply;
 
   // Written by KeyOrder, under the engine's lock.
   KeyOrder.@Nullable Key key;
@@ -151,6 +156,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements BackOff
     this.received = last.received;
     this.unsentReply = last.unsentReply;
     this.failedReplies = last.failedReplies;
+    this.afterReply = last.afterReply;
     // From its first failure on, a reply counts against the memory limit.
     this.size = last.size + (unsentReply != null && failedReplies == 1 ? unsentReply.size() : 0);
     this.receivedNanos = last.receivedNanos;
@@ -313,6 +319,17 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements BackOff
     SentReply sent = new SentReply(reply, reply.send());
     sentReply = sent;
     return isUndecided() || sent.awaitConfirm();
+  }
+
+  void settleAfter(Reply reply) {
+    sentReply = new SentReply(reply, reply.send());
+  }
+
+  /** Returns what the broker must confirm before a container's message is given up, or null. */
+  @Nullable SentReply sentBeforeGivingUp() {
+    return settler.settings().container() != null && decision != null && !comesAgain()
+        ? sentReply
+        : null;
   }
 
   /** Returns the reply that must be confirmed before the message is acknowledged, or null. */

@@ -83,10 +83,13 @@ final class MessageSelector {
     return batch.messages().size();
   }
 
-  /** Returns how many polled messages wait for their key, a retry or a confirm. */
+  /**
+   * Returns how many polled messages wait for their key, a retry or a confirm. Each message of a
+   * container waits for a round trip, which counts as latency of the network instead.
+   */
   int blocked() {
     return Math.max(0, unsettled.count(Stage.WAITING) - unsettled.ready() - inOpenBatch())
-        + unsettled.pending();
+        + (settings.container() == null ? unsettled.pending() : unsettled.failed());
   }
 
   /** Returns whether a limit of this consumer has kept the last free handler from a message. */

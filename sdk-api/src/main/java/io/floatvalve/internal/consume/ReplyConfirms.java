@@ -10,7 +10,6 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,10 +31,14 @@ final class ReplyConfirms {
   private static final int USUAL_REPLIES = 256;
   private static final long USUAL_BYTES = 8 << 20;
 
+  interface Retry {
+    void after(InboundDelivery request, long delayNanos, String failure);
+  }
+
   private final UnsettledDeliveries unsettled;
   private final ConsumerTimer timer;
   private final Consumer<InboundDelivery> acknowledge;
-  private final ObjLongConsumer<InboundDelivery> retryAfterNanos;
+  private final Retry retry;
   private final RecentFailure recent = new RecentFailure();
   private final AtomicLong unconfirmedBytes = new AtomicLong();
   private volatile int maxReplies = USUAL_REPLIES;
@@ -46,11 +49,11 @@ final class ReplyConfirms {
       UnsettledDeliveries unsettled,
       ConsumerTimer timer,
       Consumer<InboundDelivery> acknowledge,
-      ObjLongConsumer<InboundDelivery> retryAfterNanos) {
+      Retry retry) {
     this.unsettled = unsettled;
     this.timer = timer;
     this.acknowledge = acknowledge;
-    this.retryAfterNanos = retryAfterNanos;
+    this.retry = retry;
   }
 
   /** Must be called when the handler of a request has returned. Caller must hold the lock. */
@@ -85,7 +88,7 @@ final class ReplyConfirms {
       double jitter = ThreadLocalRandom.current().nextDouble();
       long delay =
           Backoff.nanos(FIRST_DELAY_NANOS, MAX_DELAY_NANOS, ++request.failedReplies, jitter);
-      retryAfterNanos.accept(request, delay);
+      retry.after(request, delay, failure);
     }
   }
 

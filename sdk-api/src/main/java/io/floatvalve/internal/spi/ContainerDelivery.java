@@ -12,6 +12,24 @@ public interface ContainerDelivery {
    */
   void reject(Rejection how, @Nullable Throwable cause);
 
+  /**
+   * Lets the acknowledgement or the reject wait until the broker has what the call has sent. The
+   * next call starts meanwhile, also in an ordered consumer. Must be the handler's last step.
+   */
+  void settleAfter(ReplyingDelivery.Reply sent);
+
+  /**
+   * Closes the channel of this delivery in the background, so that all its unacknowledged messages
+   * return in their order. Nothing more is settled on it. Any thread may call this at any time.
+   */
+  void closeChannel(String reason);
+
+  /** Returns whether the channel has closed, so that the broker redelivers the message. */
+  boolean isChannelLost();
+
+  /** Returns whether the consumer dead-letters or discards a message that keeps failing. */
+  boolean hasLastAttempt();
+
   /** Keeps the message in its place, without using an attempt. The consumer should be paused. */
   void postpone();
 

@@ -224,6 +224,11 @@ public interface ReceiveLink {
     return Duration.ofSeconds(Long.MAX_VALUE);
   }
 
+  /** Returns whether the queue is known to have a single active consumer. */
+  default boolean isSingleActive() {
+    return false;
+  }
+
   /** Returns whether the channel was lost because of the broker's consumer timeout. */
   default boolean hasTimedOut() {
     return false;

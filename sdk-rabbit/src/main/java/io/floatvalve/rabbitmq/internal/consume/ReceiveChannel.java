@@ -243,6 +243,11 @@ public final class ReceiveChannel implements ReceiveLink {
   }
 
   @Override
+  public boolean isSingleActive() {
+    return source.isSingleActive();
+  }
+
+  @Override
   public void requeue(List<Received> messages) {
     List<ReceivedMessage> others = new ArrayList<>(messages.size());
     for (Received each : messages) {

@@ -590,6 +590,10 @@ public final class QueueSubscription
     Threads.join(closer, Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
   }
 
+  public boolean isSingleActive() {
+    return consumed.isSingleActive();
+  }
+
   private void finishInOrder(OrderedPrefetch prefetch, long deadline) {
     synchronized (lock) {
       prefetch.awaitComplete(deadline);

@@ -29,7 +29,7 @@ public final class BootBeans {
   }
 
   /** Returns the beans of a type in their order, or none if the type is not on the class path. */
-  static Stream<?> ofType(BeanFactory beans, String className) {
+  public static Stream<?> ofType(BeanFactory beans, String className) {
     ClassLoader loader = BootBeans.class.getClassLoader();
     return ClassUtils.isPresent(className, loader)
         ? beans.getBeanProvider(ClassUtils.resolveClassName(className, loader)).orderedStream()

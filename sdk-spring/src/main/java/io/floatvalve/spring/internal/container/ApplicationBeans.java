@@ -3,11 +3,13 @@ package io.floatvalve.spring.internal.container;
 import com.rabbitmq.client.Address;
 import io.floatvalve.Messaging;
 import io.floatvalve.internal.BrokerMessaging;
+import io.floatvalve.spring.internal.connection.BootBeans;
 import io.floatvalve.spring.internal.properties.SettingOverrides;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.amqp.core.Declarables;
 import org.springframework.amqp.core.Queue;
@@ -64,11 +66,30 @@ record ApplicationBeans(ApplicationContext context) {
 
   /** Returns whether one of the queues depends on Spring's connection or consumers. */
   boolean isAnyTemporary(Set<String> queues) {
-    return Stream.concat(
-            context.getBeansOfType(Queue.class, false, false).values().stream(),
-            context.getBeansOfType(Declarables.class, false, false).values().stream()
-                .flatMap(each -> each.getDeclarablesByType(Queue.class).stream()))
+    return queueBeans()
         .filter(each -> queues.contains(each.getActualName()))
         .anyMatch(each -> each.isExclusive() || each.isAutoDelete() || each.getName().isEmpty());
+  }
+
+  /** The broker does not reveal the arguments of a queue to a user who may only read it. */
+  Set<String> singleActiveQueues() {
+    return queueBeans()
+        .filter(each -> Boolean.TRUE.equals(each.getArguments().get("x-single-active-consumer")))
+        .map(Queue::getActualName)
+        .collect(Collectors.toSet());
+  }
+
+  private Stream<Queue> queueBeans() {
+    return Stream.concat(
+        context.getBeansOfType(Queue.class, false, false).values().stream(),
+        context.getBeansOfType(Declarables.class, false, false).values().stream()
+            .flatMap(each -> each.getDeclarablesByType(Queue.class).stream()));
+  }
+
+  /** Without a propagator, an observation of Spring creates only timers. */
+  boolean hasTracer() {
+    return BootBeans.ofType(context, "io.micrometer.tracing.propagation.Propagator")
+        .findAny()
+        .isPresent();
   }
 }

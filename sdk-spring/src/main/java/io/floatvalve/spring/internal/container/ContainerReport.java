@@ -1,6 +1,5 @@
 package io.floatvalve.spring.internal.container;
 
-import io.floatvalve.spring.FloatvalveListenerContainerFactory;
 import io.floatvalve.spring.internal.properties.SettingOverrides;
 import org.springframework.amqp.rabbit.config.SimpleRabbitListenerContainerFactory;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
@@ -11,8 +10,11 @@ import org.springframework.context.SmartLifecycle;
 /**
  * Reports the properties that have no effect in an application whose {@code @RabbitListener}s are
  * switched. It runs in the first phase, when Spring has created all containers and started none.
+ *
+ * @param factoryType the class of the factories whose listeners switch
  */
-public record ContainerReport(ListableBeanFactory beans, SettingOverrides overrides)
+public record ContainerReport(
+    ListableBeanFactory beans, SettingOverrides overrides, Class<?> factoryType)
     implements SmartLifecycle {
   @Override
   public boolean isAutoStartup() {
@@ -21,7 +23,7 @@ public record ContainerReport(ListableBeanFactory beans, SettingOverrides overri
             .getBeansOfType(SimpleRabbitListenerContainerFactory.class, false, false)
             .values()
             .stream()
-            .anyMatch(FloatvalveListenerContainerFactory.class::isInstance);
+            .anyMatch(factoryType::isInstance);
   }
 
   @Override

@@ -5,32 +5,34 @@ import com.rabbitmq.client.Envelope;
 import io.floatvalve.Delivery;
 import io.floatvalve.internal.spi.ContainerDelivery;
 import io.floatvalve.internal.spi.Rejection;
+import io.floatvalve.internal.spi.TracedDelivery;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.MDC;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.amqp.core.Message;
 import org.springframework.amqp.rabbit.support.MessagePropertiesConverter;
 
 /**
  * One call of a listener, and the {@link Channel} that it sees. An acknowledgement on that channel
- * settles the delivery. Replies and other commands go to the {@link ReplyChannels}.
+ * settles the delivery. Replies and other commands go to the {@link CallOutput}.
  */
 final class ListenerCall implements InvocationHandler {
   private static final Class<?>[] CHANNEL = {Channel.class};
 
   private final Delivery<byte[]> delivery;
   private final ContainerDelivery control;
-  private final ReplyChannels replies;
+  private final CallOutput output;
   private volatile @Nullable RuntimeException outage;
-  private volatile @Nullable Exception failedPublish;
 
-  ListenerCall(Delivery<byte[]> delivery, ReplyChannels replies) {
+  ListenerCall(Delivery<byte[]> delivery, CallOutput output) {
     this.delivery = delivery;
     this.control = (ContainerDelivery) delivery;
-    this.replies = replies;
+    this.output = output;
   }
 
   /** Returns null for the channel of one of Spring's own consumers. */
@@ -83,7 +85,7 @@ final class ListenerCall implements InvocationHandler {
 
   /** Leaves the message to the broker, unless {@link #end} has a reason to repeat it. */
   void reject(Rejection how, Throwable failure) {
-    if (outage == null && failedPublish == null) {
+    if (outage == null) {
       control.reject(how, ListenerFailures.unwrap(failure));
     }
   }
@@ -92,27 +94,39 @@ final class ListenerCall implements InvocationHandler {
     control.postpone();
   }
 
+  boolean hasLastAttempt() {
+    return control.hasLastAttempt();
+  }
+
+  /** Lets the log of a failure name the trace of Spring's span. */
+  void recordTraceId() {
+    if (delivery instanceof TracedDelivery traced && traced.isTracedByHandler()) {
+      Optional.ofNullable(MDC.get("traceId")).ifPresent(traced::setTraceId);
+    }
+  }
+
   /** Throws an outage failure to the consumer, which then keeps the message. */
   void end() throws Exception {
     RuntimeException failure = outage;
     if (failure != null) {
       throw ListenerFailures.unwrap(failure) instanceof Exception own ? own : failure;
     }
-    if (failedPublish != null) {
-      control.reject(Rejection.COUNTED_REQUEUE, failedPublish); // as when Spring loses its channel
-    }
   }
 
   @Override
   public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
     switch (method.getName()) {
-      case "basicAck" -> delivery.ack();
+      case "basicAck" -> {
+        if (output.await()) {
+          delivery.ack();
+        }
+      }
       case "basicNack" ->
           control.reject((boolean) arguments[2] ? Rejection.REQUEUE : Rejection.REJECT, null);
       case "basicReject" ->
           control.reject(
               (boolean) arguments[1] ? Rejection.COUNTED_REQUEUE : Rejection.REJECT, null);
-      case "basicPublish" -> publish(method, arguments);
+      case "basicPublish" -> output.publish(method, arguments);
       case "basicGet",
           "basicConsume",
           "basicCancel",
@@ -129,19 +143,9 @@ final class ListenerCall implements InvocationHandler {
       default -> {
         return method.getDeclaringClass() == Object.class
             ? method.invoke(this, arguments)
-            : replies.call(method, arguments);
+            : output.call(method, arguments);
       }
     }
     return null;
-  }
-
-  private void publish(Method method, Object[] arguments) throws Throwable {
-    try {
-      replies.call(method, arguments);
-      failedPublish = null; // a retry of the reply has succeeded
-    } catch (Exception e) {
-      failedPublish = e;
-      throw e;
-    }
   }
 }

@@ -3,7 +3,6 @@ package io.floatvalve.spring.internal.container;
 import com.rabbitmq.client.Channel;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.Rejection;
-import io.floatvalve.spring.FloatvalveListenerContainerFactory;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
@@ -27,8 +26,7 @@ import org.springframework.util.ReflectionUtils;
  * handlers, replies and observations. Each start decides again whose consumers run.
  */
 public final class ListenerContainer extends CheckedContainer {
-  private static final Logger LOG =
-      LoggerFactory.getLogger(FloatvalveListenerContainerFactory.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ListenerContainer.class);
 
   /** Leaves Spring's {@code doStart}, which would otherwise log that the container was stopped. */
   private static final class Switched extends RuntimeException {
@@ -169,14 +167,20 @@ public final class ListenerContainer extends CheckedContainer {
                     beans.messagingFor(getConnectionFactory()).orElseThrow(),
                     beans.overrides(),
                     getConnectionFactory(),
-                    this::execute));
+                    this::execute,
+                    this::applyChange));
     switched = consumers;
     int prefetch = getPrefetchCount() == DEFAULT_PREFETCH_COUNT ? 0 : getPrefetchCount();
     try {
       redeclareElementsIfNecessary();
       consumers.update(
           getQueueNamesAsSet(),
-          new QueueConsumers.Settings(getActiveConsumerCount(), prefetch, executor));
+          new QueueConsumers.Settings(
+              getActiveConsumerCount(),
+              prefetch,
+              executor,
+              beans.singleActiveQueues(),
+              !getObservationRegistry().isNoop() && beans.hasTracer()));
       return null;
     } catch (BrokerException | AmqpException e) {
       return String.valueOf(e.getMessage());
@@ -194,7 +198,8 @@ public final class ListenerContainer extends CheckedContainer {
           || causeChainHasImmediateAcknowledgeAmqpException(e))) {
         call.reject(rejectionAfter(e), e);
       }
-      if (ListenerFailures.stopsContainer(e) && call.outage() == null) {
+      boolean invalid = !call.hasLastAttempt() && ListenerFailures.showsInvalidListener(e, this);
+      if ((invalid || ListenerFailures.stopsContainer(e)) && call.outage() == null) {
         abort(e);
       }
     }
@@ -206,7 +211,12 @@ public final class ListenerContainer extends CheckedContainer {
     try {
       super.invokeListener(channel, data);
     } catch (RuntimeException e) {
-      Optional.ofNullable(ListenerCall.of(channel)).ifPresent(call -> call.recordIfOutage(e));
+      Optional.ofNullable(ListenerCall.of(channel))
+          .ifPresent(
+              call -> {
+                call.recordTraceId();
+                call.recordIfOutage(e);
+              });
       throw e;
     }
   }

@@ -1,5 +1,6 @@
 package io.floatvalve.spring.internal.container;
 
+import io.floatvalve.spring.internal.connection.BootBeans;
 import java.io.EOFException;
 import java.net.SocketException;
 import java.sql.SQLException;
@@ -8,6 +9,8 @@ import java.util.stream.Stream;
 import org.springframework.amqp.AmqpException;
 import org.springframework.amqp.AmqpRejectAndDontRequeueException;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
+import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
+import org.springframework.beans.DirectFieldAccessor;
 
 /**
  * Interprets the exceptions of Spring's container. Some are known only by their simple names,
@@ -15,6 +18,7 @@ import org.springframework.amqp.ImmediateRequeueAmqpException;
  */
 final class ListenerFailures {
   private static final int MAX_CAUSES = 100;
+  private static final String STRATEGY = "exceptionStrategy";
 
   private ListenerFailures() {}
 
@@ -32,6 +36,23 @@ final class ListenerFailures {
 
   static boolean stopsContainer(Throwable failure) {
     return failure instanceof Error || is("FatalListenerExecutionException", failure);
+  }
+
+  /**
+   * Returns whether Spring's consumer stops if the error handler lets this failure pass. Newer
+   * versions of spring-rabbit ask a strategy, whose type differs between them.
+   */
+  static boolean showsInvalidListener(
+      Throwable failure, AbstractMessageListenerContainer container) {
+    if (!is("ListenerExecutionFailedException", failure)) {
+      return false;
+    }
+    var fields = new DirectFieldAccessor(container);
+    Object strategy =
+        fields.isReadableProperty(STRATEGY) ? fields.getPropertyValue(STRATEGY) : null;
+    return strategy == null
+        ? failure.getCause() instanceof NoSuchMethodException
+        : Boolean.TRUE.equals(BootBeans.call(strategy, "isFatal", failure));
   }
 
   /** The outermost exception that asks for a requeue or a reject decides. */

@@ -1,8 +1,12 @@
 package io.floatvalve.spring.internal.container;
 
+import io.floatvalve.Delivery;
 import io.floatvalve.Messaging;
 import io.floatvalve.internal.consume.AbstractConsumerBuilder;
+import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.Container;
 import io.floatvalve.internal.spi.ContainerConsumer;
+import io.floatvalve.internal.spi.ContainerDelivery;
 import io.floatvalve.internal.util.Daemons;
 import io.floatvalve.spring.internal.properties.ConsumerProperties;
 import io.floatvalve.spring.internal.properties.SettingOverrides;
@@ -30,8 +34,18 @@ import org.springframework.amqp.rabbit.connection.ConnectionFactory;
  * container's lock.
  */
 final class QueueConsumers {
-  /** The container's settings. {@code prefetch} is for each call, or 0 if it adapts. */
-  record Settings(int concurrency, int prefetch, @Nullable Executor executor) {}
+  /**
+   * The container's settings.
+   *
+   * @param prefetch for each call, or 0 if it adapts
+   * @param singleActive the queues that the application declares with a single active consumer
+   */
+  record Settings(
+      int concurrency,
+      int prefetch,
+      @Nullable Executor executor,
+      Set<String> singleActive,
+      boolean createsSpans) {}
 
   /** They are short, because a retry waits in memory, and can hold up the messages behind it. */
   private static final Duration[] RETRY_DELAYS =
@@ -44,10 +58,13 @@ final class QueueConsumers {
 
   private final Messaging messaging;
   private final SettingOverrides overrides;
-  private final ReplyChannels replies;
+  private final SpringConnector connector;
+  private final Runnable requestUpdate;
   private final Consumer<ListenerCall> listener;
   private final Map<String, ContainerConsumer> current = new HashMap<>();
   private final Set<ContainerConsumer> open = ConcurrentHashMap.newKeySet(); // also replaced ones
+  private final Set<String> singleActive = ConcurrentHashMap.newKeySet();
+  private final Set<String> toReplace = ConcurrentHashMap.newKeySet();
   private final Set<Thread> callers = new HashSet<>(); // guarded by itself
   private Semaphore freeCalls = new Semaphore(0);
   private int concurrency;
@@ -57,10 +74,12 @@ final class QueueConsumers {
       Messaging messaging,
       SettingOverrides overrides,
       ConnectionFactory connections,
-      Consumer<ListenerCall> listener) {
+      Consumer<ListenerCall> listener,
+      Runnable requestUpdate) {
     this.messaging = messaging;
     this.overrides = overrides;
-    this.replies = new ReplyChannels(connections);
+    this.connector = new SpringConnector(connections);
+    this.requestUpdate = requestUpdate;
     this.listener = listener;
   }
 
@@ -75,22 +94,26 @@ final class QueueConsumers {
       freeCalls = new Semaphore(concurrency, true);
     }
     for (String queue : List.copyOf(current.keySet())) {
-      if (resized || !queues.contains(queue)) {
+      if (toReplace.remove(queue) || resized || !queues.contains(queue)) {
         var unused = close(Objects.requireNonNull(current.remove(queue)), LONGEST_CALL);
       }
     }
     queues.forEach(
         queue -> open.add(current.computeIfAbsent(queue, any -> start(queue, settings))));
+    if (queues.stream().anyMatch(toReplace::contains)) {
+      update(queues, settings);
+    }
   }
 
   private ContainerConsumer start(String queue, Settings settings) {
     Optional<Integer> ownConcurrency = property(queue, ConsumerProperties::concurrency);
-    int calls = ownConcurrency.orElse(concurrency);
+    boolean mayOrder =
+        property(queue, ConsumerProperties::ordered).orElse(true)
+            && !property(queue, ConsumerProperties::orderedByKey).orElse(false);
+    int calls = singleActive.contains(queue) ? 1 : ownConcurrency.orElse(concurrency);
     var builder = (AbstractConsumerBuilder<byte[], ?>) messaging.consumer(queue);
     builder.concurrency(concurrency);
-    if (calls == 1
-        && property(queue, ConsumerProperties::ordered).orElse(true)
-        && !property(queue, ConsumerProperties::orderedByKey).orElse(false)) {
+    if (calls == 1 && mayOrder) {
       builder.ordered();
     }
     if (settings.prefetch() > 0) {
@@ -101,7 +124,44 @@ final class QueueConsumers {
     }
     Optional.ofNullable(settings.executor()).ifPresent(builder::executor);
     Semaphore free = ownConcurrency.map(Semaphore::new).orElse(freeCalls);
-    return builder.startForContainer(delivery -> handle(new ListenerCall(delivery, replies), free));
+    return builder.startForContainer(
+        new OfQueue(queue, settings, calls > 1 && mayOrder && ownConcurrency.isEmpty()),
+        delivery -> handle(delivery, free));
+  }
+
+  private final class OfQueue implements Container {
+    private final String queue;
+    private final Settings settings;
+    private final boolean hasSpringsConcurrency;
+
+    OfQueue(String queue, Settings settings, boolean hasSpringsConcurrency) {
+      this.queue = queue;
+      this.settings = settings;
+      this.hasSpringsConcurrency = hasSpringsConcurrency;
+    }
+
+    @Override
+    public void connect() {
+      connector.connect();
+    }
+
+    /** Of Spring's consumers, only one would be active. A late broker says so after the start. */
+    @Override
+    public boolean replacesUnordered(boolean saysSingleActive) {
+      boolean replaces =
+          hasSpringsConcurrency && (saysSingleActive || settings.singleActive().contains(queue));
+      if (replaces) {
+        singleActive.add(queue);
+        toReplace.add(queue);
+        Daemons.named("floatvalve-update-listener", requestUpdate).start();
+      }
+      return replaces;
+    }
+
+    @Override
+    public boolean createsSpans() {
+      return settings.createsSpans();
+    }
   }
 
   private <V> Optional<V> property(String queue, Function<ConsumerProperties, @Nullable V> value) {
@@ -110,24 +170,44 @@ final class QueueConsumers {
         .findFirst();
   }
 
-  private void handle(ListenerCall call, Semaphore free) throws Exception {
+  private void handle(Delivery<byte[]> delivery, Semaphore free) throws Exception {
     free.acquire();
     try {
       synchronized (callers) {
         callers.add(Thread.currentThread());
       }
-      if (paused) {
-        call.postpone();
-      } else {
-        listener.accept(call);
-      }
+      call(delivery, (ContainerDelivery) delivery);
     } finally {
       synchronized (callers) {
         callers.remove(Thread.currentThread());
       }
       free.release();
     }
-    call.end();
+  }
+
+  private void call(Delivery<byte[]> delivery, ContainerDelivery control) throws Exception {
+    CallOutput output;
+    try {
+      output = new CallOutput(connector, control);
+    } catch (BrokerException e) {
+      control.closeChannel(String.valueOf(e.getMessage()));
+      control.postpone();
+      return;
+    }
+    if (paused || control.isChannelLost()) {
+      control.postpone();
+      output.release();
+      return;
+    }
+    try {
+      var call = new ListenerCall(delivery, output);
+      listener.accept(call);
+      call.end();
+    } catch (Throwable e) {
+      output.release();
+      throw e;
+    }
+    control.settleAfter(output);
   }
 
   /** Lets no further call start. */
@@ -148,7 +228,7 @@ final class QueueConsumers {
               synchronized (callers) {
                 callers.forEach(Thread::interrupt);
               }
-              replies.close();
+              connector.close();
             });
   }
 

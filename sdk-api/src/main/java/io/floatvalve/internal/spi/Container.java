@@ -1,0 +1,21 @@
+package io.floatvalve.internal.spi;
+
+/** What a consumer asks of the Spring listener container that it feeds. It holds no lock then. */
+public interface Container {
+  /**
+   * Opens Spring's own connection, before the consumer replaces a lost channel. While this throws,
+   * the consumer leaves its messages to other instances.
+   */
+  void connect();
+
+  /**
+   * Called before an unordered consumer subscribes. If this returns true, it never does, because
+   * the container replaces it with an ordered one.
+   *
+   * @param singleActive whether the broker has said that the queue has a single active consumer
+   */
+  boolean replacesUnordered(boolean singleActive);
+
+  /** Returns whether Spring creates a span for each message. */
+  boolean createsSpans();
+}
