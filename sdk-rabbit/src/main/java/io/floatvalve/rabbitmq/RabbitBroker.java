@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -91,6 +92,9 @@ final class RabbitBroker implements Broker {
     Threads.start(
         "floatvalve-rabbit-connect",
         () -> {
+          // If a consumer connects first, health must not stay down until the next attempt here.
+          Thread connecting = Thread.currentThread();
+          consumeConnection.onOpened(() -> LockSupport.unpark(connecting));
           String last = null;
           for (int attempt = 1; !closed; attempt++) {
             try {

@@ -3,6 +3,7 @@ package io.floatvalve.spring;
 import io.floatvalve.Health;
 import io.floatvalve.Messaging;
 import io.floatvalve.spring.internal.connection.BootBeans;
+import io.floatvalve.spring.internal.connection.MessagingBeans;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -10,13 +11,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.FactoryBean;
-import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -26,21 +27,20 @@ import org.springframework.util.ClassUtils;
 @AutoConfiguration(after = FloatvalveAutoConfiguration.class)
 @ConditionalOnBean(Messaging.class)
 @ConditionalOnClass(name = Boot3HealthAutoConfiguration.PACKAGE + "HealthIndicator")
-@ConditionalOnExpression(
-    "${management.health.floatvalve.enabled:${management.health.defaults.enabled:true}}")
+@Conditional(OnHealthEnabled.class)
 final class Boot3HealthAutoConfiguration {
   static final String PACKAGE = "org.springframework.boot.actuate.health.";
 
   @Bean
   @ConditionalOnMissingBean(name = "floatvalveHealthContributor")
-  static Indicator floatvalveHealthContributor(ObjectProvider<Messaging> all) {
-    return new Indicator(all);
+  static Indicator floatvalveHealthContributor(ConfigurableListableBeanFactory beans) {
+    return new Indicator(new MessagingBeans(beans));
   }
 
   static final class Indicator implements FactoryBean<Object>, InvocationHandler {
-    private final ObjectProvider<Messaging> all;
+    private final MessagingBeans all;
 
-    Indicator(ObjectProvider<Messaging> all) {
+    Indicator(MessagingBeans all) {
       this.all = all;
     }
 
@@ -67,7 +67,7 @@ final class Boot3HealthAutoConfiguration {
     }
 
     private @Nullable Object health() {
-      List<Health> healths = all.orderedStream().map(Messaging::health).toList();
+      List<Health> healths = all.forMonitoring().values().stream().map(Messaging::health).toList();
       Health.Status status =
           healths.stream().map(Health::status).max(Enum::compareTo).orElse(Health.Status.UP);
       Object builder = BeanUtils.instantiateClass(type("Health$Builder"));

@@ -2,9 +2,10 @@ package io.floatvalve.spring;
 
 import io.floatvalve.Messaging;
 import io.floatvalve.micrometer.FloatvalveMetrics;
+import io.floatvalve.spring.internal.connection.MessagingBeans;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.config.MeterFilter;
-import org.springframework.beans.factory.ObjectProvider;
+import java.util.List;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -16,6 +17,7 @@ import org.springframework.boot.health.autoconfigure.contributor.CompositeHealth
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.HealthContributor;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 
 /**
@@ -27,7 +29,7 @@ import org.springframework.context.annotation.Configuration;
 final class FloatvalveActuatorAutoConfiguration {
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(ConditionalOnEnabledHealthIndicator.class)
-  @ConditionalOnEnabledHealthIndicator("floatvalve")
+  @Conditional(OnHealthEnabled.class)
   static final class HealthConfiguration
       extends CompositeHealthContributorConfiguration<FloatvalveHealthIndicator, Messaging> {
     HealthConfiguration() {
@@ -37,17 +39,18 @@ final class FloatvalveActuatorAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean(name = "floatvalveHealthContributor")
     HealthContributor floatvalveHealthContributor(ConfigurableListableBeanFactory beans) {
-      return createContributor(beans, Messaging.class);
+      return createContributor(new MessagingBeans(beans).forMonitoring());
     }
   }
 
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(ConditionalOnAvailableEndpoint.class)
-  @ConditionalOnAvailableEndpoint(FloatvalveEndpoint.class)
+  @ConditionalOnAvailableEndpoint(endpoint = FloatvalveEndpoint.class)
   static final class EndpointConfiguration {
     @Bean
-    FloatvalveEndpoint floatvalveEndpoint(ObjectProvider<Messaging> all) {
-      return new FloatvalveEndpoint(all.orderedStream().toList());
+    FloatvalveEndpoint floatvalveEndpoint(ConfigurableListableBeanFactory beans) {
+      return new FloatvalveEndpoint(
+          List.copyOf(new MessagingBeans(beans).forMonitoring().values()));
     }
   }
 
@@ -56,8 +59,8 @@ final class FloatvalveActuatorAutoConfiguration {
   static final class MetricsConfiguration {
     @Bean
     @ConditionalOnMissingBean
-    FloatvalveMetrics floatvalveMetrics(ObjectProvider<Messaging> all) {
-      return FloatvalveMetrics.of(all.stream().toList());
+    FloatvalveMetrics floatvalveMetrics(ConfigurableListableBeanFactory beans) {
+      return FloatvalveMetrics.of(new MessagingBeans(beans).forMonitoring().values());
     }
 
     @Bean

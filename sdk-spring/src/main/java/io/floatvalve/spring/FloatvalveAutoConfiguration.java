@@ -7,12 +7,15 @@ import io.floatvalve.MessagingException;
 import io.floatvalve.opentelemetry.TracingInterceptor;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.spring.internal.connection.ApplicationFactory;
 import io.floatvalve.spring.internal.connection.BrokerSettings;
+import io.floatvalve.spring.internal.connection.MessagingBeans;
 import io.floatvalve.spring.internal.connection.OnScheme;
 import io.floatvalve.spring.internal.connection.PemFiles;
 import io.floatvalve.spring.internal.connection.PropertiesConnection;
 import io.floatvalve.spring.internal.connection.SpringPulsarConnection;
 import io.floatvalve.spring.internal.connection.SpringRabbitConnection;
+import io.floatvalve.spring.internal.properties.SettingOverrides;
 import io.opentelemetry.api.OpenTelemetry;
 import java.util.Locale;
 import java.util.Objects;
@@ -21,6 +24,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -45,7 +49,7 @@ import org.springframework.core.env.Environment;
 
 /**
  * Creates a {@link Messaging} bean for the broker whose address is in {@code floatvalve.uri}, or
- * else in the properties of Spring Boot.
+ * else in the application's connection factory or the properties of Spring Boot.
  */
 @AutoConfiguration(
     afterName = {
@@ -67,6 +71,17 @@ final class FloatvalveAutoConfiguration {
   @Bean
   static LazyInitializationExcludeFilter floatvalveConsumersAreNotLazy() {
     return LazyInitializationExcludeFilter.forBeanTypes(MessageConsumer.class);
+  }
+
+  /** Without an address of its own, or after the way back, Floatvalve may not be in use at all. */
+  @Bean
+  static BeanFactoryPostProcessor floatvalveConnectsOnDemand(Environment environment) {
+    return beans -> {
+      if (!environment.containsProperty("floatvalve.uri")
+          || "false".equalsIgnoreCase(environment.getProperty(SettingOverrides.RABBIT_LISTENERS))) {
+        new MessagingBeans(beans).createOnDemand();
+      }
+    };
   }
 
   @Bean
@@ -158,16 +173,9 @@ final class FloatvalveAutoConfiguration {
       FloatvalveConnectionDetails connection = settings.connection();
       requireUnset("token", connection.token(), "Use floatvalve.username and floatvalve.password.");
       RabbitMessaging.Builder builder =
-          RabbitMessaging.builder()
+          withAddress(connection, context)
               .closeTimeout(settings.closeTimeout())
               .onEvent(settings.events());
-      if (usesBootSettings(
-          connection, context, SpringRabbitConnection.PREFIX, SpringRabbitConnection::details)) {
-        ListenerConfiguration.warnOfConnectionFactories(context.getBeanFactory());
-        new SpringRabbitConnection(context.getEnvironment(), context).applyTo(builder);
-      } else {
-        builder.uri(connection.uri().split("\\s*,\\s*(?=amqps?://)"));
-      }
       Binder.get(context.getEnvironment())
           .bind("floatvalve.shuffle-addresses", Boolean.class)
           .ifBound(builder::shuffleAddresses);
@@ -187,6 +195,33 @@ final class FloatvalveAutoConfiguration {
       }
       String adminUri = connection.adminUri();
       return adminUri == null ? builder : builder.managementUri(adminUri);
+    }
+
+    private static RabbitMessaging.Builder withAddress(
+        FloatvalveConnectionDetails connection, ConfigurableApplicationContext context) {
+      if (!usesBootSettings(
+          connection,
+          context,
+          SpringRabbitConnection.PREFIX,
+          beans -> SpringRabbitConnection.details(beans).or(() -> factoryToFollow(context)))) {
+        return RabbitMessaging.builder().uri(connection.uri().split("\\s*,\\s*(?=amqps?://)"));
+      }
+      var boot = new SpringRabbitConnection(context.getEnvironment(), context);
+      ApplicationFactory factory = factoryToFollow(context).orElse(null);
+      if (factory == null) {
+        ListenerConfiguration.warnOfConnectionFactories(context.getBeanFactory());
+        return boot.newBuilder();
+      }
+      if (factory.usesTls()) {
+        boot.requireVerification();
+      }
+      return boot.tune(factory.newBuilder());
+    }
+
+    private static Optional<ApplicationFactory> factoryToFollow(ApplicationContext context) {
+      return ListenerConfiguration.hasSpringRabbit(context)
+          ? ApplicationFactory.toFollow(context)
+          : Optional.empty();
     }
 
     @Bean

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.amqp.rabbit.core.RabbitAdmin;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -85,6 +86,10 @@ final class ListenerConfiguration {
     };
   }
 
+  static boolean hasSpringRabbit(BeanFactory beans) {
+    return beans.containsBean(QUEUE_BEANS);
+  }
+
   /** Called before the first connection, because the wrong broker can also make the start fail. */
   static void warnOfConnectionFactories(ConfigurableListableBeanFactory beans) {
     if (beans.containsBean(QUEUE_BEANS)) {
@@ -130,7 +135,7 @@ final class ListenerConfiguration {
 
     @Bean
     ContainerReport floatvalveContainerReport(
-        ListableBeanFactory beans, SettingOverrides overrides) {
+        ConfigurableListableBeanFactory beans, SettingOverrides overrides) {
       return new ContainerReport(beans, overrides, FloatvalveListenerContainerFactory.class);
     }
 

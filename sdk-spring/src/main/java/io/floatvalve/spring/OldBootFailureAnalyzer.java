@@ -8,10 +8,7 @@ import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.annotation.Order;
 
-/**
- * Names the supported versions if the starter misses a class or method in an older Spring Boot. The
- * version is not checked in advance, because applications that need none of these do run there.
- */
+/** Names the supported versions if the starter misses a class or method in an older Spring Boot. */
 @Order(0) // before Spring Boot's own analysis of a missing method
 final class OldBootFailureAnalyzer extends AbstractFailureAnalyzer<LinkageError> {
   @Override
@@ -22,14 +19,12 @@ final class OldBootFailureAnalyzer extends AbstractFailureAnalyzer<LinkageError>
   static @Nullable FailureAnalysis explain(String bootVersion, Throwable failure) {
     StringWriter trace = new StringWriter();
     failure.printStackTrace(new PrintWriter(trace));
-    if (!bootVersion.matches("(2|3\\.[0-4])\\..*")
-        || !trace.toString().contains("io.floatvalve.")) {
-      return null;
-    }
-    return new FailureAnalysis(
-        "Floatvalve's starter supports Spring Boot 3.5 to 4.2, but this application uses %s."
-            .formatted(bootVersion),
-        "Upgrade Spring Boot, or use Floatvalve without the starter.",
-        failure);
+    return OldBootWarning.describe(bootVersion)
+        .filter(any -> trace.toString().contains("io.floatvalve."))
+        .map(
+            text ->
+                new FailureAnalysis(
+                    text, "Upgrade Spring Boot, or use Floatvalve without the starter.", failure))
+        .orElse(null);
   }
 }

@@ -49,13 +49,15 @@ final class FloatvalveAutoConfigurationTest {
 
   @Test
   void missingUri_isExplained() {
-    application.run(
-        context ->
-            assertThat(context)
-                .getFailure()
-                .rootCause()
-                .isInstanceOf(MessagingException.class)
-                .hasMessageContaining("floatvalve.uri is not set"));
+    application
+        .withBean(MessagingUser.class)
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .rootCause()
+                    .isInstanceOf(MessagingException.class)
+                    .hasMessageContaining("floatvalve.uri is not set"));
   }
 
   @Test

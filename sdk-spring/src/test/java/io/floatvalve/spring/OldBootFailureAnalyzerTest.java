@@ -13,14 +13,14 @@ final class OldBootFailureAnalyzerTest {
       catchThrowableOfType(LinkageError.class, () -> BootBeans.call(new Object(), "getSslBundle"));
 
   @ParameterizedTest
-  @ValueSource(strings = {"2.7.18", "3.0.13", "3.2.12", "3.4.9"})
+  @ValueSource(strings = {"2.7.18", "3.0.13", "3.1.12"})
   void olderSpringBoot_isNamedWithTheSupportedVersions(String version) {
     assertThat(OldBootFailureAnalyzer.explain(version, missingMethod).getDescription())
-        .contains("Spring Boot 3.5 to 4.2", version);
+        .contains("Spring Boot 3.2 to 4.2", version);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"3.5.0", "3.10.1", "4.2.0"})
+  @ValueSource(strings = {"3.2.0", "3.5.0", "3.10.1", "4.2.0"})
   void newerSpringBoot_isNotNamedAsTheCause(String version) {
     assertThat(OldBootFailureAnalyzer.explain(version, missingMethod)).isNull();
   }
@@ -30,6 +30,6 @@ final class OldBootFailureAnalyzerTest {
     LinkageError other = new NoClassDefFoundError("org/example/Driver");
     other.setStackTrace(new StackTraceElement[0]);
 
-    assertThat(OldBootFailureAnalyzer.explain("3.2.12", other)).isNull();
+    assertThat(OldBootFailureAnalyzer.explain("3.1.12", other)).isNull();
   }
 }

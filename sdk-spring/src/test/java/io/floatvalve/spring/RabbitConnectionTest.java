@@ -128,6 +128,7 @@ final class RabbitConnectionTest {
   })
   void unusableSettings_areRejected(String property, String problem, RabbitNode broker) {
     application
+        .withBean(MessagingUser.class)
         .withPropertyValues(
             "spring.rabbitmq.port=" + broker.port(), "spring.rabbitmq.ssl.enabled=true", property)
         .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining(problem));

@@ -8,6 +8,8 @@ import org.springframework.util.ClassUtils;
 
 /** Starts a service with snake-case JSON. */
 final class Applications {
+  static final String RABBIT = "Rabbit|RabbitListeners|Floatvalve";
+
   private Applications() {}
 
   static ConfigurableApplicationContext start(Class<?> service, String... properties) {
@@ -22,8 +24,12 @@ final class Applications {
 
   /** Returns those of spring-rabbit and Floatvalve, for a small application that starts quickly. */
   static Class<?>[] rabbitAutoConfigurations() {
+    return autoConfigurations(RABBIT);
+  }
+
+  static Class<?>[] autoConfigurations(String names) {
     return ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()
-        .filter(each -> each.matches(".*\\.(Rabbit|RabbitListeners|Floatvalve)AutoConfiguration"))
+        .filter(each -> each.matches(".*\\.(" + names + ")AutoConfiguration"))
         .map(each -> ClassUtils.resolveClassName(each, null))
         .toArray(Class<?>[]::new);
   }

@@ -262,7 +262,8 @@ final class ListenerPropertiesTest {
   }
 
   @Test
-  void connectionFactoryBean_isNamed_untilFloatvalveHasItsOwnAddress(CapturedOutput log) {
+  void connectionFactoryBeanForAnotherHost_isNamed_untilFloatvalveHasItsOwnAddress(
+      CapturedOutput log) {
     ApplicationContextRunner application =
         application(byTheGuide(""))
             .withBean(
@@ -275,7 +276,9 @@ final class ListenerPropertiesTest {
         .run(context -> assertThat(context).hasNotFailed());
     assertThat(log).doesNotContain("shopBroker, a ConnectionFactory");
 
-    application.run(context -> assertThat(context).hasNotFailed());
+    application
+        .withPropertyValues("spring.rabbitmq.host=localhost") // not the name that the bean uses
+        .run(context -> assertThat(context).hasNotFailed());
     assertThat(log).contains("The bean shopBroker, a ConnectionFactory", "Set floatvalve.uri");
   }
 

@@ -1,9 +1,11 @@
 package shop;
 
 import io.floatvalve.Messaging;
+import io.floatvalve.spring.internal.connection.BootBeans;
 import java.util.function.Supplier;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.amqp.rabbit.config.ContainerCustomizer;
+import org.springframework.amqp.rabbit.core.RabbitTemplate;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -19,6 +21,8 @@ final class ListenerService implements AutoCloseable {
 
   final AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
 
+  private String configurations = Applications.RABBIT + "|FloatvalveActuator|Boot3Health";
+
   interface Work {
     void handle(String body) throws Exception;
   }
@@ -31,7 +35,12 @@ final class ListenerService implements AutoCloseable {
   }
 
   ListenerService(int port, boolean switched) {
+    this(switched);
     with("spring.rabbitmq.host=127.0.0.1", "spring.rabbitmq.port=" + port);
+  }
+
+  /** Creates an application whose properties name no broker. */
+  ListenerService(boolean switched) {
     if (switched) {
       with("floatvalve.rabbit-listeners=true");
     }
@@ -48,6 +57,11 @@ final class ListenerService implements AutoCloseable {
     return this;
   }
 
+  ListenerService withoutRabbitAutoConfiguration() {
+    configurations = configurations.replace("Rabbit|", "");
+    return this;
+  }
+
   interface Customizer extends ContainerCustomizer<SimpleMessageListenerContainer> {}
 
   ListenerService customize(Customizer customizer) {
@@ -60,7 +74,8 @@ final class ListenerService implements AutoCloseable {
 
   ListenerService start() {
     context.register(
-        Configurations.getClasses(AutoConfigurations.of(Applications.rabbitAutoConfigurations())));
+        Configurations.getClasses(
+            AutoConfigurations.of(Applications.autoConfigurations(configurations))));
     context.refresh();
     return this;
   }
@@ -68,6 +83,15 @@ final class ListenerService implements AutoCloseable {
   SimpleMessageListenerContainer container() {
     return (SimpleMessageListenerContainer)
         context.getBean(RabbitListenerEndpointRegistry.class).getListenerContainer("listener");
+  }
+
+  RabbitTemplate template() {
+    return context.getBean(RabbitTemplate.class);
+  }
+
+  /** Returns the status that Floatvalve reports to Spring Boot, followed by the details. */
+  String health() {
+    return BootBeans.call(context.getBean("floatvalveHealthContributor"), "health").toString();
   }
 
   String explain() {

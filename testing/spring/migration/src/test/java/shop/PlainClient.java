@@ -2,6 +2,7 @@ package shop;
 
 import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -12,8 +13,10 @@ import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
@@ -86,6 +89,20 @@ final class PlainClient implements AutoCloseable {
       bodies.add(new String(each.getBody(), UTF_8));
     }
     return bodies;
+  }
+
+  /** Removes messages until each of these has been among them, and returns all. */
+  List<String> takeEach(String queue, List<String> expected) {
+    List<String> found = new ArrayList<>();
+    eventually()
+        .untilAsserted(
+            () -> {
+              found.addAll(take(queue, 0));
+              Set<String> missing = new HashSet<>(expected);
+              found.forEach(missing::remove);
+              assertThat(missing.size()).as("lost messages").isZero();
+            });
+    return found;
   }
 
   @Override

@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -22,6 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -30,6 +32,7 @@ import org.springframework.amqp.rabbit.annotation.RabbitListener;
 import org.springframework.boot.logging.LogLevel;
 import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Measures a listener on Spring's consumers and on Floatvalve's. See {@code
@@ -42,7 +45,15 @@ record SwitchFigures(RabbitNode broker, PlainClient client) {
     SPRING,
     /** With a prefetch of 1, and an advice that waits out outages. */
     TUNED_SPRING,
-    SWITCHED
+    SWITCHED,
+    /** Shows how much the rates differ by chance. */
+    SPRING_AGAIN
+  }
+
+  enum Sends {
+    NOTHING,
+    REPLIES,
+    FORWARDS
   }
 
   public static void main(String[] names) throws Exception {
@@ -52,17 +63,18 @@ record SwitchFigures(RabbitNode broker, PlainClient client) {
       System.out.println("RabbitMQ " + broker.version());
       for (String name : names) {
         switch (name) {
-          case "rate" -> figures.printRates("classic", 1, 100_000, false);
-          case "rate-4" -> figures.printRates("classic", 4, 60_000, false);
-          case "rate-quorum" -> figures.printRates("quorum", 1, 30_000, false);
-          case "replies" -> figures.printRates("classic", 1, 5_000, true);
+          case "rate" -> figures.printRates("classic", 1, 60_000, Sends.NOTHING);
+          case "rate-4" -> figures.printRates("classic", 4, 60_000, Sends.NOTHING);
+          case "rate-quorum" -> figures.printRates("quorum", 1, 30_000, Sends.NOTHING);
+          case "replies" -> figures.printRates("classic", 1, 20_000, Sends.REPLIES);
+          case "forwards" -> figures.printRates("classic", 1, 20_000, Sends.FORWARDS);
           case "fleet" -> {
-            for (Setup each : Setup.values()) {
+            for (Setup each : EnumSet.range(Setup.SPRING, Setup.SWITCHED)) {
               figures.printFleet(each);
             }
           }
           case "outage" -> {
-            for (Setup each : Setup.values()) {
+            for (Setup each : EnumSet.range(Setup.SPRING, Setup.SWITCHED)) {
               figures.printOutage(each);
             }
           }
@@ -103,25 +115,25 @@ record SwitchFigures(RabbitNode broker, PlainClient client) {
     }
   }
 
-  record Quick(CountDownLatch left, AtomicLong firstNanos, boolean replies) {
+  record Quick(CountDownLatch left, AtomicLong firstNanos, UnaryOperator<String> work) {
     @RabbitListener(queues = "${queue}")
     String handle(String body) {
       if (firstNanos.get() == 0) {
         firstNanos.set(System.nanoTime());
       }
       left.countDown();
-      return replies ? body : null;
+      return work.apply(body);
     }
   }
 
   /** The setups take turns, after one round that warms the JVM up. */
-  private void printRates(String type, int concurrency, int messages, boolean replies)
+  private void printRates(String type, int concurrency, int messages, Sends sends)
       throws Exception {
     Map<Setup, List<Long>> rates = new TreeMap<>();
     for (int round = 0; round <= ROUNDS; round++) {
       for (Setup each : Setup.values()) {
         long rate =
-            rate(each, type, concurrency, each == Setup.TUNED_SPRING ? 2_000 : messages, replies);
+            rate(each, type, concurrency, each == Setup.TUNED_SPRING ? 2_000 : messages, sends);
         if (round > 0) {
           rates.computeIfAbsent(each, any -> new ArrayList<>()).add(rate);
         }
@@ -130,27 +142,37 @@ record SwitchFigures(RabbitNode broker, PlainClient client) {
     rates.forEach(
         (setup, all) ->
             System.out.printf(
-                "%s queue, concurrency %d%s, %s: %d messages/s, the median of %s%n",
+                "%s queue, concurrency %d, sends %s, %s: %d messages/s, the median of %s%n",
                 type,
                 concurrency,
-                replies ? ", replies" : "",
+                sends,
                 setup,
                 all.stream().sorted().toList().get(ROUNDS / 2),
                 all));
   }
 
-  private long rate(Setup setup, String type, int concurrency, int messages, boolean replies)
+  private long rate(Setup setup, String type, int concurrency, int messages, Sends sends)
       throws Exception {
     String queue = client.newQueue(type);
     client.send("", queue, PlainClient.text().replyTo(queue + ".rejected"), numbers(messages));
-    var quick = new Quick(new CountDownLatch(messages), new AtomicLong(), replies);
     try (var service = service(setup)) {
+      var template = SingletonSupplier.of(service::template);
+      UnaryOperator<String> work =
+          body -> {
+            if (sends == Sends.FORWARDS) {
+              template.obtain().convertAndSend(queue + ".rejected", body);
+            }
+            return sends == Sends.REPLIES ? body : null;
+          };
+      var quick = new Quick(new CountDownLatch(messages), new AtomicLong(), work);
       service
           .with("queue=" + queue, SIMPLE + "concurrency=" + concurrency)
           .withBean(Quick.class, () -> quick)
           .start();
       await(quick.left());
       return messages * 1_000_000_000L / (System.nanoTime() - quick.firstNanos().get());
+    } finally {
+      client.channel.queueDelete(queue + ".rejected");
     }
   }
 

@@ -3,20 +3,23 @@ package shop;
 import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.RabbitNode;
-import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
 /** What the tests of {@code floatvalve.rabbit-listeners} share. */
 abstract class SwitchFixture {
+  static final String USERS = "rabbit_auth_backend_internal";
+
   final List<String> calls = new CopyOnWriteArrayList<>();
   RabbitNode broker;
   PlainClient client;
   String queue;
-  private final List<ListenerService> services = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
 
   @BeforeEach
   final void connect(RabbitNode node) throws Exception {
@@ -26,15 +29,35 @@ abstract class SwitchFixture {
   }
 
   @AfterEach
-  final void closeAll() throws IOException {
-    services.forEach(ListenerService::close);
+  final void closeAll() throws Exception {
+    for (AutoCloseable each : resources) {
+      each.close();
+    }
     client.close();
   }
 
   final ListenerService service(boolean switched) {
-    var service = new ListenerService(broker.port(), switched);
-    services.add(service);
-    return service;
+    return closeLater(new ListenerService(broker.port(), switched));
+  }
+
+  /** Closes the resource after the test, and before those that were passed earlier. */
+  final <R extends AutoCloseable> R closeLater(R resource) {
+    resources.add(0, resource);
+    return resource;
+  }
+
+  /** Waits until the listener has made these calls, and has then stopped making progress. */
+  final void awaitStandstill(int least) {
+    var seen = new AtomicInteger();
+    eventually()
+        .during(Duration.ofMillis(300))
+        .until(() -> seen.getAndSet(calls.size()) == calls.size() && seen.get() >= least);
+  }
+
+  /** Creates a user whose name is that of the queue. */
+  final void addUser(String password, String mayConfigure) {
+    broker.callErlang(USERS, "add_user", queue, password, "test");
+    broker.callErlang(USERS, "set_permissions", queue, "/", mayConfigure, ".*", ".*", "test");
   }
 
   final String property(String setting) {

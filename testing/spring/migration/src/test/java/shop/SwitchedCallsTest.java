@@ -87,12 +87,13 @@ final class SwitchedCallsTest extends SwitchFixture {
   }
 
   @Test
-  void replyThatIsNotConfirmed_requeuesTheRequest() throws Exception {
+  void replyThatIsNotConfirmed_keepsTheRequest() throws Exception {
     String bound = client.declare(queue + ".bound", Map.of());
-    service(true)
-        .with("bound=" + bound, SIMPLE + "default-requeue-rejected=false")
-        .withBean(Replying.class, Replying::new)
-        .start();
+    var service =
+        service(true)
+            .with("bound=" + bound, SIMPLE + "default-requeue-rejected=false")
+            .withBean(Replying.class, Replying::new)
+            .start();
     String full = client.newQueue(Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
     client.send(full, List.of("earlier"));
     client.send(
@@ -100,6 +101,9 @@ final class SwitchedCallsTest extends SwitchFixture {
         bound,
         PlainClient.text().replyTo(full).headers(Map.of("tenant", "acme")),
         List.of("a"));
+    eventually().untilAsserted(() -> assertThat(service.health()).contains("replies-waiting"));
+    service.context.stop();
+    service.context.start();
     awaitCalls(2);
     client.channel.basicGet(full, true);
 
@@ -256,6 +260,55 @@ final class SwitchedCallsTest extends SwitchFixture {
                         .sum()
                     == 3);
     assertThat(calls).isEqualTo(numbers(3));
+  }
+
+  @RabbitListener(id = "listener", queues = "${queue}")
+  static final class OnlyNumbers {
+    @RabbitHandler
+    void handle(Integer number) {}
+  }
+
+  /** Whether Spring stops depends on its version. */
+  @Test
+  void missingHandler_withAnErrorHandlerThatRethrows_stopsTheSameListeners() throws Exception {
+    assertThat(stopsWithoutAHandler(true)).isEqualTo(stopsWithoutAHandler(false));
+  }
+
+  private ListenerService startWithoutAHandler(ListenerService service) throws Exception {
+    service
+        .with("queue=" + queue)
+        .withBean(OnlyNumbers.class, OnlyNumbers::new)
+        .customize(
+            container ->
+                container.setErrorHandler(
+                    failure -> {
+                      calls.add("failed");
+                      throw (RuntimeException) failure;
+                    }))
+        .start();
+    client.send(queue, List.of("a"));
+    return service;
+  }
+
+  private boolean stopsWithoutAHandler(boolean switched) throws Exception {
+    calls.clear();
+    var service = startWithoutAHandler(service(switched));
+    eventually().until(() -> calls.size() > 5 || !service.container().isRunning());
+    boolean stopped = !service.container().isRunning();
+    service.close();
+    assertThat(client.take(queue, 1)).containsExactly("a");
+    return stopped;
+  }
+
+  @Test
+  void missingHandler_doesNotStopAListenerWithDeadLetters() throws Exception {
+    String dead = client.declare(queue + ".dead", Map.of());
+    var service =
+        startWithoutAHandler(
+            service(true).with(property("dead-letter=" + dead), property("retry-delays=1ms")));
+
+    assertThat(client.take(dead, 1)).containsExactly("a");
+    assertThat(service.container().isRunning()).isTrue();
   }
 
   static final class Rejecting {

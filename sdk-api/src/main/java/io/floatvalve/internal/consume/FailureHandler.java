@@ -424,7 +424,8 @@ final class FailureHandler {
   void retryReply(InboundDelivery d, long usualDelayNanos, String failure) {
     if (settings.container() == null) {
       retryLocally(d, usualDelayNanos);
-    } else if (d.failedReplies < settings.maxAttempts()) {
+    } else if (d.failedReplies < Math.max(2, settings.maxAttempts())) {
+      // The first attempt shares its channel, which another reply may have closed.
       engine.report(
           Event.Type.HANDLER_FAILED,
           "the reply to " + d.describe() + " is sent again later, because " + failure,

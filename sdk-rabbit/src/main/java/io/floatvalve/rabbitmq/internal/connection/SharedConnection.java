@@ -43,6 +43,7 @@ public final class SharedConnection {
   private int lossesWithSameReason; // guarded by lock
   private boolean unstable; // guarded by lock
   private volatile boolean oneConsumerPerChannel;
+  private volatile Runnable onOpened = () -> {};
 
   /**
    * Creates an object that connects when {@link #get} is called.
@@ -54,6 +55,11 @@ public final class SharedConnection {
     this.frameMax = frameMax;
     this.settings = settings;
     this.name = name;
+  }
+
+  /** Sets what runs whenever a connection has been opened. It must not block. */
+  public void onOpened(Runnable action) {
+    onOpened = action;
   }
 
   /** Records that the broker closes the connection if a channel has two consumers. */
@@ -147,6 +153,7 @@ public final class SharedConnection {
   private void connectAndComplete(CompletableFuture<AmqpConnection> attempt) {
     try {
       AmqpConnection connection = connectToFirstReachable();
+      onOpened.run();
       AmqpConnection replaced = lastOpened;
       if (replaced != null && replaced.isUsable()) {
         replaced.close(MAX_CLOSE_TIME, BrokerErrors.TOKEN_EXPIRED);

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -34,6 +35,14 @@ public final class BootBeans {
     return ClassUtils.isPresent(className, loader)
         ? beans.getBeanProvider(ClassUtils.resolveClassName(className, loader)).orderedStream()
         : Stream.empty();
+  }
+
+  /** Returns whether Spring Boot or the starter has defined this bean. */
+  public static boolean isAutoConfigured(BeanFactory beans, String name) {
+    return beans instanceof ConfigurableListableBeanFactory listable
+        && listable.containsBeanDefinition(name)
+        && String.valueOf(listable.getBeanDefinition(name).getFactoryBeanName())
+            .matches("(org\\.springframework\\.boot|io\\.floatvalve\\.spring)\\..*");
   }
 
   /** Calls the public method that has this name and this number of parameters. */

@@ -19,7 +19,9 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.jks.JksSslStoreBundle;
 import org.springframework.boot.ssl.jks.JksSslStoreDetails;
 import org.springframework.core.env.Environment;
-import org.springframework.core.io.DefaultResourceLoader;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ResourceUtils;
+import org.springframework.util.StringUtils;
 
 /** Configures the connection from {@code spring.rabbitmq.*}, also without spring-rabbit. */
 public final class SpringRabbitConnection {
@@ -34,6 +36,7 @@ public final class SpringRabbitConnection {
   private final Binder binder;
   private final BeanFactory beans;
   private final List<Matcher> addresses;
+  private final boolean hasAddresses;
 
   public SpringRabbitConnection(Environment environment, BeanFactory beans) {
     this.binder = Binder.get(environment);
@@ -42,6 +45,7 @@ public final class SpringRabbitConnection {
         text("host").orElse("localhost") + text("port").map(port -> ":" + port).orElse("");
     List<String> listed =
         binder.bind(PREFIX + ".addresses", Bindable.listOf(String.class)).orElseGet(List::of);
+    hasAddresses = !listed.isEmpty();
     addresses =
         (listed.isEmpty() ? List.of(host) : listed)
             .stream().map(each -> ADDRESS.matcher(each.strip())).filter(Matcher::matches).toList();
@@ -54,9 +58,63 @@ public final class SpringRabbitConnection {
     return BootBeans.find(beans, "RabbitConnectionDetails", "amqp", "rabbitmq");
   }
 
-  public void applyTo(RabbitMessaging.Builder builder) {
+  /** Returns whether a bean replaces the properties, as with Testcontainers. */
+  boolean hasOwnDetails() {
+    return details(beans)
+        .filter(
+            each -> !each.getClass().getSimpleName().equals("PropertiesRabbitConnectionDetails"))
+        .isPresent();
+  }
+
+  /** Returns false if the application's settings name a broker, and it is another one. */
+  boolean allows(String host, int port, String virtualHost) {
+    boolean named = hasOwnDetails() || hasAddresses || text("host").isPresent();
+    return !named || connectsTo(host, port, virtualHost);
+  }
+
+  /** An address without a port matches every port, because TLS changes it. */
+  public boolean connectsTo(String host, int port, String virtualHost) {
+    Optional<Object> own = details(beans).filter(any -> hasOwnDetails());
+    return virtualHost.equals(
+            own.map(SpringRabbitConnection::virtualHostOf).orElseGet(this::virtualHost))
+        && own.map(SpringRabbitConnection::nodesOf)
+            .orElseGet(this::nodes)
+            .map(node -> node.replaceAll("[\\[\\]]", ""))
+            .anyMatch(
+                node -> node.equalsIgnoreCase(host) || node.equalsIgnoreCase(host + ":" + port));
+  }
+
+  private Stream<String> nodes() {
+    return addresses.stream().map(each -> each.group("node"));
+  }
+
+  private String virtualHost() {
+    return ofAddress("vhost")
+        .or(() -> text("virtual-host"))
+        .filter(each -> !each.isEmpty())
+        .orElse("/");
+  }
+
+  private static Stream<String> nodesOf(Object details) {
+    List<?> nodes = (List<?>) Objects.requireNonNull(BootBeans.call(details, "getAddresses"));
+    return nodes.stream()
+        .map(each -> BootBeans.call(each, "host") + ":" + BootBeans.call(each, "port"));
+  }
+
+  private static String virtualHostOf(Object details) {
+    return Objects.toString(BootBeans.call(details, "getVirtualHost"), "/");
+  }
+
+  /** Returns a builder with the address, the login and the TLS of Spring Boot's settings. */
+  public RabbitMessaging.Builder newBuilder() {
+    RabbitMessaging.Builder builder = RabbitMessaging.builder();
     details(beans)
         .ifPresentOrElse(each -> applyDetails(each, builder), () -> applyProperties(builder));
+    return tune(builder);
+  }
+
+  /** Applies the other properties. */
+  public RabbitMessaging.Builder tune(RabbitMessaging.Builder builder) {
     text("address-shuffle-mode")
         .ifPresent(mode -> builder.shuffleAddresses(mode.equalsIgnoreCase("random")));
     text("requested-heartbeat")
@@ -71,34 +129,34 @@ public final class SpringRabbitConnection {
             time ->
                 builder.connectionFactory(
                     client -> client.setConnectionTimeout((int) time.toMillis())));
+    return builder;
+  }
+
+  private @Nullable SslBundle bundle() {
+    return text("ssl.bundle")
+        .map(name -> beans.getBean(SslBundles.class).getBundle(name))
+        .orElse(null);
   }
 
   private void applyProperties(RabbitMessaging.Builder builder) {
-    SslBundle bundle =
-        text("ssl.bundle")
-            .map(name -> beans.getBean(SslBundles.class).getBundle(name))
-            .orElse(null);
-    applyNodes(addresses.stream().map(each -> each.group("node")), bundle, builder);
+    applyNodes(nodes(), bundle(), builder);
     builder.credentials(
         ofAddress("user").or(() -> text("username")).orElse("guest"),
         ofAddress("password").or(() -> text("password")).orElse("guest"));
-    ofAddress("vhost")
-        .or(() -> text("virtual-host"))
-        .filter(each -> !each.isEmpty())
-        .ifPresent(builder::virtualHost);
+    builder.virtualHost(virtualHost());
   }
 
   private void applyDetails(Object details, RabbitMessaging.Builder builder) {
-    List<?> nodes = (List<?>) Objects.requireNonNull(BootBeans.call(details, "getAddresses"));
+    boolean hasBundle =
+        ClassUtils.hasMethod(details.getClass(), "getSslBundle"); // from Boot 3.5 on
     applyNodes(
-        nodes.stream()
-            .map(each -> BootBeans.call(each, "host") + ":" + BootBeans.call(each, "port")),
-        (SslBundle) BootBeans.call(details, "getSslBundle"),
+        nodesOf(details),
+        hasBundle ? (SslBundle) BootBeans.call(details, "getSslBundle") : bundle(),
         builder);
     builder.credentials(
         Objects.toString(BootBeans.call(details, "getUsername"), "guest"),
         () -> Objects.toString(BootBeans.call(details, "getPassword"), "guest"));
-    builder.virtualHost(Objects.toString(BootBeans.call(details, "getVirtualHost"), "/"));
+    builder.virtualHost(virtualHostOf(details));
   }
 
   private void applyNodes(
@@ -108,8 +166,7 @@ public final class SpringRabbitConnection {
             || (!isPlainUri() && (bundle != null || flag("ssl.enabled", false)));
     builder.uri(nodes.map(node -> (tls ? "amqps://" : "amqp://") + node).toArray(String[]::new));
     if (tls) {
-      requireVerification("ssl.validate-server-certificate");
-      requireVerification("ssl.verify-hostname");
+      requireVerification();
       Optional.ofNullable(bundle)
           .or(this::stores)
           .map(SslBundle::createSslContext)
@@ -122,11 +179,20 @@ public final class SpringRabbitConnection {
     return addresses.get(0).group().startsWith("amqp://");
   }
 
-  private void requireVerification(String property) {
-    if (!flag(property, true)) {
+  /** Returns a property that turns the verification of TLS off. */
+  public Optional<String> disabledVerification() {
+    return Stream.of("ssl.validate-server-certificate", "ssl.verify-hostname")
+        .filter(each -> !flag(each, true))
+        .map(each -> PREFIX + "." + each)
+        .findFirst();
+  }
+
+  public void requireVerification() {
+    String property = disabledVerification().orElse(null);
+    if (property != null) {
       throw new MessagingException(
-          "The property %s.%s is false, but Floatvalve always verifies the broker. Remove it, and put the certificate of the broker's authority into an SSL bundle."
-              .formatted(PREFIX, property),
+          "The property %s is false, but Floatvalve always verifies the broker. Remove it, and put the certificate of the broker's authority into an SSL bundle."
+              .formatted(property),
           null);
     }
   }
@@ -136,14 +202,25 @@ public final class SpringRabbitConnection {
     JksSslStoreDetails trust = store("ssl.trust-store", "JKS");
     return keys == null && trust == null
         ? Optional.empty()
-        : Optional.of(
-            SslBundle.of(new JksSslStoreBundle(keys, trust, new DefaultResourceLoader())));
+        : Optional.of(SslBundle.of(new JksSslStoreBundle(keys, trust)));
   }
 
   private @Nullable JksSslStoreDetails store(String name, String defaultType) {
     String type = text(name + "-type").orElse(defaultType);
     String password = text(name + "-password").orElse(null);
-    return text(name).map(file -> new JksSslStoreDetails(type, null, file, password)).orElse(null);
+    return text(name)
+        .map(file -> new JksSslStoreDetails(type, null, locationOf(file), password))
+        .orElse(null);
+  }
+
+  /**
+   * For spring-rabbit, a location without a prefix is on the class path. For a bundle, it is a
+   * file.
+   */
+  private static String locationOf(String store) {
+    return ResourceUtils.isUrl(store)
+        ? store
+        : ResourceUtils.CLASSPATH_URL_PREFIX + StringUtils.trimLeadingCharacter(store, '/');
   }
 
   private Optional<String> ofAddress(String part) {

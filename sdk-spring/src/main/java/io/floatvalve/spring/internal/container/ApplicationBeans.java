@@ -1,25 +1,29 @@
 package io.floatvalve.spring.internal.container;
 
-import com.rabbitmq.client.Address;
 import io.floatvalve.Messaging;
 import io.floatvalve.internal.BrokerMessaging;
+import io.floatvalve.spring.FloatvalveConnectionDetails;
+import io.floatvalve.spring.internal.connection.ApplicationFactory;
 import io.floatvalve.spring.internal.connection.BootBeans;
+import io.floatvalve.spring.internal.connection.MessagingBeans;
+import io.floatvalve.spring.internal.connection.SpringRabbitConnection;
 import io.floatvalve.spring.internal.properties.SettingOverrides;
-import java.lang.reflect.Method;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.core.Declarables;
 import org.springframework.amqp.core.Queue;
-import org.springframework.amqp.rabbit.connection.AbstractConnectionFactory;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationContext;
-import org.springframework.util.ReflectionUtils;
 
 /** Looks up what a container must know about its application. */
 record ApplicationBeans(ApplicationContext context) {
+  private static final String OTHER_BROKER =
+      "floatvalve.uri does not name the host, port and virtual host of its ConnectionFactory. Without that property, spring.rabbitmq.host or addresses counts, and then the primary ConnectionFactory";
+
   SettingOverrides overrides() {
     return context.getBean(SettingOverrides.class);
   }
@@ -30,38 +34,49 @@ record ApplicationBeans(ApplicationContext context) {
 
   /** Returns the bean that shares a node and the virtual host with Spring's connections. */
   Optional<Messaging> messagingFor(ConnectionFactory factory) {
-    return context.getBeanProvider(Messaging.class).stream()
-        .filter(
-            each ->
-                each instanceof BrokerMessaging own
-                    && factory instanceof AbstractConnectionFactory spring
-                    && sharesBroker(own, spring))
-        .findFirst();
+    return ApplicationFactory.of(factory)
+        .flatMap(
+            spring ->
+                context.getBeanProvider(Messaging.class).stream()
+                    .filter(
+                        each ->
+                            each instanceof BrokerMessaging own && spring.hasNode(own::connectsTo))
+                    .findFirst());
   }
 
-  private static boolean sharesBroker(
-      BrokerMessaging messaging, AbstractConnectionFactory factory) {
-    boolean tls = factory.getRabbitConnectionFactory().isSSL();
-    return nodesOf(factory)
-        .anyMatch(
-            node ->
-                messaging.connectsTo(
-                    node.getHost().replaceAll("[\\[\\]]", ""),
-                    com.rabbitmq.client.ConnectionFactory.portOrDefault(node.getPort(), tls),
-                    factory.getVirtualHost()));
-  }
-
-  /** A list of addresses replaces the host and the port, but its getter is protected. */
-  private static Stream<Address> nodesOf(AbstractConnectionFactory factory) {
-    try {
-      Method getter = AbstractConnectionFactory.class.getDeclaredMethod("getAddresses");
-      ReflectionUtils.makeAccessible(getter);
-      return getter.invoke(factory) instanceof List<?> nodes
-          ? nodes.stream().map(Address.class::cast)
-          : Stream.of(new Address(factory.getHost(), factory.getPort()));
-    } catch (ReflectiveOperationException e) {
-      return Stream.empty();
+  /**
+   * Returns why Floatvalve cannot reach the broker of this factory, or null. If the settings
+   * already show that, no {@link Messaging} is created, which would then affect health for nothing.
+   */
+  @Nullable String connectionObstacle(ConnectionFactory factory) {
+    ApplicationFactory spring = ApplicationFactory.of(factory).orElse(null);
+    if (spring == null) {
+      return "the settings of its ConnectionFactory cannot be read";
     }
+    String known = wouldConnectLikeSpring() ? obstacleInSettings(spring) : null;
+    return known == null && messagingFor(factory).isEmpty() ? OTHER_BROKER : known;
+  }
+
+  private @Nullable String obstacleInSettings(ApplicationFactory spring) {
+    var boot = new SpringRabbitConnection(context.getEnvironment(), context);
+    Optional<String> unverified = boot.disabledVerification();
+    if (spring.usesTls() && unverified.isPresent()) {
+      return unverified.get() + " is false, but Floatvalve always verifies the broker";
+    }
+    ApplicationFactory followed = ApplicationFactory.toFollow(context).orElse(null);
+    if (followed == null) {
+      return spring.hasNode(boot::connectsTo) ? null : OTHER_BROKER;
+    }
+    return spring.sharesBrokerWith(followed)
+        ? followed.failureWithVerification().orElse(null)
+        : OTHER_BROKER;
+  }
+
+  private boolean wouldConnectLikeSpring() {
+    return context.getAutowireCapableBeanFactory() instanceof ConfigurableListableBeanFactory beans
+        && new MessagingBeans(beans).areUnused()
+        && BootBeans.isAutoConfigured(beans, "rabbitMessagingBuilder")
+        && beans.getBeanNamesForType(FloatvalveConnectionDetails.class).length == 0;
   }
 
   /** Returns whether one of the queues depends on Spring's connection or consumers. */

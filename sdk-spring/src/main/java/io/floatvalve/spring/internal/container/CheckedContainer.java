@@ -63,10 +63,8 @@ abstract class CheckedContainer extends SimpleMessageListenerContainer {
       return "it has an exclusive, auto-delete or server-named queue";
     } else if (getRoutingConnectionFactory() != null) {
       return "it has a RoutingConnectionFactory";
-    } else if (beans.messagingFor(getConnectionFactory()).isEmpty()) {
-      return "floatvalve.uri does not name the host, port and virtual host of its ConnectionFactory";
     }
-    return null;
+    return beans.connectionObstacle(getConnectionFactory());
   }
 
   private List<String> unsupportedSettings() {

@@ -1,10 +1,11 @@
 package io.floatvalve.spring.internal.container;
 
+import io.floatvalve.spring.internal.connection.MessagingBeans;
 import io.floatvalve.spring.internal.properties.SettingOverrides;
 import org.springframework.amqp.rabbit.config.SimpleRabbitListenerContainerFactory;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
-import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
@@ -14,7 +15,7 @@ import org.springframework.context.SmartLifecycle;
  * @param factoryType the class of the factories whose listeners switch
  */
 public record ContainerReport(
-    ListableBeanFactory beans, SettingOverrides overrides, Class<?> factoryType)
+    ConfigurableListableBeanFactory beans, SettingOverrides overrides, Class<?> factoryType)
     implements SmartLifecycle {
   @Override
   public boolean isAutoStartup() {
@@ -38,7 +39,11 @@ public record ContainerReport(
           .getBeanProvider(RabbitListenerEndpointRegistry.class)
           .forEach(this::warnOfOtherFactories);
     }
-    if (isAutoStartup()) {
+    // Tests often exclude spring-rabbit's configuration, and keep the properties of the listeners.
+    boolean excluded =
+        beans.getBeanNamesForType(RabbitListenerEndpointRegistry.class).length == 0
+            && new MessagingBeans(beans).areUnused();
+    if (isAutoStartup() && !excluded) {
       overrides.reportUnused(beans);
     }
   }

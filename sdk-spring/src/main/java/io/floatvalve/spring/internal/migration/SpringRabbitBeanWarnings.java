@@ -1,5 +1,6 @@
 package io.floatvalve.spring.internal.migration;
 
+import io.floatvalve.spring.internal.connection.BootBeans;
 import io.floatvalve.spring.internal.listener.Listener;
 import io.floatvalve.spring.internal.properties.ConsumerProperties;
 import java.util.List;
@@ -46,7 +47,7 @@ public record SpringRabbitBeanWarnings(ConfigurableListableBeanFactory beans) {
     return ownBeans(ConnectionFactory.class)
         .map(
             name ->
-                "The bean %s, a ConnectionFactory, does not apply to Floatvalve, which connects to the broker of spring.rabbitmq.*, by default localhost. Set floatvalve.uri to the address that this bean uses."
+                "The bean %s, a ConnectionFactory, does not apply to Floatvalve, which connects to the broker of spring.rabbitmq.*, by default localhost. Set floatvalve.uri to the address that Floatvalve should use."
                     .formatted(name));
   }
 
@@ -88,12 +89,6 @@ public record SpringRabbitBeanWarnings(ConfigurableListableBeanFactory beans) {
 
   private Stream<String> ownBeans(Class<?> type) {
     return Stream.of(beans.getBeanNamesForType(type, true, false))
-        .filter(name -> !isAutoConfigured(name));
-  }
-
-  private boolean isAutoConfigured(String name) {
-    return beans.containsBeanDefinition(name)
-        && String.valueOf(beans.getBeanDefinition(name).getFactoryBeanName())
-            .matches("(org\\.springframework\\.boot|io\\.floatvalve\\.spring)\\..*");
+        .filter(name -> !BootBeans.isAutoConfigured(beans, name));
   }
 }

@@ -33,6 +33,7 @@ public final class SpringRabbitDeclarables implements BeanPostProcessor, Disposa
       Executors.newSingleThreadScheduledExecutor(Daemons.factory("floatvalve-queue-beans"));
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private volatile boolean needed;
+  private volatile boolean beansExist;
   private volatile boolean failed;
 
   public SpringRabbitDeclarables(ListableBeanFactory beans) {
@@ -44,13 +45,16 @@ public final class SpringRabbitDeclarables implements BeanPostProcessor, Disposa
   public Object postProcessAfterInitialization(Object bean, String name) {
     if (bean instanceof RabbitMessaging messaging && !inMemory.declareIfInMemory(messaging)) {
       needed = true;
-      declare();
+      if (!declare() && beansExist) {
+        retryAfter(FIRST_DELAY_MILLIS);
+      }
     }
     return bean;
   }
 
   /** Declares the beans that were created after the connection. Repeats this until it succeeds. */
   public void declareRemaining() {
+    beansExist = true;
     inMemory.declareRemaining();
     if (needed && (failed || !declare())) {
       retryAfter(FIRST_DELAY_MILLIS);

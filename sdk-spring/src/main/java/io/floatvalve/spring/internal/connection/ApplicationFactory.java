@@ -1,0 +1,192 @@
+package io.floatvalve.spring.internal.connection;
+
+import com.rabbitmq.client.Address;
+import com.rabbitmq.client.NoOpMetricsCollector;
+import com.rabbitmq.client.impl.CredentialsProvider;
+import io.floatvalve.MessagingException;
+import io.floatvalve.rabbitmq.RabbitMessaging;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.amqp.rabbit.connection.AbstractConnectionFactory;
+import org.springframework.amqp.rabbit.connection.ConnectionFactory;
+import org.springframework.beans.factory.BeanCreationException;
+import org.springframework.beans.factory.BeanCurrentlyInCreationException;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.util.ReflectionUtils;
+
+/** A {@link ConnectionFactory} of spring-rabbit whose settings can be read. */
+public record ApplicationFactory(AbstractConnectionFactory spring) {
+  /** Tests an address. The host has no brackets. */
+  public interface NodeTest {
+    boolean test(String host, int port, String virtualHost);
+  }
+
+  /** Returns nothing for a routing factory or a mock. */
+  public static Optional<ApplicationFactory> of(@Nullable Object factory) {
+    return factory instanceof AbstractConnectionFactory spring
+            && spring.getRabbitConnectionFactory() != null
+        ? Optional.of(new ApplicationFactory(spring))
+        : Optional.empty();
+  }
+
+  /**
+   * Returns the only or primary factory, if Floatvalve should connect as it does. That is not so if
+   * Spring Boot's settings name another broker, because Floatvalve may have its queues there.
+   */
+  public static Optional<ApplicationFactory> toFollow(ApplicationContext context) {
+    var boot = new SpringRabbitConnection(context.getEnvironment(), context);
+    return primary(context)
+        .filter(each -> each.hasNode(boot::allows) && each.revealsTls())
+        // Spring Boot's factory reads the password of such a bean only once.
+        .filter(
+            each ->
+                !boot.hasOwnDetails()
+                    || !BootBeans.isAutoConfigured(
+                        context.getAutowireCapableBeanFactory(), "rabbitConnectionFactory"));
+  }
+
+  private static Optional<ApplicationFactory> primary(BeanFactory beans) {
+    try {
+      return of(beans.getBeanProvider(ConnectionFactory.class).getIfUnique());
+    } catch (BeanCreationException e) {
+      if (e.contains(BeanCurrentlyInCreationException.class)) {
+        return Optional.empty(); // the factory itself depends on Floatvalve
+      }
+      throw e;
+    }
+  }
+
+  public boolean usesTls() {
+    return spring.getRabbitConnectionFactory().isSSL();
+  }
+
+  private boolean revealsTls() {
+    return !usesTls()
+        || spring.getRabbitConnectionFactory().getSocketFactory() instanceof SSLSocketFactory;
+  }
+
+  /**
+   * Floatvalve always verifies the broker's host name. If this factory does not, only an attempt
+   * shows whether Floatvalve can connect too. Returns why that attempt has failed.
+   */
+  public Optional<String> failureWithVerification() {
+    if (!skipsHostNames()) {
+      return Optional.empty();
+    }
+    try (var attempt = newBuilder().build()) {
+      attempt.requireConnection(Duration.ofSeconds(5));
+      return Optional.empty();
+    } catch (MessagingException e) {
+      return Optional.of(
+          "its ConnectionFactory does not verify host names, and Floatvalve, which does, could not connect: "
+              + e.getMessage());
+    }
+  }
+
+  private boolean skipsHostNames() {
+    var client = spring.getRabbitConnectionFactory();
+    if (!(client.getSocketFactory() instanceof SSLSocketFactory sockets)) {
+      return false;
+    }
+    try (Socket socket = sockets.createSocket()) {
+      client.getSocketConfigurator().configure(socket);
+      return !(socket instanceof SSLSocket tls)
+          || tls.getSSLParameters().getEndpointIdentificationAlgorithm() == null;
+    } catch (IOException e) {
+      return true;
+    }
+  }
+
+  public boolean hasNode(NodeTest test) {
+    return nodes()
+        .anyMatch(
+            node ->
+                test.test(
+                    node.getHost().replaceAll("[\\[\\]]", ""),
+                    portOf(node),
+                    spring.getVirtualHost()));
+  }
+
+  public boolean sharesBrokerWith(ApplicationFactory other) {
+    return hasNode(
+        (host, port, virtualHost) ->
+            other.hasNode(
+                (otherHost, otherPort, otherVirtualHost) ->
+                    host.equalsIgnoreCase(otherHost)
+                        && port == otherPort
+                        && virtualHost.equals(otherVirtualHost)));
+  }
+
+  private int portOf(Address node) {
+    return com.rabbitmq.client.ConnectionFactory.portOrDefault(node.getPort(), usesTls());
+  }
+
+  /** A list of addresses replaces the host and the port, but its getter is protected. */
+  private Stream<Address> nodes() {
+    try {
+      Method getter = AbstractConnectionFactory.class.getDeclaredMethod("getAddresses");
+      ReflectionUtils.makeAccessible(getter);
+      return getter.invoke(spring) instanceof List<?> nodes
+          ? nodes.stream().map(Address.class::cast)
+          : Stream.of(new Address(spring.getHost(), spring.getPort()));
+    } catch (ReflectiveOperationException e) {
+      return Stream.empty();
+    }
+  }
+
+  /** Returns a builder that connects as this factory does. */
+  public RabbitMessaging.Builder newBuilder() {
+    var client = spring.getRabbitConnectionFactory();
+    var copy = client.clone();
+    copy.setCredentialsProvider(new CurrentLogin(client));
+    copy.setMetricsCollector(
+        new NoOpMetricsCollector()); // its meters describe Spring's connections
+    return RabbitMessaging.builder(copy).uri(nodes().map(this::uriOf).toArray(String[]::new));
+  }
+
+  private String uriOf(Address node) {
+    String host = node.getHost();
+    boolean needsBrackets = host.contains(":") && !host.startsWith("[");
+    return (usesTls() ? "amqps://" : "amqp://")
+        + (needsBrackets ? "[" + host + "]" : host)
+        + ":"
+        + portOf(node);
+  }
+
+  /** Asks the factory each time, because {@code setPassword} replaces its provider. */
+  private record CurrentLogin(com.rabbitmq.client.ConnectionFactory client)
+      implements CredentialsProvider {
+    private CredentialsProvider provider() {
+      return client.params(null).getCredentialsProvider();
+    }
+
+    @Override
+    public String getUsername() {
+      return provider().getUsername();
+    }
+
+    @Override
+    public String getPassword() {
+      return provider().getPassword();
+    }
+
+    @Override
+    public @Nullable Duration getTimeBeforeExpiration() {
+      return provider().getTimeBeforeExpiration();
+    }
+
+    @Override
+    public void refresh() {
+      provider().refresh();
+    }
+  }
+}

@@ -1,0 +1,86 @@
+package io.floatvalve.spring.internal.connection;
+
+import io.floatvalve.Health;
+import io.floatvalve.Messaging;
+import io.floatvalve.internal.metrics.MetricPreview;
+import java.lang.reflect.Proxy;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+
+/**
+ * Keeps the starter's {@link Messaging} bean from being created before something uses it. Until
+ * then, it cannot fail or delay the start, or affect health. Monitoring does not count as a use.
+ */
+public record MessagingBeans(ConfigurableListableBeanFactory beans) {
+  private static final String ON_DEMAND = MessagingBeans.class.getName();
+
+  public void createOnDemand() {
+    for (String name : List.of("rabbitMessaging", "pulsarMessaging", "floatvalveMessaging")) {
+      if (BootBeans.isAutoConfigured(beans, name)) {
+        beans.getBeanDefinition(name).setLazyInit(true);
+        beans.getBeanDefinition(name).setAttribute(ON_DEMAND, true);
+      }
+    }
+  }
+
+  /** Returns whether there is only the starter's bean, and nothing has asked for it yet. */
+  public boolean areUnused() {
+    return names().allMatch(this::isUnused);
+  }
+
+  private Stream<String> names() {
+    return Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, Messaging.class))
+        .filter(name -> !ScopedProxyUtils.isScopedTarget(name));
+  }
+
+  private boolean isUnused(String name) {
+    return beans.containsBeanDefinition(name)
+        && beans.getBeanDefinition(name).hasAttribute(ON_DEMAND)
+        && !beans.containsSingleton(name);
+  }
+
+  /** Returns all beans by their names, only for their health, explanations and metrics. */
+  public Map<String, Messaging> forMonitoring() {
+    Map<String, Messaging> all = new LinkedHashMap<>();
+    names()
+        .forEach(
+            name ->
+                all.put(
+                    name, isUnused(name) ? viewOf(name) : beans.getBean(name, Messaging.class)));
+    return all;
+  }
+
+  private Messaging viewOf(String name) {
+    return (Messaging)
+        Proxy.newProxyInstance(
+            Messaging.class.getClassLoader(),
+            new Class<?>[] {Messaging.class, MetricPreview.class},
+            (view, method, arguments) ->
+                switch (method.getName()) {
+                  case "equals" -> view == arguments[0];
+                  case "hashCode", "toString" -> method.invoke(name);
+                  default ->
+                      read(
+                          isUnused(name) ? null : (Messaging) beans.getSingleton(name),
+                          method.getName());
+                });
+  }
+
+  private static Object read(@Nullable Messaging bean, String method) {
+    return switch (method) {
+      case "health" -> bean == null ? new Health(Health.Status.UP, List.of()) : bean.health();
+      case "explain" ->
+          bean == null ? "Nothing uses Floatvalve, so it is not connected." : bean.explain();
+      case "metrics" -> bean == null ? List.of() : bean.metrics();
+      case "previewMetrics" ->
+          bean instanceof MetricPreview own ? own.previewMetrics() : read(bean, "metrics");
+      default -> throw new UnsupportedOperationException(method);
+    };
+  }
+}

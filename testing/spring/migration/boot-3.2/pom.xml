@@ -1,0 +1,28 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.floatvalve</groupId>
+    <artifactId>floatvalve-testing-spring-migration</artifactId>
+    <version>0.4.0-SNAPSHOT</version>
+  </parent>
+  <artifactId>floatvalve-testing-spring-boot-3.2</artifactId>
+  <name>Floatvalve testing/spring/migration/boot-3.2</name>
+  <properties>
+    <boot.version>3.2.12</boot.version>
+    <rabbit.starter>amqp</rabbit.starter>
+  </properties>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <!-- Pulsar needs Spring Boot 3.5. -->
+          <testExcludes>
+            <testExclude>**/BesideSpringPulsarTest.java</testExclude>
+          </testExcludes>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>

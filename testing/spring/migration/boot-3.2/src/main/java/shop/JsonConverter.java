@@ -1,0 +1,24 @@
+package shop;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import org.springframework.amqp.support.converter.Jackson2JsonMessageConverter;
+import org.springframework.amqp.support.converter.JacksonUtils;
+import org.springframework.amqp.support.converter.MessageConverter;
+import org.springframework.context.annotation.Bean;
+
+/** Lets spring-rabbit use the mapper of Spring Boot 3. */
+class JsonConverter {
+  @Bean
+  MessageConverter converter(ObjectMapper mapper) {
+    return new Jackson2JsonMessageConverter(mapper, "shop");
+  }
+
+  static MessageConverter withOwnMapper() {
+    return new Jackson2JsonMessageConverter();
+  }
+
+  /** Returns what the guide names as the mapper of {@link #withOwnMapper}. */
+  static Object ownMapper() {
+    return JacksonUtils.enhancedObjectMapper();
+  }
+}

@@ -1,0 +1,18 @@
+package shop;
+
+import java.util.concurrent.TimeUnit;
+import org.springframework.amqp.AmqpException;
+import org.springframework.amqp.rabbit.connection.CorrelationData;
+import org.springframework.amqp.rabbit.core.RabbitTemplate;
+
+/** The guide's recipe for confirms with {@link RabbitTemplate}. */
+record ConfirmedSender(RabbitTemplate template) {
+  void send(String exchange, String routingKey, Object value) throws Exception {
+    var sent = new CorrelationData();
+    template.convertAndSend(exchange, routingKey, value, sent);
+    boolean confirmed = sent.getFuture().get(30, TimeUnit.SECONDS).isAck();
+    if (!confirmed || sent.getReturned() != null) {
+      throw new AmqpException("The broker has not stored the message for " + routingKey);
+    }
+  }
+}

@@ -1,0 +1,81 @@
+package shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static shop.PlainClient.numbers;
+
+import io.floatvalve.spring.FloatvalveListener;
+import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.NeedsRabbit;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.springframework.amqp.AmqpException;
+
+@NeedsRabbit
+final class ConfirmedSenderTest extends SwitchFixture {
+  private static final String[] PROPERTIES = {
+    "spring.rabbitmq.publisher-confirm-type=correlated", "spring.rabbitmq.publisher-returns=true"
+  };
+
+  @Test
+  void guide_showsThisRecipe() throws IOException {
+    String source = Files.readString(Path.of("../src/test/java/shop/ConfirmedSender.java"));
+
+    assertThat(Files.readString(Path.of("../../../../docs/from-spring-rabbit.md")))
+        .contains(PROPERTIES)
+        .contains(source.substring(source.indexOf("record ")));
+  }
+
+  @Test
+  void send_throwsUnlessTheMessageIsStored() throws Exception {
+    var sender = new ConfirmedSender(service(false).with(PROPERTIES).start().template());
+    String small = client.newQueue(Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+    sender.send("", small, "a");
+
+    assertThatThrownBy(() -> sender.send("", small, "full")).isInstanceOf(AmqpException.class);
+    assertThatThrownBy(() -> sender.send("amq.direct", small, "unbound"))
+        .isInstanceOf(AmqpException.class);
+    assertThatThrownBy(() -> sender.send("missing", small, "b")).isInstanceOf(AmqpException.class);
+    assertThat(client.take(small, 1)).containsExactly("a");
+  }
+
+  record Moved(ListenerService.Work work) {
+    @FloatvalveListener("${queue}")
+    void handle(String body) throws Exception {
+      work.handle(body);
+    }
+  }
+
+  @Test
+  void floatvalveListener_losesNothingWithSpringsConnection() throws Exception {
+    String target = client.newQueue("classic");
+    var proxy = closeLater(broker.openProxy());
+    var service = closeLater(new ListenerService(proxy.port(), false));
+    ListenerService.Work forward =
+        body -> {
+          if (calls.size() == 10) {
+            proxy.stall();
+          }
+          calls.add(body);
+          new ConfirmedSender(service.template()).send("", target, body);
+        };
+    service
+        .with(PROPERTIES)
+        .with(
+            "queue=" + queue,
+            "floatvalve.uri=" + broker.uri(),
+            property("ordered=true"),
+            property("retry-delays=10ms"))
+        .withBean(Moved.class, () -> new Moved(forward))
+        .start();
+    client.send(queue, numbers(30));
+    awaitStandstill(11);
+    proxy.cut(FaultProxy.Cut.RESET);
+    proxy.unstall();
+
+    client.takeEach(target, numbers(30));
+  }
+}
