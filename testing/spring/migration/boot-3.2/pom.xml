@@ -12,6 +12,14 @@
     <boot.version>3.2.12</boot.version>
     <rabbit.starter>amqp</rabbit.starter>
   </properties>
+  <dependencies>
+    <!-- As the manual says for floatvalve-jackson. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-annotations</artifactId>
+      <version>2.21</version>
+    </dependency>
+  </dependencies>
   <build>
     <plugins>
       <plugin>

@@ -52,7 +52,7 @@ final class ConfirmedSenderTest extends SwitchFixture {
   @Test
   void floatvalveListener_losesNothingWithSpringsConnection() throws Exception {
     String target = client.newQueue("classic");
-    var proxy = closeLater(broker.openProxy());
+    var proxy = proxy();
     var service = closeLater(new ListenerService(proxy.port(), false));
     ListenerService.Work forward =
         body -> {

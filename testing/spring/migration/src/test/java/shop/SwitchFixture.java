@@ -1,5 +1,7 @@
 package shop;
 
+import java.io.IOException;
+import io.floatvalve.testkit.FaultProxy;
 import static io.floatvalve.testkit.Eventually.eventually;
 
 import io.floatvalve.testkit.RabbitNode;
@@ -60,7 +62,10 @@ abstract class SwitchFixture {
     broker.callErlang(USERS, "set_permissions", queue, "/", mayConfigure, ".*", ".*", "test");
   }
 
-  final String property(String setting) {
+  /** It records no frames, because that needs a newer client than that of Spring Boot 3.2. */
+final FaultProxy proxy() throws IOException { return closeLater(FaultProxy.to(broker.host(), broker.port())); }
+
+final String property(String setting) {
     return "floatvalve.consumers." + queue + "." + setting;
   }
 

@@ -40,7 +40,7 @@ final class SwitchedConnectionTest extends SwitchFixture {
   private static final TestAuthority AUTHORITY = TestAuthority.named("shop");
 
   private int closedPort() throws IOException {
-    return closeLater(broker.openProxy()).refuse().port();
+    return proxy().refuse().port();
   }
 
   private int tlsPort(String certifiedHost) {
@@ -80,7 +80,7 @@ final class SwitchedConnectionTest extends SwitchFixture {
   @DisruptsBroker // needs a node that the test controls
   void ownLogin_worksWithALateBroker_andAfterItChanges(boolean switched) throws Exception {
     addUser("first", ".*");
-    var proxy = closeLater(broker.openProxy()).refuse();
+    var proxy = proxy().refuse();
     var factory = new CachingConnectionFactory(proxy.host(), proxy.port());
     factory.setUsername(queue);
     factory.setPassword("first");
@@ -110,7 +110,7 @@ final class SwitchedConnectionTest extends SwitchFixture {
   @Test
   void brokerOfTheProperties_isKept_andDoesNotAffectHealthUntilItIsUsed(CapturedOutput log)
       throws Exception {
-    var other = closeLater(broker.openProxy());
+    var other = proxy();
     var service =
         withFactory(true, new CachingConnectionFactory(broker.host(), broker.port()))
             .with("spring.rabbitmq.addresses=127.0.0.1:" + other.port())
@@ -184,7 +184,7 @@ final class SwitchedConnectionTest extends SwitchFixture {
 
   @Test
   void unusedStarter_opensNoConnection_andIsMonitoredFromItsFirstUse() throws Exception {
-    var proxy = closeLater(broker.openProxy());
+    var proxy = proxy();
     var service =
         closeLater(new ListenerService(proxy.port(), false))
             .withBean(Queue.class, () -> new Queue(queue + ".rejected"))

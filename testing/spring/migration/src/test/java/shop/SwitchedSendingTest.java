@@ -29,8 +29,8 @@ final class SwitchedSendingTest extends SwitchFixture {
   /** Floatvalve takes the first address, and the second shows that both have the same broker. */
   private ListenerService behindProxies(boolean switched) throws IOException {
     target = client.newQueue("classic");
-    ofSpring = closeLater(broker.openProxy());
-    ofConsumer = switched ? closeLater(broker.openProxy()) : ofSpring;
+    ofSpring = proxy();
+    ofConsumer = switched ? proxy() : ofSpring;
     return closeLater(new ListenerService(ofSpring.port(), switched))
         .with(
             "floatvalve.uri=amqp://127.0.0.1:%d,amqp://127.0.0.1:%d"

@@ -54,7 +54,7 @@ final class SwitchedSingleActiveTest extends SwitchFixture {
   @Tag("long")
   void order_isKept_ifTheBrokerStartsLater() throws Exception {
     fillQueue("quorum");
-    var proxy = closeLater(broker.openProxy()).refuse();
+    var proxy = proxy().refuse();
     start(closeLater(new ListenerService(proxy.port(), true)));
     proxy.accept();
 

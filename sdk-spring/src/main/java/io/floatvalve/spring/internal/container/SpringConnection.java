@@ -53,7 +53,10 @@ final class SpringConnection {
   SpringConnection(ConnectionFactory factory) throws IOException {
     connection = factory.createConnection();
     try {
-      channels = new ListenerChannels(Objects.requireNonNull(connection.getDelegate()));
+      if (!connection.isOpen()) { // older versions of Spring reconnect only for a channel
+RabbitUtils.closeChannel(connection.createChannel(false));
+}
+channels = new ListenerChannels(Objects.requireNonNull(connection.getDelegate()));
       roundTrips = new RoundTrips(channels.open(), thread);
     } catch (IOException | RuntimeException e) {
       RabbitUtils.closeConnection(connection);
