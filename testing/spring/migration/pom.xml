@@ -18,6 +18,8 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <test.timeout>5m</test.timeout>
+    <!-- The test classes that a module leaves out, as a regular expression without "Test". -->
+    <test.omitted>None</test.omitted>
   </properties>
   <dependencyManagement>
     <dependencies>
@@ -117,6 +119,11 @@
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
+        <configuration>
+          <testExcludes>
+            <testExclude>%regex[.*(${test.omitted})Test.java]</testExclude>
+          </testExcludes>
+        </configuration>
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>

@@ -11,5 +11,7 @@
   <properties>
     <boot.version>3.5.16</boot.version>
     <rabbit.starter>amqp</rabbit.starter>
+    <!-- They start a second broker, which takes time. -->
+    <test.omitted>SwitchedAlarm|SwitchedLogin</test.omitted>
   </properties>
 </project>

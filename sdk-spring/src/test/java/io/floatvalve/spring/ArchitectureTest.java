@@ -47,6 +47,13 @@ final class ArchitectureTest {
     }
   }
 
+  @Test
+  void containers_doNotImportTheirFactory() throws IOException {
+    for (Path file : filesOf("container")) {
+      assertThat(file).content().doesNotContain("spring.FloatvalveListenerContainerFactory");
+    }
+  }
+
   private static List<Path> filesOf(String name) throws IOException {
     try (Stream<Path> files = Files.list(INTERNAL.resolve(name))) {
       return files.toList();

@@ -1,21 +1,23 @@
 package shop;
 
-import java.io.IOException;
-import io.floatvalve.testkit.FaultProxy;
 import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
 /** What the tests of {@code floatvalve.rabbit-listeners} share. */
 abstract class SwitchFixture {
-  static final String USERS = "rabbit_auth_backend_internal";
 
   final List<String> calls = new CopyOnWriteArrayList<>();
   RabbitNode broker;
@@ -56,17 +58,20 @@ abstract class SwitchFixture {
         .until(() -> seen.getAndSet(calls.size()) == calls.size() && seen.get() >= least);
   }
 
-  /** Creates a user whose name is that of the queue. */
-  final void addUser(String password, String mayConfigure) {
-    broker.callErlang(USERS, "add_user", queue, password, "test");
-    broker.callErlang(USERS, "set_permissions", queue, "/", mayConfigure, ".*", ".*", "test");
+  /** It records no frames, because that needs a newer client than that of Spring Boot 3.2. */
+  final FaultProxy proxy() throws IOException {
+    return closeLater(FaultProxy.to(broker.host(), broker.port()));
   }
 
-  /** It records no frames, because that needs a newer client than that of Spring Boot 3.2. */
-final FaultProxy proxy() throws IOException { return closeLater(FaultProxy.to(broker.host(), broker.port())); }
-
-final String property(String setting) {
+  final String property(String setting) {
     return "floatvalve.consumers." + queue + "." + setting;
+  }
+
+  final void assertWorks(ListenerService service) throws Exception {
+    List<String> bodies = Stream.generate(() -> UUID.randomUUID().toString()).limit(10).toList();
+    client.send(queue, bodies);
+    eventually().until(() -> calls.containsAll(bodies));
+    eventually().untilAsserted(() -> assertThat(service.health()).startsWith("UP"));
   }
 
   final void awaitCalls(int count) {

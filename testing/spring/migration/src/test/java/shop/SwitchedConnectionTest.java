@@ -2,13 +2,10 @@ package shop;
 
 import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static shop.PlainClient.numbers;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Messaging;
 import io.floatvalve.micrometer.FloatvalveMetrics;
-import io.floatvalve.testkit.DisruptsBroker;
-import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.TestAuthority;
 import io.floatvalve.testkit.TlsProxy;
@@ -57,13 +54,6 @@ final class SwitchedConnectionTest extends SwitchFixture {
         .withBean(CachingConnectionFactory.class, () -> factory);
   }
 
-  private void assertWorks(ListenerService service) throws Exception {
-    calls.clear();
-    client.send(queue, numbers(10));
-    awaitCalls(10);
-    eventually().untilAsserted(() -> assertThat(service.health()).startsWith("UP"));
-  }
-
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void ownFactory_givesItsAddressAndTls(boolean switched) throws Exception {
@@ -71,38 +61,6 @@ final class SwitchedConnectionTest extends SwitchFixture {
     factory.getRabbitConnectionFactory().useSslProtocol(AUTHORITY.context(null));
     var service = withFactory(switched, factory).start(queue, calls::add);
 
-    assertWorks(service);
-    assertThat(service.floatvalveConsumes(queue)).isEqualTo(switched);
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  @DisruptsBroker // needs a node that the test controls
-  void ownLogin_worksWithALateBroker_andAfterItChanges(boolean switched) throws Exception {
-    addUser("first", ".*");
-    var proxy = proxy().refuse();
-    var factory = new CachingConnectionFactory(proxy.host(), proxy.port());
-    factory.setUsername(queue);
-    factory.setPassword("first");
-    var service =
-        withFactory(switched, factory)
-            .with(
-                "spring.rabbitmq.host=" + proxy.host(),
-                "spring.rabbitmq.port=" + proxy.port(),
-                "spring.rabbitmq.username=nobody")
-            .customize(
-                container -> {
-                  if (!switched) {
-                    container.setRecoveryInterval(100);
-                  }
-                })
-            .start(queue, calls::add);
-    proxy.accept();
-    assertWorks(service);
-
-    broker.callErlang(USERS, "change_password", queue, "second", "test");
-    factory.setPassword("second");
-    proxy.cut(FaultProxy.Cut.RESET);
     assertWorks(service);
     assertThat(service.floatvalveConsumes(queue)).isEqualTo(switched);
   }

@@ -4,23 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static shop.ListenerService.SIMPLE;
 import static shop.PlainClient.numbers;
 
-import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.NeedsRabbit;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.springframework.amqp.core.Queue;
 
 /** Of the four consumers of a listener, a queue with a single active consumer feeds only one. */
 @NeedsRabbit
 final class SwitchedSingleActiveTest extends SwitchFixture {
-  private Map<String, Object> fillQueue(String type) throws Exception {
+  private void fillQueue(String type) throws Exception {
     Map<String, Object> arguments = Map.of("x-queue-type", type, "x-single-active-consumer", true);
     queue = client.declare(queue + ".single", arguments);
     client.send(queue, numbers(200));
-    return arguments;
   }
 
   private void start(ListenerService service) {
@@ -57,21 +54,6 @@ final class SwitchedSingleActiveTest extends SwitchFixture {
     var proxy = proxy().refuse();
     start(closeLater(new ListenerService(proxy.port(), true)));
     proxy.accept();
-
-    assertOrder();
-  }
-
-  @Test
-  @DisruptsBroker // needs a node that the test controls
-  void order_isKept_ifOnlyAQueueBeanRevealsTheArgument() throws Exception {
-    Map<String, Object> arguments = fillQueue("classic");
-    var bean = new Queue(queue, true, false, false, arguments);
-    bean.setShouldDeclare(false);
-    addUser("secret", "^$");
-    start(
-        service(true)
-            .with("spring.rabbitmq.username=" + queue, "spring.rabbitmq.password=secret")
-            .withBean(Queue.class, () -> bean));
 
     assertOrder();
   }

@@ -54,9 +54,9 @@ final class SpringConnection {
     connection = factory.createConnection();
     try {
       if (!connection.isOpen()) { // older versions of Spring reconnect only for a channel
-RabbitUtils.closeChannel(connection.createChannel(false));
-}
-channels = new ListenerChannels(Objects.requireNonNull(connection.getDelegate()));
+        RabbitUtils.closeChannel(connection.createChannel(false));
+      }
+      channels = new ListenerChannels(Objects.requireNonNull(connection.getDelegate()));
       roundTrips = new RoundTrips(channels.open(), thread);
     } catch (IOException | RuntimeException e) {
       RabbitUtils.closeConnection(connection);

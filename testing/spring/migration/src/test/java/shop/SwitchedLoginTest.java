@@ -1,0 +1,85 @@
+package shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static shop.ListenerService.SIMPLE;
+import static shop.PlainClient.numbers;
+
+import io.floatvalve.testkit.DisruptsBroker;
+import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.NeedsRabbit;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.amqp.core.Queue;
+import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
+
+/** The listener has a user of its own, which the test creates on a broker that it controls. */
+@NeedsRabbit
+@DisruptsBroker
+final class SwitchedLoginTest extends SwitchFixture {
+  private static final String USERS = "rabbit_auth_backend_internal";
+
+  /** Creates a user whose name is that of the queue. */
+  private void addUser(String password, String mayConfigure) {
+    broker.callErlang(USERS, "add_user", queue, password, "test");
+    broker.callErlang(USERS, "set_permissions", queue, "/", mayConfigure, ".*", ".*", "test");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void ownLogin_worksWithALateBroker_andAfterItChanges(boolean switched) throws Exception {
+    addUser("first", ".*");
+    var proxy = proxy().refuse();
+    var factory = new CachingConnectionFactory(proxy.host(), proxy.port());
+    factory.setUsername(queue);
+    factory.setPassword("first");
+    var service =
+        closeLater(new ListenerService(switched))
+            .withBean(CachingConnectionFactory.class, () -> factory)
+            .with(
+                "spring.rabbitmq.host=" + proxy.host(),
+                "spring.rabbitmq.port=" + proxy.port(),
+                "spring.rabbitmq.username=nobody")
+            .customize(
+                container -> {
+                  if (!switched) {
+                    container.setRecoveryInterval(100);
+                  }
+                })
+            .start(queue, calls::add);
+    proxy.accept();
+    assertWorks(service);
+
+    broker.callErlang(USERS, "change_password", queue, "second", "test");
+    factory.setPassword("second");
+    proxy.cut(FaultProxy.Cut.RESET);
+    assertWorks(service);
+    assertThat(service.floatvalveConsumes(queue)).isEqualTo(switched);
+  }
+
+  @Test
+  void singleActiveConsumer_isKnownFromTheQueueBean_ifTheUserMayNotConfigure() throws Exception {
+    Map<String, Object> arguments = Map.of("x-single-active-consumer", true);
+    queue = client.declare(queue + ".single", arguments);
+    client.send(queue, numbers(200));
+    var bean = new Queue(queue, true, false, false, arguments);
+    bean.setShouldDeclare(false);
+    addUser("secret", "^$");
+    service(true)
+        .with(
+            "spring.rabbitmq.username=" + queue,
+            "spring.rabbitmq.password=secret",
+            SIMPLE + "concurrency=4")
+        .withBean(Queue.class, () -> bean)
+        .start(
+            queue,
+            body -> {
+              Thread.sleep(body.endsWith("0") ? 10 : 0);
+              calls.add(body);
+            });
+
+    awaitCalls(200);
+    assertThat(calls).isEqualTo(numbers(200));
+  }
+}
