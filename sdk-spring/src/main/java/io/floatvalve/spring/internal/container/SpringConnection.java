@@ -1,5 +1,6 @@
 package io.floatvalve.spring.internal.container;
 
+import java.util.List;
 import io.floatvalve.internal.spi.ContainerDelivery;
 import io.floatvalve.internal.util.Daemons;
 import java.io.IOException;
@@ -83,7 +84,7 @@ final class SpringConnection {
   /** Applies the second rule. */
   void requeueIfLost() {
     if (!isOpen()) {
-      for (ContainerDelivery each : unsettled) {
+      for (ContainerDelivery each : List.copyOf(unsettled)) {
         each.closeChannel(LOST);
         unsettled.remove(each);
       }
