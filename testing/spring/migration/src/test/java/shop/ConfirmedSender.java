@@ -6,6 +6,7 @@ import org.springframework.amqp.rabbit.connection.CorrelationData;
 import org.springframework.amqp.rabbit.core.RabbitTemplate;
 
 /** The guide's recipe for confirms with {@link RabbitTemplate}. */
+@SuppressWarnings("removal") // Spring Boot 3 has only isAck()
 record ConfirmedSender(RabbitTemplate template) {
   void send(String exchange, String routingKey, Object value) throws Exception {
     var sent = new CorrelationData();

@@ -63,8 +63,8 @@ record SwitchFigures(RabbitNode broker, PlainClient client) {
       System.out.println("RabbitMQ " + broker.version());
       for (String name : names) {
         switch (name) {
-          case "rate" -> figures.printRates("classic", 1, 60_000, Sends.NOTHING);
-          case "rate-4" -> figures.printRates("classic", 4, 60_000, Sends.NOTHING);
+          case "rate" -> figures.printRates("classic", 1, 30_000, Sends.NOTHING);
+          case "rate-4" -> figures.printRates("classic", 4, 30_000, Sends.NOTHING);
           case "rate-quorum" -> figures.printRates("quorum", 1, 30_000, Sends.NOTHING);
           case "replies" -> figures.printRates("classic", 1, 20_000, Sends.REPLIES);
           case "forwards" -> figures.printRates("classic", 1, 20_000, Sends.FORWARDS);
@@ -133,7 +133,7 @@ record SwitchFigures(RabbitNode broker, PlainClient client) {
     for (int round = 0; round <= ROUNDS; round++) {
       for (Setup each : Setup.values()) {
         long rate =
-            rate(each, type, concurrency, each == Setup.TUNED_SPRING ? 2_000 : messages, sends);
+            rate(each, type, concurrency, each == Setup.TUNED_SPRING ? 1_000 : messages, sends);
         if (round > 0) {
           rates.computeIfAbsent(each, any -> new ArrayList<>()).add(rate);
         }
