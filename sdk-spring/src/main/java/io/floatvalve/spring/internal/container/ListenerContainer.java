@@ -1,5 +1,6 @@
 package io.floatvalve.spring.internal.container;
 
+import java.util.concurrent.locks.ReentrantLock;
 import com.rabbitmq.client.Channel;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.Rejection;
@@ -33,7 +34,10 @@ public final class ListenerContainer extends CheckedContainer {
     private static final long serialVersionUID = 1;
   }
 
-  private volatile @Nullable QueueConsumers switched; // written under consumersLock
+  /** Taken after Spring's lock for its consumers, whose name and type differ between versions. */
+private final ReentrantLock switchLock = new ReentrantLock();
+
+private volatile @Nullable QueueConsumers switched; // written under switchLock
   private volatile CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
   private volatile @Nullable Executor executor;
   private volatile int minConsumers = 1;
@@ -120,7 +124,9 @@ public final class ListenerContainer extends CheckedContainer {
 
   @Override
   protected int initializeConsumers() {
-    if (!isActive()) {
+    switchLock.lock();
+try {
+if (!isActive()) {
       return 0; // another thread has stopped the container
     }
     String obstacle = updateConsumers();
@@ -129,16 +135,17 @@ public final class ListenerContainer extends CheckedContainer {
     }
     stopConsumers().join();
     warnOfStaying(this, obstacle);
+} finally { switchLock.unlock(); }
     return super.initializeConsumers();
   }
 
   private void applyChange() {
     boolean needsSpring;
-    consumersLock.lock();
+    switchLock.lock();
     try {
       needsSpring = switched != null && updateConsumers() != null;
     } finally {
-      consumersLock.unlock();
+      switchLock.unlock();
     }
     if (needsSpring) {
       stop();
@@ -249,11 +256,11 @@ public final class ListenerContainer extends CheckedContainer {
   @Override
   protected void shutdownAndWaitOrCallback(@Nullable Runnable callback) {
     CompletableFuture<Void> closing;
-    consumersLock.lock();
+    switchLock.lock();
     try {
       closing = switched == null ? null : stopConsumers();
     } finally {
-      consumersLock.unlock();
+      switchLock.unlock();
     }
     if (closing == null) {
       super.shutdownAndWaitOrCallback(callback);
