@@ -1,6 +1,5 @@
 package io.floatvalve.spring.internal.container;
 
-import java.util.concurrent.locks.ReentrantLock;
 import com.rabbitmq.client.Channel;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.Rejection;
@@ -11,6 +10,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.locks.ReentrantLock;
 import org.aopalliance.aop.Advice;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,9 +35,9 @@ public final class ListenerContainer extends CheckedContainer {
   }
 
   /** Taken after Spring's lock for its consumers, whose name and type differ between versions. */
-private final ReentrantLock switchLock = new ReentrantLock();
+  private final ReentrantLock switchLock = new ReentrantLock();
 
-private volatile @Nullable QueueConsumers switched; // written under switchLock
+  private volatile @Nullable QueueConsumers switched; // written under switchLock
   private volatile CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
   private volatile @Nullable Executor executor;
   private volatile int minConsumers = 1;
@@ -125,17 +125,19 @@ private volatile @Nullable QueueConsumers switched; // written under switchLock
   @Override
   protected int initializeConsumers() {
     switchLock.lock();
-try {
-if (!isActive()) {
-      return 0; // another thread has stopped the container
+    try {
+      if (!isActive()) {
+        return 0; // another thread has stopped the container
+      }
+      String obstacle = updateConsumers();
+      if (obstacle == null) {
+        throw new Switched();
+      }
+      stopConsumers().join();
+      warnOfStaying(this, obstacle);
+    } finally {
+      switchLock.unlock();
     }
-    String obstacle = updateConsumers();
-    if (obstacle == null) {
-      throw new Switched();
-    }
-    stopConsumers().join();
-    warnOfStaying(this, obstacle);
-} finally { switchLock.unlock(); }
     return super.initializeConsumers();
   }
 

@@ -1,9 +1,9 @@
 package io.floatvalve.spring.internal.container;
 
-import java.util.List;
 import io.floatvalve.internal.spi.ContainerDelivery;
 import io.floatvalve.internal.util.Daemons;
 import java.io.IOException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
