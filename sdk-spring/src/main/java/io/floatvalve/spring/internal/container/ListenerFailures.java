@@ -10,7 +10,9 @@ import org.springframework.amqp.AmqpException;
 import org.springframework.amqp.AmqpRejectAndDontRequeueException;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
+import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.util.ClassUtils;
 
 /**
  * Interprets the exceptions of Spring's container. Some are known only by their simple names,
@@ -19,6 +21,12 @@ import org.springframework.beans.DirectFieldAccessor;
 final class ListenerFailures {
   private static final int MAX_CAUSES = 100;
   private static final String STRATEGY = "exceptionStrategy";
+
+  /** The later releases of spring-rabbit 3.2 do, and earlier ones look only at the direct cause. */
+  private static final boolean SEARCHES_ALL_CAUSES =
+      Stream.of(SimpleMessageListenerContainer.class.getDeclaredClasses())
+          .anyMatch(
+              each -> ClassUtils.hasAtLeastOneMethodWithName(each, "causeContainsNoSuchMethod"));
 
   private ListenerFailures() {}
 
@@ -51,7 +59,9 @@ final class ListenerFailures {
     Object strategy =
         fields.isReadableProperty(STRATEGY) ? fields.getPropertyValue(STRATEGY) : null;
     return strategy == null
-        ? failure.getCause() instanceof NoSuchMethodException
+        ? causes(failure)
+            .limit(SEARCHES_ALL_CAUSES ? MAX_CAUSES : 2)
+            .anyMatch(NoSuchMethodException.class::isInstance)
         : Boolean.TRUE.equals(BootBeans.call(strategy, "isFatal", failure));
   }
 
