@@ -3,6 +3,7 @@ package shop;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.rabbitmq.client.Address;
 import io.floatvalve.Codec;
 import io.floatvalve.Messaging;
 import io.floatvalve.micrometer.FloatvalveMetrics;
@@ -14,6 +15,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +66,22 @@ final class SwitchedConnectionTest extends SwitchFixture {
 
     assertWorks(service);
     assertThat(service.floatvalveConsumes(queue)).isEqualTo(switched);
+  }
+
+  @Test
+  void addressResolver_leavesTheListenerWithSpring_whichFollowsTheBroker(CapturedOutput log)
+      throws Exception {
+    var first = proxy();
+    var port = new AtomicInteger(first.port());
+    var factory = new CachingConnectionFactory(broker.host(), closedPort());
+    factory.setAddressResolver(() -> List.of(new Address(broker.host(), port.get())));
+    var service = withFactory(true, factory).start(queue, calls::add);
+    assertThat(log).contains("has an AddressResolver");
+
+    port.set(broker.port());
+    first.close();
+
+    assertWorks(service);
   }
 
   @Test

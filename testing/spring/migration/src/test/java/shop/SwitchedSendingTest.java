@@ -12,11 +12,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.AmqpRejectAndDontRequeueException;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** A listener sends messages while Spring's connection or Floatvalve's fails. */
 @NeedsRabbit
@@ -164,6 +167,41 @@ final class SwitchedSendingTest extends SwitchFixture {
     client.takeEach(queue, ALL.subList(100, 400));
   }
 
+  @Test
+  void stallBeforeTheFirstMessage_letsCallsBegin_andHealthNamesIt() throws Exception {
+    var service = behindProxies(true).start(queue, calls::add);
+    eventually().until(() -> service.health().startsWith("UP"));
+    ofSpring.stall();
+    try {
+      client.send(queue, ALL);
+
+      awaitCalls(1);
+      eventually()
+          .untilAsserted(
+              () ->
+                  assertThat(service.health()).contains("does not respond on Spring's connection"));
+    } finally {
+      ofSpring.unstall();
+    }
+    awaitCalls(ALL.size());
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void smallPrefetch_takesNoRoundTrips_andWarnsOfTheRisk(CapturedOutput log) throws Exception {
+    client.send(queue, ALL);
+    try {
+      behindProxies(true)
+          .with(SIMPLE + "prefetch=10")
+          .start(queue, body -> record(body, ofSpring::stall));
+
+      awaitCalls(ALL.size());
+    } finally {
+      ofSpring.unstall();
+    }
+    assertThat(log).contains("'" + queue + "' has a prefetch of 10", "can be lost");
+  }
+
   record Echo(ListenerService.Work work) {
     @RabbitListener(queues = "${queue}")
     String handle(String body) throws Exception {
@@ -208,6 +246,18 @@ final class SwitchedSendingTest extends SwitchFixture {
       assertThat(client.take(full, 5)).containsOnly("earlier");
     }
     assertThat(calls).isEqualTo(numbers(5));
+  }
+
+  @Test
+  void repliesToAMissingExchange_neitherDoubleNorReorderTheOthers() throws Exception {
+    target = client.newQueue("quorum");
+    for (int first = 0; first < ALL.size(); first += 50) {
+      client.send("", queue, PlainClient.text().replyTo("missing/key"), List.of("bad"));
+      client.send("", queue, PlainClient.text().replyTo(target), ALL.subList(first, first + 50));
+    }
+    startEcho(service(true), calls::add);
+
+    assertThat(client.takeEach(target, ALL)).isEqualTo(ALL);
   }
 
   @Test

@@ -145,6 +145,9 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
       ConsumerChannel next = open();
       reported = "";
       startup.brokerAnswered();
+      if (container != null) {
+        connectOrClose(container, next);
+      }
       if (container != null
           && settings.ordering() == Ordering.NONE
           && container.replacesUnordered(next.link().isSingleActive())) {
@@ -160,6 +163,16 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
         return; // start() throws the exception
       }
       reportAndRetry(attempt, e);
+    }
+  }
+
+  /** The first channel opens before this, so that a start throws what the broker has rejected. */
+  private void connectOrClose(Container container, ConsumerChannel next) {
+    try {
+      container.connect();
+    } catch (RuntimeException e) {
+      next.link().close(settings.timeouts().consumerClose());
+      throw e;
     }
   }
 
@@ -319,6 +332,7 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
           try {
             channel.link().close(settings.timeouts().consumerClose());
           } finally {
+            timer.runSoon(() -> shortLived = 0); // The channel itself has not failed.
             lost(channel, reason);
           }
         };

@@ -16,6 +16,7 @@ import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.util.Ticker;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -443,7 +444,14 @@ final class ConsumerEngine {
     List<Finding> all = new ArrayList<>();
     recovery.finding().ifPresent(all::add);
     all.addAll(failures.findings(now));
-    replies.finding(now).ifPresent(all::add);
+    replies
+        .finding(now)
+        .or(
+            () ->
+                settings.container() == null
+                    ? Optional.empty()
+                    : locked(() -> replies.findingOfContainer(now)))
+        .ifPresent(all::add);
     handlerTimeout.finding().ifPresent(all::add);
     ConsumerChannel channel = channel();
     if (channel != null && !channel.isLost()) {

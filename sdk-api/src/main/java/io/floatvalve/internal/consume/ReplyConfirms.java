@@ -30,6 +30,7 @@ final class ReplyConfirms {
   private static final long MAX_DELAY_NANOS = 10_000_000_000L;
   private static final int USUAL_REPLIES = 256;
   private static final long USUAL_BYTES = 8 << 20;
+  private static final long SILENCE_NANOS = 2_000_000_000L;
 
   interface Retry {
     void after(InboundDelivery request, long delayNanos, String failure);
@@ -43,6 +44,7 @@ final class ReplyConfirms {
   private final AtomicLong unconfirmedBytes = new AtomicLong();
   private volatile int maxReplies = USUAL_REPLIES;
   private volatile long maxBytes = USUAL_BYTES;
+  private volatile long silentSinceNanos;
 
   /** The two functions are called on the timer's thread, without a lock. */
   ReplyConfirms(
@@ -60,12 +62,16 @@ final class ReplyConfirms {
   void await(InboundDelivery request, SentReply sent) {
     unsettled.changeStage(request, Stage.REPLYING);
     int replies = unsettled.count(Stage.REPLYING);
+    if (replies == 1) {
+      silentSinceNanos = System.nanoTime();
+    }
     long bytes = unconfirmedBytes.addAndGet(sent.reply().size());
     var unused =
         sent.failure()
             .thenAccept(
                 failure -> {
                   unconfirmedBytes.addAndGet(-sent.reply().size());
+                  silentSinceNanos = System.nanoTime();
                   if (failure == null) {
                     maxReplies = Math.max(USUAL_REPLIES, 2 * replies);
                     maxBytes = Math.max(USUAL_BYTES, 2 * bytes);
@@ -99,6 +105,22 @@ final class ReplyConfirms {
 
   Optional<Finding> finding(long now) {
     return recent.reason(now).map(ReplyConfirms::repliesWaiting);
+  }
+
+  /**
+   * No publisher of Floatvalve reports on the connection of a container. Caller must hold the lock.
+   */
+  Optional<Finding> findingOfContainer(long now) {
+    int waiting = unsettled.count(Stage.REPLYING);
+    if (waiting == 0 || now - silentSinceNanos < SILENCE_NANOS) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Finding(
+            "replies-waiting",
+            "handled messages stay unacknowledged, because the broker does not respond on Spring's connection",
+            List.of("waiting messages: " + waiting),
+            "check the broker for a memory or disk alarm, and check the network"));
   }
 
   private static Finding repliesWaiting(String reason) {

@@ -3,8 +3,9 @@ package io.floatvalve.internal.spi;
 /** What a consumer asks of the Spring listener container that it feeds. It holds no lock then. */
 public interface Container {
   /**
-   * Opens Spring's own connection, before the consumer replaces a lost channel. While this throws,
-   * the consumer leaves its messages to other instances.
+   * Opens Spring's own connection, before the consumer subscribes. At the first call, an alarm
+   * could already block that. While this throws, the consumer leaves its messages to other
+   * instances.
    */
   void connect();
 

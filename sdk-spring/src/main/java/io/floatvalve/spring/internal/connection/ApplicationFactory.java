@@ -17,6 +17,7 @@ import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.rabbit.connection.AbstractConnectionFactory;
 import org.springframework.amqp.rabbit.connection.ConnectionFactory;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.BeanCurrentlyInCreationException;
 import org.springframework.beans.factory.BeanFactory;
@@ -45,6 +46,7 @@ public record ApplicationFactory(AbstractConnectionFactory spring) {
   public static Optional<ApplicationFactory> toFollow(ApplicationContext context) {
     var boot = new SpringRabbitConnection(context.getEnvironment(), context);
     return primary(context)
+        .filter(each -> !each.resolvesAddresses())
         .filter(each -> each.hasNode(boot::allows) && each.revealsTls())
         // Spring Boot's factory reads the password of such a bean only once.
         .filter(
@@ -63,6 +65,11 @@ public record ApplicationFactory(AbstractConnectionFactory spring) {
       }
       throw e;
     }
+  }
+
+  /** Returns whether its addresses can change, which those of Floatvalve cannot. */
+  public boolean resolvesAddresses() {
+    return new DirectFieldAccessor(spring).getPropertyValue("addressResolver") != null;
   }
 
   public boolean usesTls() {

@@ -65,7 +65,12 @@ record ApplicationBeans(ApplicationContext context) {
     }
     ApplicationFactory followed = ApplicationFactory.toFollow(context).orElse(null);
     if (followed == null) {
-      return spring.hasNode(boot::connectsTo) ? null : OTHER_BROKER;
+      if (spring.hasNode(boot::connectsTo)) {
+        return null;
+      }
+      return spring.resolvesAddresses()
+          ? "its ConnectionFactory has an AddressResolver, and Floatvalve's addresses are fixed"
+          : OTHER_BROKER;
     }
     return spring.sharesBrokerWith(followed)
         ? followed.failureWithVerification().orElse(null)

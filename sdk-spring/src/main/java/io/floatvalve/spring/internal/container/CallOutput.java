@@ -19,6 +19,8 @@ import org.springframework.aop.support.AopUtils;
  * if the broker does not accept them.
  */
 final class CallOutput implements Reply {
+  private static final String INTERRUPTED = "the wait for the confirm was interrupted";
+
   private static final class Publish {
     final Method method;
     final Object[] arguments;
@@ -34,24 +36,29 @@ final class CallOutput implements Reply {
   private final SpringConnector connector;
   private final SpringConnection connection;
   private final ContainerDelivery delivery;
+  private final boolean awaitsRoundTrip;
   private final ConcurrentLinkedQueue<Publish> publishes = new ConcurrentLinkedQueue<>();
   private volatile int size = -1; // until the call has ended
 
   /** Must be created before the call begins. Throws if Spring cannot connect. */
-  CallOutput(SpringConnector connector, ContainerDelivery delivery) {
+  CallOutput(SpringConnector connector, ContainerDelivery delivery, boolean awaitsRoundTrip) {
+    this.awaitsRoundTrip = awaitsRoundTrip;
     this.connector = connector;
     this.connection = connector.connect();
     this.delivery = delivery;
     connection.add(delivery);
   }
 
-  /** Calls one of the methods {@code basicPublish}, and does not wait for the confirm. */
+  /** Calls one of the methods {@code basicPublish}, and keeps its confirm for later. */
   void publish(Method method, Object[] arguments) {
     arguments[arguments.length - 1] = bodyOf(arguments).clone(); // the listener may reuse its array
     CompletableFuture<@Nullable String> failure;
     try {
-      failure = connection.channels.shared().publish(method, arguments);
-    } catch (IOException | ShutdownSignalException e) {
+      failure = connection.channels.publish(method, arguments);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      failure = CompletableFuture.completedFuture(INTERRUPTED);
+    } catch (IOException | ExecutionException | ShutdownSignalException e) {
       failure = CompletableFuture.completedFuture(Printable.describe(e));
     }
     forgetConfirmed();
@@ -88,7 +95,13 @@ final class CallOutput implements Reply {
 
   /** Waits for the broker, and returns whether it has all that the call has sent so far. */
   boolean await() throws InterruptedException, ExecutionException {
-    return connection.roundTrip().get() && confirms().get() == null;
+    return roundTrip().get() && confirms().get() == null;
+  }
+
+  private CompletableFuture<Boolean> roundTrip() {
+    return awaitsRoundTrip
+        ? connection.roundTrip()
+        : CompletableFuture.completedFuture(connection.isOpen());
   }
 
   private CompletableFuture<@Nullable String> confirms() {
@@ -122,8 +135,7 @@ final class CallOutput implements Reply {
     }
     size = (int) Math.min(bytes, Integer.MAX_VALUE / 2);
     connection.requeueIfLost(); // so that a failure which the loss has caused uses no attempt
-    return connection
-        .roundTrip()
+    return roundTrip()
         .thenCombine(
             confirms(), (responded, failure) -> responded ? failure : SpringConnection.LOST)
         .thenCompose(this::end);
@@ -162,7 +174,7 @@ final class CallOutput implements Reply {
       return SpringConnection.LOST;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return "the wait for the confirm was interrupted";
+      return INTERRUPTED;
     } catch (IOException | ExecutionException | RuntimeException e) {
       return Printable.describe(e);
     }

@@ -7,6 +7,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
@@ -59,6 +60,11 @@ final class ConfirmChannel {
       writing.unlock();
     }
     return result;
+  }
+
+  /** Waits until each earlier publish is confirmed or has failed. */
+  void awaitOutcomes() throws InterruptedException, ExecutionException {
+    CompletableFuture.allOf(unconfirmed.values().toArray(CompletableFuture<?>[]::new)).get();
   }
 
   private void fail(Exception cause) {
