@@ -210,7 +210,11 @@ final class FloatvalveAutoConfiguration {
       ApplicationFactory factory = factoryToFollow(context).orElse(null);
       if (factory == null) {
         ListenerConfiguration.warnOfConnectionFactories(context.getBeanFactory());
-        return boot.newBuilder();
+        RabbitMessaging.Builder builder = boot.newBuilder();
+        if (ListenerConfiguration.hasSpringRabbit(context)) {
+          ApplicationFactory.applyLogin(context, builder);
+        }
+        return builder;
       }
       if (factory.usesTls()) {
         boot.requireVerification();

@@ -4,13 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static shop.ListenerService.SIMPLE;
 import static shop.PlainClient.numbers;
 
+import com.rabbitmq.client.Address;
 import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.amqp.core.Queue;
 import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
 
@@ -27,13 +29,17 @@ final class SwitchedLoginTest extends SwitchFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void ownLogin_worksWithALateBroker_andAfterItChanges(boolean switched) throws Exception {
+  @CsvSource({"false,false", "true,false", "true,true"})
+  void ownLogin_worksWithALateBroker_andAfterItChanges(boolean switched, boolean resolves)
+      throws Exception {
     addUser("first", ".*");
     var proxy = proxy().refuse();
     var factory = new CachingConnectionFactory(proxy.host(), proxy.port());
     factory.setUsername(queue);
     factory.setPassword("first");
+    if (resolves) {
+      factory.setAddressResolver(() -> List.of(new Address(proxy.host(), proxy.port())));
+    }
     var service =
         closeLater(new ListenerService(switched))
             .withBean(CachingConnectionFactory.class, () -> factory)

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -187,6 +188,25 @@ final class SwitchedSendingTest extends SwitchFixture {
   }
 
   @Test
+  void stallBeforeTheStart_isNamedByHealth() throws Exception {
+    var service =
+        behindProxies(true).with(SIMPLE + "auto-startup=false", "spring.rabbitmq.dynamic=false");
+    service.start(queue, calls::add);
+    service.template().convertAndSend(target, "connects");
+    ofSpring.stall();
+    try {
+      service.container().start();
+
+      eventually()
+          .untilAsserted(
+              () -> assertThat(service.health()).contains("waiting for Spring's connection"));
+    } finally {
+      ofSpring.unstall();
+    }
+    assertWorks(service);
+  }
+
+  @Test
   @ExtendWith(OutputCaptureExtension.class)
   void smallPrefetch_takesNoRoundTrips_andWarnsOfTheRisk(CapturedOutput log) throws Exception {
     client.send(queue, ALL);
@@ -256,6 +276,33 @@ final class SwitchedSendingTest extends SwitchFixture {
       client.send("", queue, PlainClient.text().replyTo(target), ALL.subList(first, first + 50));
     }
     startEcho(service(true), calls::add);
+
+    assertThat(client.takeEach(target, ALL)).isEqualTo(ALL);
+  }
+
+  @Test
+  void repliesToADeletedExchange_neitherDoubleNorReorderTheOthers() throws Exception {
+    target = client.newQueue("quorum");
+    String exchange = queue + ".replies";
+    var service = service(true);
+    var sent = new CountDownLatch(1);
+    startEcho(
+        service.with(SIMPLE + "prefetch=500"),
+        body -> {
+          if (body.equals("0")) {
+            sent.await();
+          }
+        });
+    service.template().execute(channel -> channel.exchangeDeclare(exchange, "fanout"));
+    service.template().execute(channel -> channel.queueBind(target, exchange, ""));
+    client.send("", queue, PlainClient.text().replyTo(exchange + "/key"), List.of("works"));
+    client.take(target, 1);
+    service.template().execute(channel -> channel.exchangeDelete(exchange));
+
+    client.send("", queue, PlainClient.text().replyTo(target), ALL.subList(0, 200));
+    client.send("", queue, PlainClient.text().replyTo(exchange + "/key"), List.of("bad"));
+    client.send("", queue, PlainClient.text().replyTo(target), ALL.subList(200, 400));
+    sent.countDown();
 
     assertThat(client.takeEach(target, ALL)).isEqualTo(ALL);
   }

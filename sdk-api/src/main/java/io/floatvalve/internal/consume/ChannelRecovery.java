@@ -143,11 +143,11 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
         container.connect();
       }
       ConsumerChannel next = open();
-      reported = "";
-      startup.brokerAnswered();
       if (container != null) {
         connectOrClose(container, next);
       }
+      reported = "";
+      startup.brokerAnswered();
       if (container != null
           && settings.ordering() == Ordering.NONE
           && container.replacesUnordered(next.link().isSingleActive())) {
@@ -168,11 +168,14 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
 
   /** The first channel opens before this, so that a start throws what the broker has rejected. */
   private void connectOrClose(Container container, ConsumerChannel next) {
+    engine.statistics.setWaitsForContainer(true);
     try {
       container.connect();
     } catch (RuntimeException e) {
       next.link().close(settings.timeouts().consumerClose());
       throw e;
+    } finally {
+      engine.statistics.setWaitsForContainer(false);
     }
   }
 

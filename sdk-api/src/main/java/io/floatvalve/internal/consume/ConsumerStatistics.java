@@ -39,6 +39,7 @@ final class ConsumerStatistics {
   private final AtomicLong notRepublished = new AtomicLong();
   private final AtomicLong requeued = new AtomicLong();
   private volatile String lastLoss = "";
+  private volatile boolean waitsForContainer;
   private volatile BrokerException.@Nullable Kind openError; // why the last channel was not opened
   private volatile boolean wasLost;
   private volatile long clockDifferenceNanos; // wall clock minus System.nanoTime
@@ -106,6 +107,16 @@ final class ConsumerStatistics {
     wasLost = true;
   }
 
+  void setWaitsForContainer(boolean waits) {
+    waitsForContainer = waits;
+  }
+
+  private String describeLoss() {
+    return waitsForContainer && lastLoss.isEmpty()
+        ? "waiting for Spring's connection, which a memory or disk alarm of the broker can block"
+        : lastLoss;
+  }
+
   /**
    * Must be called when an attempt to handle a message has failed. {@code delayNanos} is the delay
    * before the next attempt.
@@ -171,7 +182,7 @@ final class ConsumerStatistics {
     return new ConsumerStatus(
         now,
         engine.state(channel),
-        new Channel(generation, Math.max(0, channels - 1), lastLoss, openError),
+        new Channel(generation, Math.max(0, channels - 1), describeLoss(), openError),
         buffer,
         unsettled(observation == null ? 0 : observation.waiting(), now),
         handlers,

@@ -48,12 +48,24 @@ public record ApplicationFactory(AbstractConnectionFactory spring) {
     return primary(context)
         .filter(each -> !each.resolvesAddresses())
         .filter(each -> each.hasNode(boot::allows) && each.revealsTls())
-        // Spring Boot's factory reads the password of such a bean only once.
-        .filter(
-            each ->
-                !boot.hasOwnDetails()
-                    || !BootBeans.isAutoConfigured(
-                        context.getAutowireCapableBeanFactory(), "rabbitConnectionFactory"));
+        .filter(any -> hasCurrentLogin(boot, context));
+  }
+
+  /** A factory with changing addresses still has the login for the broker of the properties. */
+  public static void applyLogin(ApplicationContext context, RabbitMessaging.Builder builder) {
+    var boot = new SpringRabbitConnection(context.getEnvironment(), context);
+    primary(context)
+        .filter(ApplicationFactory::resolvesAddresses)
+        .filter(each -> each.hasNode(boot::connectsTo) && hasCurrentLogin(boot, context))
+        .map(each -> new CurrentLogin(each.spring.getRabbitConnectionFactory()))
+        .ifPresent(login -> builder.credentials(login.getUsername(), login::getPassword));
+  }
+
+  /** Spring Boot's factory reads the password of a bean with connection details only once. */
+  private static boolean hasCurrentLogin(SpringRabbitConnection boot, ApplicationContext context) {
+    return !boot.hasOwnDetails()
+        || !BootBeans.isAutoConfigured(
+            context.getAutowireCapableBeanFactory(), "rabbitConnectionFactory");
   }
 
   private static Optional<ApplicationFactory> primary(BeanFactory beans) {

@@ -5,9 +5,9 @@ import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.UndeclaredThrowableException;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
@@ -20,6 +20,7 @@ final class ConfirmChannel {
       new ConcurrentSkipListMap<>();
   private final ReentrantLock writing = new ReentrantLock();
   private volatile boolean failed;
+  private volatile String lastExchange = "";
   private long published; // guarded by writing
 
   ConfirmChannel(Channel channel) throws IOException {
@@ -48,6 +49,7 @@ final class ConfirmChannel {
     CompletableFuture<@Nullable String> result = new CompletableFuture<>();
     writing.lock();
     try {
+      lastExchange = exchangeOf(arguments);
       // The client's own sequence number also counts the publishes that it has rejected.
       unconfirmed.put(++published, result);
       ReflectionUtils.invokeMethod(method, channel, arguments);
@@ -62,9 +64,21 @@ final class ConfirmChannel {
     return result;
   }
 
-  /** Waits until each earlier publish is confirmed or has failed. */
-  void awaitOutcomes() throws InterruptedException, ExecutionException {
-    CompletableFuture.allOf(unconfirmed.values().toArray(CompletableFuture<?>[]::new)).get();
+  static String exchangeOf(Object[] arguments) {
+    return Objects.toString(arguments[0], "");
+  }
+
+  String lastExchange() {
+    return lastExchange;
+  }
+
+  boolean isIdle() {
+    return unconfirmed.isEmpty();
+  }
+
+  /** Completes when each earlier publish is confirmed or has failed. */
+  CompletableFuture<Void> outcomes() {
+    return CompletableFuture.allOf(unconfirmed.values().toArray(CompletableFuture<?>[]::new));
   }
 
   private void fail(Exception cause) {

@@ -5,32 +5,32 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
 import java.io.IOException;
 import java.lang.reflect.Method;
-import java.util.Objects;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The channels of a listener on one connection of Spring. They bypass Spring's cache, which would
  * replace a lost channel unnoticed.
  *
- * <p>All replies share a channel, which keeps their order. Commands that the broker may answer by
- * closing the channel borrow another one, so that they harm no other call. So does the first reply
- * to each exchange, which may be missing.
+ * <p>The broker closes a channel that publishes to a missing exchange. So only the replies to one
+ * exchange are unconfirmed on a channel at the same time. Other commands that can close a channel
+ * borrow one of their own.
  */
 final class ListenerChannels {
-  private static final int MAX_EXCHANGES = 1_000;
-
   private final Connection connection;
-  private final Set<String> workingExchanges = ConcurrentHashMap.newKeySet();
   private final ConcurrentLinkedQueue<ConfirmChannel> idle = new ConcurrentLinkedQueue<>();
   private final Set<Channel> all = ConcurrentHashMap.newKeySet();
-  private final ReentrantLock opening = new ReentrantLock();
-  private @Nullable ConfirmChannel shared; // guarded by opening
+  private final ReentrantLock replying = new ReentrantLock();
+  private final List<ConfirmChannel> forReplies = new CopyOnWriteArrayList<>();
   private volatile boolean closed;
 
   ListenerChannels(Connection connection) {
@@ -50,38 +50,59 @@ final class ListenerChannels {
     return channel;
   }
 
+  /** Returns the channel that has all replies, unless parallel calls use several exchanges. */
   ConfirmChannel shared() throws IOException {
-    opening.lock();
+    replying.lock();
     try {
-      if (shared == null || !shared.isOpen()) {
-        workingExchanges.clear();
-        shared = new ConfirmChannel(open());
-      }
-      return shared;
+      return firstOrNew(any -> true);
     } finally {
-      opening.unlock();
+      replying.unlock();
     }
   }
 
-  /** Like {@link ConfirmChannel#publish}. It waits only if the exchange has not worked yet. */
+  /**
+   * Like {@link ConfirmChannel#publish}. It first waits for the replies to other exchanges, so that
+   * it overtakes none.
+   */
   CompletableFuture<@Nullable String> publish(Method method, Object[] arguments)
       throws IOException, InterruptedException, ExecutionException {
-    ConfirmChannel common = shared();
-    String exchange = Objects.toString(arguments[0], "");
-    if (exchange.isEmpty() || workingExchanges.contains(exchange)) {
-      return common.publish(method, arguments);
-    }
-    common.awaitOutcomes(); // so that it overtakes no earlier reply
-    ConfirmChannel own = borrow();
-    try {
-      CompletableFuture<@Nullable String> failure = own.publish(method, arguments);
-      if (failure.get() == null && workingExchanges.size() < MAX_EXCHANGES) {
-        workingExchanges.add(exchange);
+    String exchange = ConfirmChannel.exchangeOf(arguments);
+    List<CompletableFuture<Void>> earlier = new ArrayList<>();
+    for (ConfirmChannel each : forReplies) {
+      if (!each.lastExchange().equals(exchange)) {
+        earlier.add(each.outcomes());
       }
-      return failure;
-    } finally {
-      release(own);
     }
+    for (CompletableFuture<Void> each : earlier) {
+      each.get();
+    }
+    replying.lock();
+    try {
+      return channelFor(exchange).publish(method, arguments);
+    } finally {
+      replying.unlock();
+    }
+  }
+
+  private ConfirmChannel channelFor(String exchange) throws IOException {
+    for (ConfirmChannel each : forReplies) {
+      if (each.isOpen() && each.lastExchange().equals(exchange) && !each.isIdle()) {
+        return each;
+      }
+    }
+    return firstOrNew(ConfirmChannel::isIdle);
+  }
+
+  private ConfirmChannel firstOrNew(Predicate<ConfirmChannel> suits) throws IOException {
+    forReplies.removeIf(each -> !each.isOpen());
+    for (ConfirmChannel each : forReplies) {
+      if (suits.test(each) && each.isOpen()) {
+        return each;
+      }
+    }
+    ConfirmChannel added = new ConfirmChannel(open());
+    forReplies.add(added);
+    return added;
   }
 
   ConfirmChannel borrow() throws IOException {
