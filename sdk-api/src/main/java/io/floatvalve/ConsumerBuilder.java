@@ -62,7 +62,8 @@ public interface ConsumerBuilder<T> {
   /**
    * Limits the payload bytes of the prefetched messages that wait in memory for a handler, from 1
    * byte to 1 TiB. Default: 32 MiB, or 1/32 of a heap below 1 GiB. That lower default rises if
-   * messages are so large that handlers would be idle, unless there are eight or more consumers.
+   * messages are so large that handlers would be idle, or if the application holds that much from a
+   * pull consumer.
    */
   ConsumerBuilder<T> memoryLimit(long bytes);
 

@@ -132,7 +132,9 @@ public interface Messaging extends AutoCloseable {
 
   /**
    * Stops the consumers and waits for running handlers, then waits for the outcomes of published
-   * messages, and then closes the connections. So a handler can publish until it returns.
+   * messages, and then closes the connections. So a handler can publish until it returns. Messages
+   * that are not confirmed by the timeout become {@code Unknown} or {@code NotSent}, even if
+   * another thread is closing with a later deadline. Their callbacks get one more second.
    *
    * @return false if handlers are still running or messages have no outcome after the timeout
    */

@@ -102,6 +102,9 @@ public interface Publisher<T> extends AutoCloseable {
    * Waits until all earlier messages have an outcome, and the callbacks of their futures have run.
    * Does not wait for asynchronous callbacks, such as those of {@code thenAcceptAsync}. Returns
    * false on timeout.
+   *
+   * <p>If another thread waits for the same future with {@code join} or {@code get}, that thread
+   * may run a callback, and this method can return before that callback has ended.
    */
   boolean flush(Duration timeout);
 

@@ -41,7 +41,8 @@ public interface PublisherBuilder<T> {
 
   /**
    * Limits the payload bytes of all messages in the send queue and all unconfirmed messages, from 1
-   * byte to 1 TiB. Default: 64 MiB, or 1/16 of a heap below 1 GiB.
+   * byte to 1 TiB. Default: 64 MiB, as long as all publishers with this default stay within a
+   * quarter of the heap.
    */
   PublisherBuilder<T> memoryLimit(long bytes);
 

@@ -96,7 +96,6 @@ final class ArchitectureTest {
               "PrefetchUpdater",
               "RecentFailure",
               "ReplyConfirms",
-              "SharedHeap",
               "SlowHandlers"),
           // The state of messages.
           Set.of(

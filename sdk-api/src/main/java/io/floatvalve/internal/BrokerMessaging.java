@@ -27,6 +27,7 @@ import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.util.Bounds;
+import io.floatvalve.internal.util.HeapBudget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,7 +50,6 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   private final Broker broker;
   private final EventLog log;
   private final StartupWait startup = new StartupWait();
-  private final HeapWarning heap = new HeapWarning();
   private final Publishers publishers;
   private final Consumers consumers;
   private final Shutdown shutdown;
@@ -71,10 +71,15 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
 
   /** Creates an object without publishers and consumers. */
   protected BrokerMessaging(Broker broker, MessagingSettings settings) {
+    this(broker, settings, new HeapBudget());
+  }
+
+  /** Like the other constructor, so that a simulation can choose the heap. */
+  protected BrokerMessaging(Broker broker, MessagingSettings settings, HeapBudget heap) {
     this.broker = broker;
     this.log = new EventLog(settings.listeners());
-    this.publishers = new Publishers(broker, log, startup, settings.timeouts());
-    this.consumers = new Consumers(broker, log, startup, settings.timeouts());
+    this.publishers = new Publishers(broker, log, startup, settings.timeouts(), heap);
+    this.consumers = new Consumers(broker, log, startup, settings.timeouts(), heap);
     this.shutdown = new Shutdown(broker, publishers, consumers, log, this::closeMonitoring);
     this.interceptor = Interceptors.compose(settings.interceptors());
     this.closeTimeout = settings.closeTimeout();
@@ -85,26 +90,22 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   }
 
   private void publisherOpened(PublisherEngine publisher) {
-    heap.add(publisher, publisher.settings().memoryLimit().bytes());
     metrics.publishers().add(publisher);
     latencies.add(
         publisher, publisher.settings().name(), () -> LatencyView.ofPublisher(publisher.latency()));
   }
 
   private void publisherClosed(PublisherEngine publisher) {
-    heap.remove(publisher);
     metrics.publishers().remove(publisher);
     latencies.remove(publisher);
   }
 
   private void consumerOpened(ConsumerMetricsSource consumer) {
-    heap.add(consumer, consumer.memoryLimit());
     metrics.consumers().add(consumer);
     latencies.add(consumer, consumer.name(), () -> LatencyView.ofConsumer(consumer.latency()));
   }
 
   private void consumerClosed(ConsumerMetricsSource consumer) {
-    heap.remove(consumer);
     metrics.consumers().remove(consumer);
     latencies.remove(consumer);
   }

@@ -22,7 +22,7 @@ public record MessagingSettings(
     Duration closeTimeout,
     Timeouts timeouts) {
   public static final MessagingSettings DEFAULTS =
-      new MessagingSettings(List.of(), List.of(), Duration.ofSeconds(30), Timeouts.DEFAULTS);
+      new MessagingSettings(List.of(), List.of(), Duration.ofSeconds(25), Timeouts.DEFAULTS);
 
   public MessagingSettings plusInterceptor(Interceptor interceptor) {
     Objects.requireNonNull(interceptor, "interceptor");

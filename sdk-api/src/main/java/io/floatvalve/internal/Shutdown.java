@@ -28,6 +28,7 @@ final class Shutdown {
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean complete;
+  private volatile boolean cutShort;
 
   Shutdown(
       Broker broker,
@@ -44,8 +45,8 @@ final class Shutdown {
 
   /**
    * Returns false if received messages are still unacknowledged, or published messages have no
-   * outcome. A second call waits for the first, unless it comes from a handler or callback, for
-   * which the first call waits.
+   * outcome. A second call waits for the first, and cuts it short at its own deadline. It returns
+   * at once if it comes from a handler or callback, for which the first call waits.
    */
   boolean closeWithin(Duration timeout) {
     boolean interrupted = Thread.interrupted(); // an interrupt does not stop closing
@@ -74,7 +75,7 @@ final class Shutdown {
       broker.close(timeUntil(deadline));
       closeMonitoring.run();
       log.close();
-      complete = handled && published;
+      complete = handled && published && !cutShort;
     } finally {
       waitForCallbacksAgain.run();
       waitForHandlersAgain.run();
@@ -89,6 +90,10 @@ final class Shutdown {
   private void awaitClosed(Duration timeout) {
     try {
       if (!closed.await(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+        cutShort = true;
+        Duration step = Duration.ofNanos(MIN_STEP_NANOS);
+        boolean unused = publishers.closeWithin(step);
+        consumers.closeWithin(step); // or a handler could acknowledge what it has failed to publish
         LOG.warn("The connections to {} are still closing after {}", broker.describe(), timeout);
       }
     } catch (InterruptedException e) {

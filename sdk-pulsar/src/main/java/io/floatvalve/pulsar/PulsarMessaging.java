@@ -200,7 +200,7 @@ public interface PulsarMessaging extends Messaging {
     /** Sets the name in logs, metrics and health. Default: the address. */
     Builder name(String name);
 
-    /** Sets how long {@code close()} may take in total. Default: 30 s. */
+    /** Sets how long {@code close()} may take in total. Default: 25 s. */
     Builder closeTimeout(Duration timeout);
 
     /**

@@ -286,7 +286,7 @@ public interface RabbitMessaging extends Messaging {
     /** Sets the name of the connections in the broker's list. Default: {@code floatvalve}. */
     Builder name(String connectionName);
 
-    /** Sets how long {@code close()} may take in total. Default: 30 s. */
+    /** Sets how long {@code close()} may take in total. Default: 25 s. */
     Builder closeTimeout(Duration timeout);
 
     /**

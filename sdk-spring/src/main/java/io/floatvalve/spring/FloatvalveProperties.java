@@ -28,7 +28,7 @@ public record FloatvalveProperties(
     @Nullable String token,
     @Nullable String sslBundle,
     @Nullable String adminUri,
-    @DefaultValue("30s") Duration closeTimeout) {
+    @DefaultValue("25s") Duration closeTimeout) {
 
   /** Returns only the properties that cannot contain a secret. */
   @Override

@@ -5,6 +5,9 @@ import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.BrokerMessaging;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -32,13 +35,17 @@ final class MessagingLifecycle
         DestructionAwareBeanPostProcessor {
   private static final Logger LOG = LoggerFactory.getLogger(MessagingLifecycle.class);
 
+  /** Other beans may have used up the timeout, and may have published just now. */
+  private static final Duration MIN_CLOSE_TIME = Duration.ofSeconds(3);
+
   private final ObjectProvider<FloatvalveProperties> properties;
   private final Set<Messaging> all = ConcurrentHashMap.newKeySet();
   private volatile boolean running;
   private volatile Duration closeTimeout = Duration.ZERO;
+  private volatile Duration minCloseTime = Duration.ZERO;
 
-  /** The part of {@code closeTimeout} that remains after the consumers were paused at shutdown. */
-  private volatile Duration remaining = Duration.ZERO;
+  /** When the shutdown began, from which the platform's grace period counts too. */
+  private volatile OptionalLong stoppedNanos = OptionalLong.empty();
 
   MessagingLifecycle(ObjectProvider<FloatvalveProperties> properties) {
     this.properties = properties;
@@ -62,7 +69,6 @@ final class MessagingLifecycle
   public Object postProcessBeforeInitialization(Object bean, String name) {
     if (bean instanceof Messaging messaging) {
       closeTimeout = properties.getObject().closeTimeout();
-      remaining = closeTimeout;
       all.add(messaging);
       if (!running) {
         messaging.pause(Duration.ZERO);
@@ -73,7 +79,7 @@ final class MessagingLifecycle
 
   @Override
   public void start() {
-    remaining = closeTimeout;
+    stoppedNanos = OptionalLong.empty();
     running = true;
     all.forEach(Messaging::resume);
   }
@@ -85,13 +91,23 @@ final class MessagingLifecycle
 
   @Override
   public void stop() {
-    long start = System.nanoTime();
+    stoppedNanos = OptionalLong.of(System.nanoTime());
     all.forEach(each -> stopConsumers(each, Duration.ZERO));
-    for (Messaging each : all) {
-      stopConsumers(each, remaining);
-      remaining = atLeastZero(closeTimeout.minusNanos(System.nanoTime() - start));
-    }
+    all.forEach(each -> stopConsumers(each, remaining()));
+    minCloseTime = Collections.min(List.of(MIN_CLOSE_TIME, remaining()));
     running = false;
+  }
+
+  private Duration remaining() {
+    long now = System.nanoTime();
+    return atLeastZero(closeTimeout.minusNanos(now - stoppedNanos.orElse(now)));
+  }
+
+  private boolean close(Messaging messaging) {
+    long start = System.nanoTime();
+    boolean complete = messaging.close(Collections.max(List.of(minCloseTime, remaining())));
+    minCloseTime = atLeastZero(minCloseTime.minusNanos(System.nanoTime() - start));
+    return complete;
   }
 
   private static void stopConsumers(Messaging messaging, Duration timeout) {
@@ -126,7 +142,7 @@ final class MessagingLifecycle
 
   @Override
   public void postProcessBeforeDestruction(Object bean, String name) {
-    if (bean instanceof Messaging messaging && !messaging.close(remaining)) {
+    if (bean instanceof Messaging messaging && !close(messaging)) {
       LOG.warn(
           "Floatvalve was closed before all handlers had finished and all messages were"
               + " confirmed. To allow more time, increase floatvalve.close-timeout, which is {}.",

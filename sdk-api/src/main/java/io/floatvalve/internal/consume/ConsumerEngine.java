@@ -13,6 +13,7 @@ import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink.Observation;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.util.HeapBudget;
 import io.floatvalve.internal.util.Ticker;
 import java.util.ArrayList;
 import java.util.List;
@@ -91,7 +92,7 @@ final class ConsumerEngine {
   private final Consumer<ConsumerEngine> onClosed;
   final ConsumerSettings settings;
   final int maxInHandlers;
-  final SharedHeap.Share memory;
+  final HeapBudget.OfConsumer memory;
 
   private final boolean pulls;
 
@@ -124,7 +125,7 @@ final class ConsumerEngine {
       Broker broker,
       ConsumerSettings settings,
       boolean pulls,
-      SharedHeap heap,
+      HeapBudget heap,
       ConsumerTimer timer,
       Executor recoveryThreads,
       StartupWait startup) {
@@ -134,7 +135,7 @@ final class ConsumerEngine {
     this.settings = settings;
     this.maxInHandlers = settings.maxInHandlers();
     this.pulls = pulls;
-    this.memory = new SharedHeap.Share(heap, settings.memoryLimit(), maxInHandlers);
+    this.memory = heap.forConsumer(settings.memoryLimit(), maxInHandlers);
     this.ticks = timer.entry(this::runTimerTasks);
     this.checkedNanos = now;
     this.suspension = new Suspension(this, timer, recoveryThreads);

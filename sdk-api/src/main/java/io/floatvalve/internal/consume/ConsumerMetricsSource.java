@@ -22,8 +22,6 @@ public interface ConsumerMetricsSource {
 
   @Nullable Address deadLetter();
 
-  long memoryLimit();
-
   ConsumerStatus status();
 
   Usage usage();

@@ -50,11 +50,6 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
   }
 
   @Override
-  public long memoryLimit() {
-    return settings.memoryLimit().bytes();
-  }
-
-  @Override
   public String name() {
     return settings.name();
   }

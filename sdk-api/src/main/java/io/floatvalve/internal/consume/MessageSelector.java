@@ -413,6 +413,9 @@ final class MessageSelector {
       wakeAt(now + WINDOW_CHECK_NANOS, now);
       return null;
     }
+    if (engine.isPullConsumer()) {
+      engine.memory.recordPulled(unsettled.bytesInHandlers());
+    }
     atLimit = !engine.prefetch.mayPoll(blocked()) || unsettled.bytes() >= engine.memory.bytes();
     if (atLimit || (settings.ordering() == Ordering.TOTAL && keys.isAnyBusy())) {
       return null;

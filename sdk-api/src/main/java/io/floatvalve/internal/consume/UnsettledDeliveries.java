@@ -260,6 +260,10 @@ final class UnsettledDeliveries {
     return bytes[Stage.WAITING.ordinal()] + bytes[Stage.HANDLING.ordinal()];
   }
 
+  long bytesInHandlers() {
+    return bytes[Stage.HANDLING.ordinal()];
+  }
+
   /** Returns the payload bytes of the messages that {@link #pending} counts. */
   long pendingBytes() {
     return bytes[Stage.FAILED.ordinal()]

@@ -39,7 +39,7 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   private boolean resendUnconfirmed;
   private List<RateLimit> rateLimits = List.of();
   private int maxInFlight = 10_000;
-  private MemoryLimit memoryLimit = MemoryLimit.scaled(64L << 20, Runtime.getRuntime().maxMemory());
+  private MemoryLimit memoryLimit = MemoryLimit.shared(64L << 20);
   private boolean blockIfQueueFull = true;
 
   /**

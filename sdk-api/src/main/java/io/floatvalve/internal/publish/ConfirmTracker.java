@@ -94,14 +94,14 @@ final class ConfirmTracker implements PublishLink.Listener {
     PublisherSettings settings = engine.settings();
     // A new channel is no progress, so this time is too early to restart a timeout.
     this.advancedNanos = System.nanoTime() - settings.timeout().toNanos();
-    this.inFlight = new InFlightWindow<>(settings.maxInFlight(), settings.memoryLimit().unscaled());
+    this.inFlight = new InFlightWindow<>(settings.maxInFlight(), settings.memoryLimit().bytes());
     this.window =
         new ConfirmWindow(
             settings.maxInFlight(),
             settings.timeout().toNanos(),
             engine.publishers().broker().hasQuotas(),
             System.nanoTime());
-    this.outage = new PartitionOutage(settings);
+    this.outage = new PartitionOutage(settings, engine.memory());
   }
 
   void setLink(PublishLink opened) {

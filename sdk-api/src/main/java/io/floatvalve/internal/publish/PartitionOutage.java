@@ -2,6 +2,7 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.internal.flow.InFlightWindow;
 import io.floatvalve.internal.health.Finding;
+import io.floatvalve.internal.util.HeapBudget;
 import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
@@ -25,15 +26,14 @@ final class PartitionOutage {
   private static final int MAX_MESSAGES = 50_000;
 
   private final NavigableMap<Long, PendingPublish> bySequence = new TreeMap<>();
-  private final long maxBytes;
+  private final HeapBudget.OfPublisher memory;
   private final long longOutageNanos;
   private long bytes;
   private @Nullable String partitions; // null if there is no outage
   private long beganNanos;
 
-  PartitionOutage(PublisherSettings settings) {
-    // The other halves are left for the messages of the other partitions.
-    maxBytes = Math.max(1, settings.memoryLimit().bytes() / 2);
+  PartitionOutage(PublisherSettings settings, HeapBudget.OfPublisher memory) {
+    this.memory = memory;
     longOutageNanos = settings.timeout().toNanos() / 2;
   }
 
@@ -55,6 +55,8 @@ final class PartitionOutage {
 
   /** Returns whether no further message may be sent to an unavailable partition. */
   boolean isFull() {
+    // The other half is left for the messages of the other partitions.
+    long maxBytes = Math.max(1, memory.bytes(true, 0) / 2);
     return isActive() && (bytes >= maxBytes || bySequence.size() >= MAX_MESSAGES);
   }
 

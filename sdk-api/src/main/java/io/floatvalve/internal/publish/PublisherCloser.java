@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Closing first stops accepting messages, then waits up to its timeout, and then closes the
  * channel. Messages that still have no outcome get one now, usually with the reason {@code CLOSED},
- * so no future stays incomplete. An interrupt ends a flush, but does not stop closing.
+ * so no future stays incomplete. An interrupt ends a flush, but does not stop closing. If several
+ * threads close, the earliest deadline applies.
  */
 final class PublisherCloser {
   private static final Logger LOG = LoggerFactory.getLogger(PublisherCloser.class);
@@ -32,6 +33,7 @@ final class PublisherCloser {
   private final SendQueue queue;
   private final OutcomeCounter outcomes;
   private final CountDownLatch closed = new CountDownLatch(1);
+  private volatile boolean complete = true;
 
   PublisherCloser(PublisherEngine engine, SendQueue queue, OutcomeCounter outcomes) {
     this.engine = engine;
@@ -120,11 +122,8 @@ final class PublisherCloser {
 
   private boolean closeAndWait(Duration timeout, boolean restarts) {
     long deadline = Publishers.deadline(timeout);
-    boolean complete = true;
-    boolean first;
     engine.lock();
     try {
-      first = !engine.state().closing();
       engine.changeState(PublisherState.Event.CLOSE);
       engine.admission().wakeAll();
     } finally {
@@ -140,11 +139,14 @@ final class PublisherCloser {
         interrupted |= flushUninterrupted(deadline);
       } while (engine.decider().progressNanos() != progress);
     }
+    interrupted |= flushUninterrupted(deadline);
+    if (flushUntil(System.nanoTime()) > 0) {
+      complete = false;
+    }
+    boolean first = closeChannel(deadline);
+    interrupted |= flushUninterrupted(System.nanoTime() + COMPLETE_NANOS);
     if (first) {
-      interrupted |= flushUninterrupted(deadline);
-      complete = flushUntil(System.nanoTime()) == 0;
-      closeChannel(deadline);
-      interrupted |= flushUninterrupted(System.nanoTime() + COMPLETE_NANOS);
+      publishers.unregister(engine); // only now, so that a closing Messaging awaits the callbacks
     } else {
       interrupted |= awaitClosed(deadline + MIN_CLOSE_NANOS + COMPLETE_NANOS);
     }
@@ -188,13 +190,17 @@ final class PublisherCloser {
    * Closes the channel. Messages without an outcome get the reason {@code CLOSED}.
    *
    * @param deadline the {@link System#nanoTime} at which to stop waiting for the broker
+   * @return false if another call has already done that
    */
-  void closeChannel(long deadline) {
+  boolean closeChannel(long deadline) {
     ConfirmTracker last;
     boolean orderly;
     String unconfirmed;
     engine.lock();
     try {
+      if (engine.state() == PublisherState.CLOSED) {
+        return false;
+      }
       long now = System.nanoTime();
       String detail = engine + " was closed; " + engine.delayCause().describe();
       last = engine.recovery().detach();
@@ -221,7 +227,7 @@ final class PublisherCloser {
     } else if (last != null) {
       last.link().abort();
     }
-    publishers.unregister(engine);
     closed.countDown();
+    return true;
   }
 }

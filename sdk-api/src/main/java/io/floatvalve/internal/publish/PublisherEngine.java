@@ -14,6 +14,7 @@ import io.floatvalve.internal.rate.BrokerLimitDetector;
 import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.util.HeapBudget;
 import io.floatvalve.internal.util.Ticker;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,6 +75,7 @@ public final class PublisherEngine implements AutoCloseable {
   // all fields below are guarded by lock
   private final SendQueue queue = new SendQueue();
   private final OutcomeCounter outcomes;
+  private final HeapBudget.OfPublisher memory;
   private final RateMonitor throttling;
   private final SendLoop sending;
   private final ChannelRecovery recovery;
@@ -93,6 +95,7 @@ public final class PublisherEngine implements AutoCloseable {
     this.settings = settings;
     this.name = "publisher '" + settings.name() + "'";
     this.timeoutNanos = settings.timeout().toNanos();
+    this.memory = publishers.heap().forPublisher(settings.memoryLimit());
     this.watch = new PublisherHistory(latency, publishers.timeouts().stallWarning(), now);
     this.ticks = publishers.newTicks(this::runTimerTasks);
     this.outcomes = new OutcomeCounter(now);
@@ -267,6 +270,7 @@ public final class PublisherEngine implements AutoCloseable {
     channelToFlush = null;
     boolean started = sending.tryStart();
     decider.dispatch();
+    memory.setUsed(admission.usedBytes() + (long) queue.size() * SendQueueAdmission.OVERHEAD_BYTES);
     lock.unlock();
     while (waiter != null) {
       waiter.wake();
@@ -287,6 +291,10 @@ public final class PublisherEngine implements AutoCloseable {
 
   public PublisherSettings settings() {
     return settings;
+  }
+
+  HeapBudget.OfPublisher memory() {
+    return memory;
   }
 
   long timeoutNanos() {

@@ -5,7 +5,7 @@ import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.internal.flow.SendBacklog;
 import io.floatvalve.internal.rate.RateLimits;
-import io.floatvalve.internal.util.MemoryLimit;
+import io.floatvalve.internal.util.HeapBudget;
 import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
 
@@ -15,10 +15,11 @@ import org.jspecify.annotations.Nullable;
  * queueing messages that would only time out.
  *
  * <p>The queue is full at 1,000 messages, or when the queued and unconfirmed payloads reach the
- * {@code memoryLimit}. A caller also waits if the queued messages would take too long to send: more
- * than 75 % of the timeout at the application's own rate limit, or more than {@link
- * SendBacklog#hasSpace} allows at the broker's rate. For example, with a rate limit of 10 messages
- * per second and a timeout of 30 s, at most about 225 messages are queued.
+ * {@code memoryLimit}, or the lower limit from the {@link HeapBudget}. A caller also waits if the
+ * queued messages would take too long to send: more than 75 % of the timeout at the application's
+ * own rate limit, or more than {@link SendBacklog#hasSpace} allows at the broker's rate. For
+ * example, with a rate limit of 10 messages per second and a timeout of 30 s, at most about 225
+ * messages are queued.
  *
  * <p>A callback of a publish future cannot wait, and one confirm can start thousands of them. So a
  * callback may fill the queue beyond 1,000 messages, up to the {@code memoryLimit}. Once a callback
@@ -37,7 +38,10 @@ final class SendQueueAdmission {
   static final int MAX_QUEUED = 1_000;
 
   /** The heap that a queued message needs beside its payload. */
-  private static final int OVERHEAD_BYTES = 400;
+  static final int OVERHEAD_BYTES = 400;
+
+  /** So many callers may always wait for as long as the broker keeps confirming. */
+  private static final int FEW_CALLERS = 16;
 
   private static final long USUAL_WAIT_NANOS = 1_000_000_000;
 
@@ -48,6 +52,7 @@ final class SendQueueAdmission {
   private final PublisherEngine engine;
   private final SendLoop sending;
   private final PublisherSettings settings;
+  private final HeapBudget.OfPublisher memory;
   private final SendQueue queue;
   private final RateLimits limits;
   private final DelayCause delayCause;
@@ -71,6 +76,7 @@ final class SendQueueAdmission {
     this.engine = engine;
     this.sending = sending;
     this.settings = engine.settings();
+    this.memory = engine.memory();
     this.queue = queue;
     this.limits = limits;
     this.delayCause = delayCause;
@@ -107,7 +113,7 @@ final class SendQueueAdmission {
     }
     NotSent notSent = waitOrReject(pending);
     if (isChained()) {
-      reservedForBytes = settings.memoryLimit().bytes();
+      reservedForBytes = maxBytes(true);
     } else if (notSent == null) {
       reservedForBytes -= pending.bytes;
     }
@@ -131,8 +137,12 @@ final class SendQueueAdmission {
       if (pending.nanosLeft(pending.queuedNanos) <= 0) {
         return delayCause.outcomeAfterTimeout(message);
       }
-      if (overdue == null && pending.queuedNanos - pending.calledNanos >= engine.timeoutNanos()) {
-        overdue = pending;
+      if (pending.queuedNanos - pending.calledNanos >= engine.timeoutNanos()) {
+        if (overdue == null) {
+          overdue = pending;
+        } else if (overdue != pending && hasTooManyWaiters()) {
+          return delayCause.outcomeAfterTimeout(message);
+        }
       }
       if (hasSpace(pending.bytes, ahead)
           && (hasTurn(pending, ahead, queuedAtFirst) || !mayBlock())) {
@@ -144,6 +154,7 @@ final class SendQueueAdmission {
       }
       ahead = 0;
       waiters++;
+      memory.addBlocked(pending.bytes);
       try {
         long unused =
             space.awaitNanos(Math.min(USUAL_WAIT_NANOS, pending.deadlineNanos - System.nanoTime()));
@@ -154,8 +165,14 @@ final class SendQueueAdmission {
             message, Reason.INTERRUPTED, "interrupted while waiting for space in the send queue");
       } finally {
         waiters--;
+        memory.addBlocked(-pending.bytes);
       }
     }
+  }
+
+  /** With a thread for each message, callers that never time out would fill the heap. */
+  private boolean hasTooManyWaiters() {
+    return waiters >= MAX_QUEUED || (waiters >= FEW_CALLERS && memory.isTooMuchBlocked());
   }
 
   /**
@@ -173,19 +190,20 @@ final class SendQueueAdmission {
 
   /**
    * Returns whether there is space for a message in the queue. A message that is larger than the
-   * memory limit is accepted if no other message is queued or unconfirmed.
+   * memory limit is accepted if no other message is queued or unconfirmed. The last message may
+   * exceed the limit from the budget, so that a large one need not wait until it is alone.
    *
    * @param ahead how many other callers already wait for space. The queue must have space for their
    *     messages, too
    */
   private boolean hasSpace(int bytes, int ahead) {
     long used = usedBytes();
-    MemoryLimit limit = settings.memoryLimit();
-    if (used > 0 && !limit.fits(used, bytes)) {
+    long limit = maxBytes(mayBlock());
+    if (used > 0 && (used > limit || used + bytes > settings.memoryLimit().bytes())) {
       return false;
     }
     if (isChained()) {
-      return queue.size() < Math.max(MAX_QUEUED, limit.bytes() / OVERHEAD_BYTES);
+      return queue.size() < Math.max(MAX_QUEUED, limit / OVERHEAD_BYTES);
     }
     return queue.size() + ahead < MAX_QUEUED && leavesSpaceForChains(4);
   }
@@ -194,7 +212,7 @@ final class SendQueueAdmission {
   private boolean leavesSpaceForChains(int divisor) {
     return reservedForBytes <= 0
         || queue.bytes() + engine.recovery().latest().inFlight().bytes()
-            <= settings.memoryLimit().bytes() / divisor;
+            <= maxBytes(true) / divisor;
   }
 
   /** Returns whether the caller would wait for space if it were not a callback. */
@@ -247,7 +265,11 @@ final class SendQueueAdmission {
     return waiters > 0 || queue.size() > (windowIsFull ? 0 : MAX_QUEUED / 4);
   }
 
-  private long usedBytes() {
+  private long maxBytes(boolean callerCanWait) {
+    return memory.bytes(callerCanWait, engine.recovery().latest().outage().bytes());
+  }
+
+  long usedBytes() {
     ConfirmTracker channel = engine.recovery().latest();
     return queue.bytes() + channel.inFlight().bytes() + channel.outage().bytes();
   }
@@ -269,7 +291,7 @@ final class SendQueueAdmission {
   private boolean isHalfFull() {
     assert engine.holdsLock();
     return queue.size() > MAX_QUEUED / 2
-        || usedBytes() > settings.memoryLimit().bytes() / 2
+        || usedBytes() > maxBytes(true) / 2
         || !leavesSpaceForChains(8)
         || !engine
             .recovery()

@@ -5,6 +5,7 @@ import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.internal.util.HeapBudget;
 import java.time.Duration;
 import java.util.List;
 
@@ -13,7 +14,12 @@ public record ConsumerDefaults(
     int concurrency, long memoryLimit, int maxAttempts, List<Duration> retryDelays) {
   public static ConsumerDefaults read() {
     Consumers consumers =
-        new Consumers(new FakeConsumeBroker(), event -> {}, new StartupWait(), Timeouts.DEFAULTS);
+        new Consumers(
+            new FakeConsumeBroker(),
+            event -> {},
+            new StartupWait(),
+            Timeouts.DEFAULTS,
+            new HeapBudget());
     var builder =
         new AbstractConsumerBuilder<byte[], ConsumerBuilder<byte[]>>(
             consumers, Address.queue("orders"), Codec.bytes(), null) {};

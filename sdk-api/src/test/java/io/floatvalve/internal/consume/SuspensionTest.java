@@ -3,6 +3,7 @@ package io.floatvalve.internal.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.spi.StartupWait;
+import io.floatvalve.internal.util.HeapBudget;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,7 +29,7 @@ class SuspensionTest extends ConsumerFixture {
             broker,
             settings,
             true,
-            new SharedHeap(),
+            new HeapBudget(),
             timer,
             threads,
             new StartupWait());

@@ -20,6 +20,7 @@ import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.internal.util.HeapBudget;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -620,6 +621,7 @@ class PublisherEngineTest {
             events::add,
             new StartupWait(),
             Timeouts.DEFAULTS,
+            new HeapBudget(),
             thread -> {
               if (failures.merge(thread.getName().replaceAll("-\\d+", ""), 1, Integer::sum) <= 2) {
                 throw new OutOfMemoryError("unable to create native thread");

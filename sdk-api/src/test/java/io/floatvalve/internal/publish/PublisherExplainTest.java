@@ -10,6 +10,7 @@ import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.internal.util.HeapBudget;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -31,7 +32,8 @@ final class PublisherExplainTest {
           broker,
           events::add,
           new StartupWait(),
-          Timeouts.DEFAULTS.withStallWarning(Duration.ofMillis(300)));
+          Timeouts.DEFAULTS.withStallWarning(Duration.ofMillis(300)),
+          new HeapBudget());
 
   private BytesPublisherBuilder builder() {
     return new BytesPublisherBuilder(publishers);

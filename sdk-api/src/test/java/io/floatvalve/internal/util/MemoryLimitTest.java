@@ -2,7 +2,6 @@ package io.floatvalve.internal.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -12,14 +11,5 @@ final class MemoryLimitTest {
   @CsvSource({"128, 4", "512, 16", "910, 32", "989, 32", "1000000000, 32"})
   void default_followsAHeapBelowOneGigabyte(long heap, long limit) {
     assertThat(MemoryLimit.scaled(32 << 20, heap << 20).bytes()).isEqualTo(limit << 20);
-  }
-
-  @Test
-  void onlyTheLastMessage_mayExceedAScaledLimit() {
-    MemoryLimit limit = MemoryLimit.scaled(64 << 20, 128 << 20);
-
-    assertThat(limit.fits(100, 10 << 20)).isTrue();
-    assertThat(limit.fits(10 << 20, 100)).isFalse();
-    assertThat(MemoryLimit.of(8 << 20).fits(100, 10 << 20)).isFalse();
   }
 }

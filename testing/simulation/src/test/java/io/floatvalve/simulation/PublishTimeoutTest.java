@@ -92,6 +92,33 @@ final class PublishTimeoutTest {
   }
 
   @Test
+  void closeOfMessaging_givesEachMessageAnOutcome_beforeTheUsualGracePeriodEnds() {
+    Sender sender = onASlowLink(each -> each);
+    sender.burst(600);
+
+    sender.instance.close();
+
+    assertThat(Time.now()).isBetween(25.0, 27.0);
+    assertThat(sender.outcomes.values().stream().mapToInt(each -> each).sum()).isEqualTo(600);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void ofTwoClosingThreads_theEarlierDeadlineApplies(boolean onlyPublisher) throws Exception {
+    Sender sender = onASlowLink(each -> each);
+    sender.burst(600);
+    Thread first =
+        Time.inBackground(onlyPublisher ? sender.publisher::close : sender.instance::close);
+    Time.sleep(1);
+
+    assertThat(sender.instance.close(Time.seconds(5))).isFalse();
+
+    assertThat(sender.outcomes.values().stream().mapToInt(each -> each).sum()).isEqualTo(600);
+    first.join();
+    assertThat(Time.now()).isBetween(6.0, 7.0);
+  }
+
+  @Test
   void loopAndClose_giveUp_oneTimeoutAfterTheLastConfirm() {
     Sender sender = onASlowLink(each -> each);
     sender.burst(600);

@@ -50,8 +50,11 @@ abstract class RandomSetUp {
     }
   }
 
-  /** Even seeds publish, and odd ones consume. */
+  /** Even seeds publish, some of them with many threads, and odd ones consume. */
   static RandomSetUp of(long seed) {
+    if (seed % 8 == 0) {
+      return new RandomStopping(seed);
+    }
     return seed % 2 == 0 ? new RandomPublishing(seed) : new RandomConsuming(seed);
   }
 

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
-/** An instance with one publisher, which calls {@code publishAsync} and counts the outcomes. */
+/** A publisher of an instance, which calls {@code publishAsync} and counts the outcomes. */
 final class Sender {
   final Instance instance;
   final Map<Kind, Integer> outcomes = new EnumMap<>(Kind.class);
@@ -28,7 +28,11 @@ final class Sender {
   }
 
   Sender(SimulatedBroker broker, UnaryOperator<PublisherBuilder<byte[]>> settings) {
-    instance = broker.connect();
+    this(broker.connect(), settings);
+  }
+
+  Sender(Instance instance, UnaryOperator<PublisherBuilder<byte[]>> settings) {
+    this.instance = instance;
     publisher = settings.apply(instance.publisher("orders")).open();
   }
 

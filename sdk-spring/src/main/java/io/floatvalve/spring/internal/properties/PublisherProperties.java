@@ -18,7 +18,7 @@ import org.springframework.util.unit.DataSize;
  * @param maxInFlight Upper limit for messages that are sent and not yet confirmed. The default is
  *     10000.
  * @param memoryLimit Limit for the size of all messages without an outcome. The default is 64MB, or
- *     1/16 of a heap below 1GB.
+ *     less in a small heap.
  * @param blockIfQueueFull Whether a caller waits while the send queue is full. The default is true.
  * @param rateLimit Limits for the rate at which messages are sent. By default, there are none.
  * @param typeId Value of the header __TypeId__, by which spring-rabbit chooses a class. It has no

@@ -13,6 +13,7 @@ import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
@@ -22,13 +23,13 @@ import org.junit.jupiter.api.Test;
 final class LargeMessagesTest {
   @Test
   @NeedsRabbit
-  void rabbit_handlersShareAQuarterOfASmallHeap(RabbitNode node) throws Exception {
+  void rabbit_largeMessagesGetSpaceBesideIdleConsumers(RabbitNode node) throws Exception {
     runService(node.uri());
   }
 
   @Test
   @NeedsPulsar
-  void pulsar_handlersShareAQuarterOfASmallHeap(PulsarNode node) throws Exception {
+  void pulsar_largeMessagesGetSpaceBesideIdleConsumers(PulsarNode node) throws Exception {
     runService(node.serviceUrl());
   }
 
@@ -64,14 +65,14 @@ final class LargeMessagesTest {
               ? RabbitMessaging.create(args[0])
               : PulsarMessaging.create(args[0])) {
         try {
+          for (int i = 0; i < 7; i++) {
+            backlog(messaging, 0).start(delivery -> {});
+          }
+          assertPullsAll(backlog(messaging, 28), 28);
           assertHandlers(backlog(messaging, 4).memoryLimit(2 << 20), 2, 2);
           assertHandlers(backlog(messaging, 16), 16, 16);
           assertHandlers(backlog(messaging, 5).concurrency(5), 5, 5);
-          assertHandlers(backlog(messaging, 16), 7, 10); // a third of the quarter
-          for (int i = 0; i < 4; i++) {
-            backlog(messaging, 0).start(delivery -> {});
-          }
-          assertHandlers(backlog(messaging, 6), 4, 4); // idle consumers keep their part
+          assertHandlers(backlog(messaging, 16), 7, 10); // its own 4, and a third of the eighth
         } finally {
           END.release(1_000);
         }
@@ -88,6 +89,15 @@ final class LargeMessagesTest {
         publisher.publishAll(Collections.nCopies(messages, new byte[1 << 20]));
       }
       return messaging.consumer(queue).subscription("s");
+    }
+
+    private static void assertPullsAll(ConsumerBuilder<byte[]> builder, int messages)
+        throws InterruptedException {
+      try (var consumer = builder.pull()) {
+        for (int i = 0; i < messages; i++) {
+          assertThat(consumer.poll(Duration.ofMinutes(1))).as("message %d", i).isNotNull();
+        }
+      }
     }
 
     private static void assertHandlers(ConsumerBuilder<byte[]> consumer, int min, int max)

@@ -8,14 +8,23 @@ import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.internal.consume.AbstractConsumerBuilder;
 import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.util.HeapBudget;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** The public API on a {@link SimulatedBroker}. */
 public final class Instance extends BrokerMessaging {
   public final Network network;
+  private final AtomicLong budgeted;
 
-  Instance(Network network) {
-    super(network, MessagingSettings.DEFAULTS);
+  Instance(Network network, long heap, AtomicLong budgeted) {
+    super(network, MessagingSettings.DEFAULTS, new HeapBudget(heap, budgeted));
     this.network = network;
+    this.budgeted = budgeted;
+  }
+
+  /** Returns how much of the heap's budget the publishers use. */
+  public long budgetedBytes() {
+    return budgeted.get();
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Queues in memory behind a network and a disk that can be slow. All times are simulated seconds.
@@ -34,6 +35,7 @@ public final class SimulatedBroker implements AutoCloseable {
   private final Map<String, Quota> quotas = new HashMap<>();
   private final Map<Integer, Double> frozenUntil = new HashMap<>();
   private double messagesPerSecond = 30_000;
+  private long heap = 2L << 30;
   private double confirmDelay;
   private double busyUntil;
   Style style = Style.RABBITMQ;
@@ -51,9 +53,15 @@ public final class SimulatedBroker implements AutoCloseable {
     return this;
   }
 
+  /** Sets the heap that the publishers of later instances share. */
+  public SimulatedBroker heapOfInstances(int megabytes) {
+    heap = (long) megabytes << 20;
+    return this;
+  }
+
   /** Starts an instance of the application, with a network of its own. */
   public synchronized Instance connect() {
-    Instance instance = new Instance(new Network(this));
+    Instance instance = new Instance(new Network(this), heap, new AtomicLong());
     instances.add(instance);
     return instance;
   }

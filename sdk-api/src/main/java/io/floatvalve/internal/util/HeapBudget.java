@@ -1,0 +1,200 @@
+package io.floatvalve.internal.util;
+
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Divides the heap between the publishers and consumers that have no {@code memoryLimit} from the
+ * application. Publishers share one quarter of it, and consumers another. Thread-safe.
+ */
+public final class HeapBudget {
+  private static final Logger LOG = LoggerFactory.getLogger(HeapBudget.class);
+  private static final AtomicLong PUBLISHED_IN_PROCESS = new AtomicLong();
+
+  /** Smaller changes are not counted, so that busy publishers do not contend for the counter. */
+  private static final long STEP_BYTES = 16 << 10;
+
+  private final long heap;
+  private final AtomicLong published;
+  private final AtomicLong blocked = new AtomicLong();
+  private final Set<OfPublisher> publishers = new HashSet<>(); // guarded by this
+  private final Set<OfConsumer> consumers = new HashSet<>(); // guarded by this
+  private boolean warned; // guarded by this
+
+  /** Creates the budget of one {@code Messaging}. Its publishers share with the whole process. */
+  public HeapBudget() {
+    this(Runtime.getRuntime().maxMemory(), PUBLISHED_IN_PROCESS);
+  }
+
+  /** Creates a budget for an imagined heap, and counts the bytes of its publishers as given. */
+  public HeapBudget(long heap, AtomicLong published) {
+    this.heap = heap;
+    this.published = published;
+  }
+
+  public OfPublisher forPublisher(MemoryLimit limit) {
+    return new OfPublisher(limit);
+  }
+
+  public OfConsumer forConsumer(MemoryLimit limit, int maxInHandlers) {
+    return new OfConsumer(limit, maxInHandlers);
+  }
+
+  /** A load test does not reveal that, because only an outage fills all limits. */
+  private void warnIfTooSmall() {
+    long shared = 0;
+    long sum = limitsOfConsumers();
+    for (OfPublisher each : publishers) {
+      shared += each.limit.isDefault() ? each.limit.bytes() : 0;
+      sum += each.limit.isDefault() ? 0 : each.limit.bytes();
+    }
+    sum += Math.min(shared, heap / 4);
+    if (sum > heap && !warned) {
+      warned = true;
+      LOG.warn(
+          "The memory limits of the publishers and consumers add up to at least {} MiB, but the heap"
+              + " has only {} MiB. If they all fill up in an outage, the process runs out of memory."
+              + " Set a lower memoryLimit for each of them",
+          sum >> 20,
+          heap >> 20);
+    }
+  }
+
+  private long limitsOfConsumers() {
+    return consumers.stream().mapToLong(each -> each.limit.bytes()).sum();
+  }
+
+  private synchronized void divide() {
+    long spare = Math.max(heap / 8, heap / 4 - limitsOfConsumers());
+    long inNeed = consumers.stream().filter(each -> each.needed > each.limit.bytes()).count();
+    long extra = spare / Math.max(1, inNeed);
+    consumers.forEach(each -> each.bytes = Math.min(each.needed, each.limit.bytes() + extra));
+  }
+
+  /**
+   * A publisher may use eight ninths of what the others leave of their quarter, so a stuck one
+   * never takes it all. A caller that can wait leaves a sixteenth of the heap to those that cannot.
+   *
+   * <p>For example, the callers of a stuck publisher wait at 43 MiB in a heap of 256 MiB. Those of
+   * a second one then wait at 5 MiB, or get {@code NotSent} at 19 MiB if they must not block.
+   * Guarded by the publisher's lock, except {@link #open} and {@link #close}.
+   */
+  public final class OfPublisher {
+    private final MemoryLimit limit;
+    private long counted;
+
+    private OfPublisher(MemoryLimit limit) {
+      this.limit = limit;
+    }
+
+    public void open() {
+      synchronized (HeapBudget.this) {
+        publishers.add(this);
+        warnIfTooSmall();
+      }
+    }
+
+    public void close() {
+      synchronized (HeapBudget.this) {
+        publishers.remove(this);
+      }
+    }
+
+    /** Records the bytes that queued and unconfirmed messages need now. */
+    public void setUsed(long bytes) {
+      long rounded = bytes / STEP_BYTES * STEP_BYTES;
+      if (rounded != counted && limit.isDefault()) {
+        published.addAndGet(rounded - counted);
+        counted = rounded;
+      }
+    }
+
+    /**
+     * Returns how many bytes the publisher may use now.
+     *
+     * @param unavailable the bytes that wait for an unavailable partition. A little more always
+     *     fits, so that the other partitions continue
+     */
+    public long bytes(boolean callerCanWait, long unavailable) {
+      if (!limit.isDefault()) {
+        return limit.bytes();
+      }
+      long left = heap / 16 * (callerCanWait ? 3 : 4) - (published.get() - counted);
+      return Math.min(limit.bytes(), Math.max(unavailable + heap / 512, left / 9 * 8));
+    }
+
+    /** Adds the payload of a caller that begins to wait for space, or subtracts it afterwards. */
+    public void addBlocked(long bytes) {
+      blocked.addAndGet(bytes);
+    }
+
+    /** Returns whether the waiting callers of all publishers hold over an eighth of the heap. */
+    public boolean isTooMuchBlocked() {
+      return blocked.get() > heap / 8;
+    }
+  }
+
+  /**
+   * The default of a consumer is low enough for ten of them to fill theirs at once. With large
+   * messages, that would leave most handlers idle. So such consumers share what the limits of all
+   * consumers leave of their quarter, and at least an eighth of the heap.
+   *
+   * <p>For example, the default is 4 MiB in a heap of 128 MiB. With 16 handlers and messages of 1
+   * MiB, one consumer gets 16 MiB beside any number of idle ones, and four get 8 MiB each.
+   */
+  public final class OfConsumer {
+    private final MemoryLimit limit;
+    private final int maxInHandlers;
+    private volatile long bytes;
+
+    // These never fall, so that the prefetch does not swing.
+    private volatile long needed;
+    private volatile long pulled;
+
+    private OfConsumer(MemoryLimit limit, int maxInHandlers) {
+      this.limit = limit;
+      this.maxInHandlers = maxInHandlers;
+      this.needed = limit.bytes();
+      this.bytes = limit.bytes();
+    }
+
+    public void open() {
+      synchronized (HeapBudget.this) {
+        consumers.add(this);
+        divide();
+        warnIfTooSmall();
+      }
+    }
+
+    public void close() {
+      synchronized (HeapBudget.this) {
+        consumers.remove(this);
+        divide();
+      }
+    }
+
+    /** Records the size of a polled message. The caller holds the consumer's lock. */
+    public void record(int messageBytes) {
+      long forAllHandlers = Math.min(limit.unscaled(), (long) messageBytes * maxInHandlers);
+      if (forAllHandlers > needed) {
+        needed = forAllHandlers;
+        divide();
+      }
+    }
+
+    /**
+     * Records what the application holds from a pull consumer. The limit stays ahead of that in any
+     * heap, because the application may need more messages before it acknowledges one.
+     */
+    public void recordPulled(long heldBytes) {
+      pulled = Math.max(pulled, Math.min(limit.unscaled(), heldBytes + heldBytes / 4));
+    }
+
+    public long bytes() {
+      return Math.max(bytes, pulled);
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package io.floatvalve.spring;
+
+import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.Messaging;
+import io.floatvalve.PublishOutcome;
+import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+
+/** A context closes while messages are unconfirmed, or after other beans have taken their time. */
+@NeedsRabbit
+final class CloseTimeoutTest {
+  private final ApplicationContextRunner runner =
+      new ApplicationContextRunner()
+          .withConfiguration(AutoConfigurations.of(FloatvalveAutoConfiguration.class));
+
+  @Test
+  void eachMessageHasAnOutcome_evenIfAJobIsClosingItsPublisher(RabbitNode node) throws Exception {
+    try (var proxy = node.openProxy()) {
+      runner
+          .withPropertyValues(
+              "floatvalve.uri=amqp://127.0.0.1:" + proxy.port(), "floatvalve.close-timeout=1s")
+          .run(
+              context -> {
+                String queue = "orders-" + UUID.randomUUID();
+                Messaging messaging = context.getBean(Messaging.class);
+                messaging.declare(queue);
+                var publisher = messaging.publisher(queue).open();
+                proxy.stall();
+                List<CompletableFuture<PublishOutcome>> futures =
+                    Stream.generate(() -> publisher.publishAsync(new byte[1])).limit(500).toList();
+                Thread job = new Thread(publisher::close);
+                job.start();
+                eventually().until(() -> publisher.publishAsync(new byte[1]).isDone());
+
+                context.close();
+
+                assertThat(futures).allMatch(CompletableFuture::isDone);
+                job.join();
+              });
+    }
+  }
+
+  @Test
+  void timeBetweenTheStopAndTheClose_countsTowardsTheTimeout(RabbitNode node) {
+    List<Duration> timeouts = new ArrayList<>();
+    runner
+        .withBean(Messaging.class, () -> recording(RabbitMessaging.create(node.uri()), timeouts))
+        .run(
+            context -> {
+              context.stop();
+              Thread.sleep(500); // as a web server that finishes its requests
+            });
+
+    assertThat(timeouts.get(0)).isBetween(Duration.ofSeconds(3), Duration.ofMillis(24_500));
+  }
+
+  private static Messaging recording(Messaging real, List<Duration> timeouts) {
+    return (Messaging)
+        Proxy.newProxyInstance(
+            Messaging.class.getClassLoader(),
+            new Class<?>[] {Messaging.class},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("close") && arguments != null) {
+                timeouts.add((Duration) arguments[0]);
+              }
+              return method.invoke(real, arguments);
+            });
+  }
+}

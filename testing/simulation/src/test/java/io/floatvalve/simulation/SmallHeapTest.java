@@ -1,0 +1,132 @@
+package io.floatvalve.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.Message;
+import io.floatvalve.PublishOutcome.Kind;
+import io.floatvalve.simulation.broker.Instance;
+import io.floatvalve.simulation.broker.SimulatedBroker;
+import io.floatvalve.simulation.broker.SimulatedBroker.Style;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** How publishers and their blocked callers share a heap of 256 MiB. */
+final class SmallHeapTest {
+  @RegisterExtension final SimulatedTime time = new SimulatedTime();
+  private final SimulatedBroker broker = time.broker.heapOfInstances(256);
+
+  private static Sender sender(Instance instance, boolean blocks) {
+    return new Sender(instance, each -> each.blockIfQueueFull(blocks)).ofSize(100_000);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 550", "1, 170"})
+  void publisherThatNeverBlocks_buffersAStall_alsoBesideALoop(int loops, int messages) {
+    Instance instance = broker.connect();
+    Sender loop = sender(instance, true);
+    Sender sender = sender(instance, false);
+    instance.network.stall(3);
+    Time.inBackground(() -> loop.burst(700 * loops));
+    Time.sleep(1);
+
+    sender.burst(messages);
+
+    assertThat(sender.count(Kind.CONFIRMED)).isEqualTo(messages);
+  }
+
+  @Test
+  void limitOfTheApplication_isKept_andTakesNothingFromOthers() {
+    Instance instance = broker.connect();
+    Sender own = new Sender(instance, each -> each.blockIfQueueFull(false).memoryLimit(90_000_000));
+    Sender other = sender(instance, false);
+    instance.network.stall(3);
+
+    own.ofSize(100_000).burst(1_000);
+    other.burst(500);
+
+    assertThat(own.count(Kind.CONFIRMED)).isEqualTo(900);
+    assertThat(other.count(Kind.CONFIRMED)).isEqualTo(500);
+  }
+
+  @Test
+  void twentyPublishers_holdAboutAQuarterOfTheHeap_andEachKeepsABuffer() {
+    Instance instance = broker.connect();
+    List<Sender> all = Stream.generate(() -> sender(instance, false)).limit(20).toList();
+    instance.network.stall(3);
+
+    all.forEach(each -> each.burst(600));
+
+    assertThat(all).allMatch(each -> each.count(Kind.CONFIRMED) >= 5);
+    assertThat(broker.messages("orders")).hasSizeBetween(650, 800);
+    assertThat(instance.budgetedBytes()).isZero();
+  }
+
+  @Test
+  void messageLargerThanTheBudget_fitsBesideASmallOne() {
+    Sender sender = sender(broker.heapOfInstances(16).connect(), false);
+    sender.instance.network.stall(3);
+
+    sender.burst(1);
+    sender.ofSize(10_000_000).burst(2);
+
+    assertThat(sender.count(Kind.CONFIRMED)).isEqualTo(2);
+  }
+
+  @Test
+  void chainToAnotherPublisher_findsSpaceBesideTheLoopThatFeedsIt() {
+    Instance instance = broker.connect();
+    Sender first = sender(instance, true);
+    Sender second = sender(instance, true);
+    instance.network.setSpeed(100e6);
+    Message message = Message.of(new byte[100_000]);
+
+    for (int i = 0; i < 1_000; i++) {
+      var unused = first.publisher.publishAsync(message).thenRun(() -> second.burst(1));
+    }
+    first.publisher.close();
+
+    assertThat(second.count(Kind.CONFIRMED)).isEqualTo(1_000);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void threadForEachMessage_shedsTheExcessAfterTheTimeout(Style style) {
+    Sender sender = sender(broker.style(style).connect(), true).ofSize(1_000_000);
+    sender.instance.network.setSpeed(1e6);
+
+    for (int i = 0; i < 4 * 90; i++) {
+      Time.inBackground(() -> sender.burst(1));
+      Time.sleep(0.25);
+    }
+
+    assertThat(sender.outcomes).containsOnlyKeys(Kind.CONFIRMED, Kind.NOT_SENT);
+    assertThat(sender.outcomes.get(Kind.CONFIRMED)).isGreaterThan(80);
+    assertThat(sender.outcomes.get(Kind.NOT_SENT)).isGreaterThan(100);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"RABBITMQ, 8, 8000000", "PULSAR, 8, 8000000", "RABBITMQ, 50, 600000"})
+  void jobWithAPoolOfThreads_isConfirmedOnASlowLink(Style style, int threads, int size)
+      throws Exception {
+    Sender sender = sender(broker.style(style).connect(), true).ofSize(size);
+    sender.instance.network.setSpeed(size / 5.0);
+    List<Thread> pool = new ArrayList<>();
+
+    for (int i = 0; i < threads; i++) {
+      pool.add(Time.inBackground(() -> sender.burst(3)));
+    }
+    for (Thread each : pool) {
+      each.join();
+    }
+    sender.publisher.close();
+
+    assertThat(sender.longestCall).isGreaterThan(30);
+    assertThat(sender.count(Kind.CONFIRMED)).isEqualTo(3 * threads);
+  }
+}
