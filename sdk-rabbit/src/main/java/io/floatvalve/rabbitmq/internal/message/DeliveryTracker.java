@@ -42,9 +42,8 @@ public final class DeliveryTracker {
 
   /** An unacknowledged delivery, as an entry of a linked list. */
   public static class Entry {
-    private long tag;
-    private ConsumerDeliveries consumer;
-    private int moves;
+    private final long tag;
+    private final ConsumerDeliveries consumer;
     private State state = State.UNSETTLED;
     private @Nullable Rejection rejection;
     private @Nullable Entry previous;
@@ -62,21 +61,13 @@ public final class DeliveryTracker {
     public ConsumerDeliveries consumer() {
       return consumer;
     }
-
-    /** Returns how often the delivery was given to {@link #move}. */
-    public int moves() {
-      return moves;
-    }
   }
 
   private enum State {
     UNSETTLED,
     ACKED,
     REQUEUED,
-    SENT,
-    // The broker has the message again, but it stays with the application.
-    MOVING,
-    SETTLED_WHILE_MOVING
+    SENT
   }
 
   private @Nullable Entry first;
@@ -112,10 +103,6 @@ public final class DeliveryTracker {
    * acknowledged or requeued.
    */
   public boolean ack(Entry entry) {
-    if (entry.state == State.MOVING) {
-      entry.state = State.SETTLED_WHILE_MOVING;
-      return true;
-    }
     if (entry.state != State.UNSETTLED) {
       return false;
     }
@@ -139,10 +126,10 @@ public final class DeliveryTracker {
   }
 
   /**
-   * Like {@link #requeue}, for a failed delivery. One that is moving is rejected when it is back.
+   * Like {@link #requeue}, for a failed delivery.
    */
   public boolean reject(Entry entry, Rejection how) {
-    boolean settled = entry.state == State.MOVING ? ack(entry) : requeue(entry);
+    boolean settled = requeue(entry);
     if (settled) {
       entry.rejection = how;
     }
@@ -156,52 +143,6 @@ public final class DeliveryTracker {
       all.add(entry);
     }
     return all;
-  }
-
-  /**
-   * Requeues all deliveries, but lets them be acknowledged as before. Each returns to the list with
-   * {@link #continueAs}.
-   *
-   * @param entries the result of {@link #all}, in the order in which they should come back
-   * @param commands receives what the caller must send to the broker
-   */
-  public void move(List<? extends Entry> entries, Commands commands) {
-    for (int i = 0; i < entries.size(); i++) {
-      Entry entry = entries.get(i);
-      Entry following = i + 1 < entries.size() ? entries.get(i + 1) : null;
-      if (entry != first) {
-        commands.addCommand(Commands.REQUEUE, entry.tag);
-      } else if (following == null
-          || following != entry.next
-          || following.consumer != entry.consumer) {
-        commands.addCommand(Commands.REQUEUE_UP_TO, entry.tag);
-      }
-      State moving =
-          entry.state == State.ACKED || entry.rejection != null
-              ? State.SETTLED_WHILE_MOVING
-              : State.MOVING;
-      removeFromList(entry);
-      entry.state = moving;
-      entry.moves++;
-    }
-    requeued.clear();
-    acked = 0;
-    leadingAcks = 0;
-    lastLeading = null;
-  }
-
-  /** Tracks a moved delivery again, with the tag and the consumer of its redelivery. */
-  public void continueAs(Entry moved, Entry redelivery) {
-    boolean wasSettled = moved.state == State.SETTLED_WHILE_MOVING;
-    moved.tag = redelivery.tag;
-    moved.consumer = redelivery.consumer;
-    moved.state = State.UNSETTLED;
-    track(moved);
-    if (moved.rejection != null) {
-      requeue(moved);
-    } else if (wasSettled) {
-      ack(moved);
-    }
   }
 
   private void findAcksForOneCommand() {
@@ -340,9 +281,8 @@ public final class DeliveryTracker {
     public static final int ACK = 0;
     public static final int ACK_UP_TO = 1;
     static final int REQUEUE = 2;
-    public static final int REQUEUE_UP_TO = 3;
-    public static final int REJECT = 4;
-    public static final int COUNTED_REQUEUE = 5;
+    public static final int REJECT = 3;
+    public static final int COUNTED_REQUEUE = 4;
     private static final int KIND_BITS = 3;
 
     private long[] commands = new long[16];

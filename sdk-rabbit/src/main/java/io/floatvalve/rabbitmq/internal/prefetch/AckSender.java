@@ -48,7 +48,7 @@ public final class AckSender implements ConnectionTimer.Task {
   /**
    * Commands that the broker should get all or not at all, so they share one write to the socket.
    */
-  record Group(@Nullable Method first, Commands between, @Nullable Method last) {}
+  record Group(Method first, @Nullable Method last) {}
 
   private final Subscription subscription;
   private final Channel channel;
@@ -167,7 +167,6 @@ public final class AckSender implements ConnectionTimer.Task {
     try {
       if (first != null) {
         write(first.first());
-        write(first.between());
         write(first.last());
       }
       write(commands);
@@ -200,7 +199,6 @@ public final class AckSender implements ConnectionTimer.Task {
       switch (list.kind(i)) {
         case Commands.ACK -> channel.basicAck(tag, false);
         case Commands.ACK_UP_TO -> channel.basicAck(tag, true);
-        case Commands.REQUEUE_UP_TO -> channel.basicNack(tag, true, true);
         case Commands.REJECT -> channel.basicNack(tag, false, false);
         case Commands.COUNTED_REQUEUE -> channel.basicReject(tag, true);
         default -> channel.basicNack(tag, false, true);

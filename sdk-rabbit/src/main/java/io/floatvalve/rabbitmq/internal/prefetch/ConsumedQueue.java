@@ -45,7 +45,7 @@ public record ConsumedQueue(
 
   /** Returns whether {@link OrderedPrefetch} has a safe way to change the prefetch here. */
   public boolean changesInOrder() {
-    return version42 && (isShared() || (isSingleActive() && !oneConsumerPerChannel));
+    return version42 && (isShared() || (isSingleActive() && !version43 && !oneConsumerPerChannel));
   }
 
   /** Returns how often a quorum queue has taken the message back, for whatever reason. */

@@ -20,9 +20,4 @@ interface OrderedChange {
   default boolean continueEarlier(ChannelConsumer current, long now) {
     return false;
   }
-
-  /** Returns whether messages must still be moved before the channel is closed. */
-  default boolean isMoving() {
-    return false;
-  }
 }

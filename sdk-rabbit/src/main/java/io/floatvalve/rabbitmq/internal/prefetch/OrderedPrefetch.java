@@ -31,7 +31,6 @@ public final class OrderedPrefetch {
   private final PrefetchDemand demand;
   private final OrderedDemand sizes;
   private final RequeuedMessages requeued;
-  private final MovedMessages moved;
   private final OrderedChange way;
   private final Runnable onRelease;
 
@@ -54,11 +53,10 @@ public final class OrderedPrefetch {
     this.sizes = sizes;
     this.onRelease = onRelease;
     this.requeued = new RequeuedMessages(parts.queue(), waiting);
-    this.moved = new MovedMessages(parts);
     this.way =
         parts.queue().isShared()
             ? new SameTagChange(parts)
-            : new SingleActiveChange(parts, demand, sizes, requeued, moved);
+            : new SingleActiveChange(parts, demand, sizes, requeued);
   }
 
   public int first() {
@@ -75,30 +73,13 @@ public final class OrderedPrefetch {
     requeued.stopSorting();
   }
 
-  /** Returns whether the engine has this message already, under an earlier delivery tag. */
-  public boolean isMoved(ReceivedMessage message) {
-    boolean known = moved.recognise(message);
-    if (known && parts.deliveries().unsent() > 0) {
-      parts.acks().acknowledged(switcher.isChanging());
-    }
-    if (known && moved.areAllBack()) {
-      parts.lock().notifyAll();
-    }
-    return known;
-  }
-
-  /** Must be called after each delivery, when a new message is among the waiting ones. */
-  public void received(ChannelConsumer consumer, ReceivedMessage message, boolean isMoved) {
+  /** Must be called after each delivery, when the message is among the waiting ones. */
+  public void received(ReceivedMessage message) {
     received++;
-    if (!isMoved) {
-      boolean wasCollecting = isCollecting();
-      requeued.received(message.redelivered());
-      if (!message.redelivered() && consumer == switcher.current()) {
-        moved.stopExpecting();
-      }
-      if (wasCollecting && !isCollecting()) {
-        parts.lock().notifyAll();
-      }
+    boolean wasCollecting = isCollecting();
+    requeued.received(message);
+    if (wasCollecting && !isCollecting()) {
+      parts.lock().notifyAll();
     }
   }
 
@@ -111,9 +92,6 @@ public final class OrderedPrefetch {
     if (suspendedToLower) {
       suspendedToLower = false;
       parts.deliveries().resume(current.deliveries()); // until adapt has decided again
-    }
-    if (moved.areExpected()) {
-      parts.acks().runAt(now + moved.nanosLeft()); // no delivery follows if they have expired
     }
     if (way.continueEarlier(current, now)) {
       return;
@@ -148,7 +126,7 @@ public final class OrderedPrefetch {
     }
     Queues.awaitEarlierCommands(parts.channel());
     synchronized (parts.lock()) {
-      if (received != before || moved.areExpected()) {
+      if (received != before) {
         return;
       }
       requeued.release(false);
@@ -161,7 +139,7 @@ public final class OrderedPrefetch {
     int higher = sizes.raised(current.prefetch() + others, way.addsUp());
     if (higher > 0) {
       boolean mayFill =
-          received > receivedAtAttempt && now - attemptNanos >= pauseNanos && !moved.areExpected();
+          received > receivedAtAttempt && now - attemptNanos >= pauseNanos;
       if (current.isFull() || mayFill) {
         raise(current, higher, demand, now);
       }
@@ -209,15 +187,14 @@ public final class OrderedPrefetch {
   }
 
   /**
-   * Waits until the channel has the requeued and the moved messages, or for a {@link
+   * Waits until the channel has the requeued messages, or for a {@link
    * System#nanoTime}.
    */
   public void awaitComplete(long deadline) {
     parts.await(
         () ->
             !isCollecting()
-                && !switcher.isChanging()
-                && (moved.areExpected() ? switcher.isPrefetchExhausted() : !way.isMoving()),
+                && !switcher.isChanging(),
         deadline - System.nanoTime());
   }
 }

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.prefetch;
 
+import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import java.util.Comparator;
 
 /**
@@ -27,8 +28,8 @@ final class RequeuedMessages {
   }
 
   /** The first message that is not redelivered shows that all requeued ones have arrived. */
-  void received(boolean redelivered) {
-    if (redelivered) {
+  void received(ReceivedMessage message) {
+    if (message.redelivered()) {
       collecting |= sorts && !tooMany;
     } else {
       release(false);
@@ -51,10 +52,6 @@ final class RequeuedMessages {
 
   boolean isCollecting() {
     return collecting;
-  }
-
-  boolean areTooMany() {
-    return tooMany;
   }
 
   long bytes() {

@@ -37,7 +37,6 @@ final class SameTagChange implements OrderedChange {
           .send(
               new AckSender.Group(
                   ChannelParts.cancelWithoutResponse(consumer),
-                  new DeliveryTracker.Commands(),
                   parts.consumeWithoutResponse(consumer, parts.queue().arguments())));
     }
     parts.awaitGroup();

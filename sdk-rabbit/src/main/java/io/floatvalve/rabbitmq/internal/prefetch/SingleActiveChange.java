@@ -6,13 +6,11 @@ import java.io.IOException;
 import java.util.Map;
 
 /**
- * Changes the prefetch of the single active consumer of a quorum queue. A cancel lets the next
+ * Changes the prefetch of the single active consumer of a quorum queue on RabbitMQ 4.2. A cancel lets the next
  * consumer in line take over, so a new tag must subscribe first.
  *
  * <p>If all messages are handled, it does not matter who takes over, and the new tag gets the
- * application's priority. Otherwise it gets a priority above all others. On 4.2, the old tag keeps
- * its messages. 4.3 requeues the tags of a crashed node in any order, so there the messages
- * {@linkplain MovedMessages move} to the new tag.
+ * application's priority. Otherwise it gets a priority above all others, and the old tag keeps its messages.
  *
  * <p>The top priority keeps a preferred consumer from taking over, so an idle consumer steps down
  * from it. Only a full tag can be replaced by one with a lower priority, so a tag with a prefetch
@@ -20,8 +18,6 @@ import java.util.Map;
  */
 final class SingleActiveChange implements OrderedChange {
   private static final long QUICK_HANDLER_NANOS = 20_000_000L;
-  private static final long MAX_SUSPENSION_NANOS = 2_000_000_000L;
-  private static final int MAX_SORTS = 3; // new messages can get between the sorted ones
   private static final long MIN_PAUSE_NANOS = 1_000_000_000L;
   private static final long MAX_PAUSE_NANOS = 60_000_000_000L;
 
@@ -31,34 +27,30 @@ final class SingleActiveChange implements OrderedChange {
   private final PrefetchDemand demand;
   private final OrderedDemand sizes;
   private final RequeuedMessages requeued;
-  private final MovedMessages moved;
 
   private long topPriority; // 0 while the current tag has the application's priority
   private long changedNanos;
   private long pauseNanos = MIN_PAUSE_NANOS; // from a change until the next step down
   private boolean steppingDown; // whether the current tag is the one with a prefetch of 1
   private long lookAfterNanos = QUICK_HANDLER_NANOS; // for messages that wait behind that one
-  private int sortsLeft; // 0 when the moved messages were found in order
+
 
   SingleActiveChange(
       ChannelParts parts,
       PrefetchDemand demand,
       OrderedDemand sizes,
-      RequeuedMessages requeued,
-      MovedMessages moved) {
+      RequeuedMessages requeued) {
     this.parts = parts;
     this.switcher = parts.switcher();
     this.deliveries = parts.deliveries();
     this.demand = demand;
     this.sizes = sizes;
     this.requeued = requeued;
-    this.moved = moved;
   }
 
-  /** Moved messages go behind the requeued ones that the queue still has, so all must fit. */
   @Override
   public boolean addsUp() {
-    return !parts.queue().version43() || requeued.areTooMany();
+    return true;
   }
 
   @Override
@@ -68,7 +60,7 @@ final class SingleActiveChange implements OrderedChange {
   }
 
   private boolean isAllHandled() {
-    return parts.unhandled() == 0 && !moved.areExpected();
+    return parts.unhandled() == 0;
   }
 
   private boolean isAnyBlocked() {
@@ -77,17 +69,9 @@ final class SingleActiveChange implements OrderedChange {
 
   @Override
   public void lowerTowards(ChannelConsumer old, int prefetch) throws IOException {
-    // Each step moves all messages, so the steps should be few.
-    parts.await(
-        () ->
-            addsUp()
-                || switcher.isStopped()
-                || parts.unhandled() <= Math.max(prefetch, demand.blocked() + demand.handlers()),
-        MAX_SUSPENSION_NANOS);
     int next;
     synchronized (parts.lock()) {
-      int held = parts.unhandled();
-      next = addsUp() ? Math.max(1, prefetch - held) : Math.max(prefetch, held);
+      next = Math.max(1, prefetch - parts.unhandled());
       switcher.logChange(next, demand);
     }
     replace(old, next);
@@ -114,10 +98,7 @@ final class SingleActiveChange implements OrderedChange {
   }
 
   /**
-   * The commands are few and go together, because of a fault of 4.3: if a channel ends while its
-   * tag is outranked and has messages, the queue keeps that tag and sends further messages to it.
-   *
-   * <p>The top priority is the time, because the queue briefly revives the tags of a crashed node
+   * The top priority is the time, because the queue briefly revives the tags of a crashed node
    * when it returns. They must not outrank those of their successor.
    */
   private void sendReplacement(ChannelConsumer old, ChannelConsumer next, boolean full) {
@@ -125,11 +106,8 @@ final class SingleActiveChange implements OrderedChange {
     topPriority = mayHandOver ? 0 : Math.max(topPriority + 1, System.currentTimeMillis());
     Map<String, Object> arguments =
         mayHandOver ? parts.queue().arguments() : Map.of(ConsumedQueue.PRIORITY, topPriority);
-    DeliveryTracker.Commands nacks = new DeliveryTracker.Commands();
     if (steppingDown) {
       deliveries.suspend(next.deliveries());
-    } else if (!mayHandOver && !addsUp()) {
-      move(old, nacks);
     }
     parts.tags().add(next);
     switcher.replaceCurrent(next);
@@ -139,27 +117,7 @@ final class SingleActiveChange implements OrderedChange {
         .send(
             new AckSender.Group(
                 parts.consumeWithoutResponse(next, arguments),
-                nacks,
                 full ? ChannelParts.cancelWithoutResponse(old) : null));
-  }
-
-  /** With several tags, handled messages move too, or the new tag could become active too early. */
-  private void move(ChannelConsumer old, DeliveryTracker.Commands commands) {
-    if (hasAllMessages(old)) {
-      deliveries.resume(old.deliveries());
-      deliveries.collectCommands(true, commands);
-    }
-    moved.moveAll(commands, false);
-    sortsLeft = MAX_SORTS;
-  }
-
-  private boolean hasAllMessages(ChannelConsumer consumer) {
-    return deliveries.outstanding() == consumer.deliveries().outstanding();
-  }
-
-  @Override
-  public boolean isMoving() {
-    return sortsLeft > 0 && topPriority != 0;
   }
 
   @Override
@@ -174,46 +132,13 @@ final class SingleActiveChange implements OrderedChange {
       }
       return true;
     }
-    if (topPriority == 0 || requeued.isCollecting() || moved.areExpected()) {
+    if (topPriority == 0 || requeued.isCollecting()) {
       return false;
     }
-    sortsLeft = sortsLeft > 0 && !addsUp() && !moved.areInOrder() ? sortsLeft : 0;
-    if (!addsUp() && !hasAllMessages(current)) {
-      moveToOneTag(current);
-    } else if (sortsLeft > 0) {
-      sortsLeft--;
-      deliveries.suspend(current.deliveries());
-      parts.startStep(() -> sortAtBroker(current));
-    } else if (deliveries.outstanding() == 0 && !switcher.isStopped()) {
+    if (deliveries.outstanding() == 0 && !switcher.isStopped()) {
       stepDownIfDue(current, now);
     }
     return switcher.isChanging();
-  }
-
-  /**
-   * Requeues all messages in their original order, in which the same tag then receives them. So any
-   * consumer finds them in order when this channel has ended. Called without the lock.
-   */
-  private void sortAtBroker(ChannelConsumer current) throws IOException {
-    parts.awaitFull(current);
-    synchronized (parts.lock()) {
-      DeliveryTracker.Commands nacks = new DeliveryTracker.Commands();
-      moved.moveAll(nacks, true);
-      parts.acks().send(new AckSender.Group(null, nacks, null));
-    }
-    parts.awaitGroup();
-    parts.await(moved::areAllBack, MAX_SUSPENSION_NANOS);
-    parts.resume(current);
-  }
-
-  private void moveToOneTag(ChannelConsumer current) {
-    int all = Math.min(switcher.maxUnacknowledged(), PrefetchCalculator.MAX_PREFETCH);
-    deliveries.suspend(current.deliveries());
-    parts.startStep(
-        () -> {
-          parts.awaitFull(current);
-          replace(current, all);
-        });
   }
 
   private void stepDownIfDue(ChannelConsumer current, long now) {
@@ -240,7 +165,7 @@ final class SingleActiveChange implements OrderedChange {
       steppingDown = !ends;
       lookAfterNanos =
           ends ? QUICK_HANDLER_NANOS : Math.min(ChannelParts.QUIET_NANOS, 2 * lookAfterNanos);
-      prefetch = Math.max(sizes.suitable(), addsUp() ? 1 : deliveries.outstanding());
+      prefetch = sizes.suitable();
     }
     if (ends) {
       replace(current, prefetch);

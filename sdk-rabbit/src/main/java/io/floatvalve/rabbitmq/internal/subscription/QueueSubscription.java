@@ -286,14 +286,11 @@ public final class QueueSubscription
       if (closed) {
         return; // the broker redelivers the message
       }
-      boolean moved = ordered != null && ordered.isMoved(message);
-      if (!moved) {
-        deliveries.track(message);
-        waiting.add(message);
-        received++;
-      }
+      deliveries.track(message);
+      waiting.add(message);
+      received++;
       if (ordered != null) {
-        ordered.received(consumer, message, moved);
+        ordered.received(message);
       }
       notifyNow = notifyNext && waiting() > 0;
       notifyNext &= !notifyNow;

@@ -62,17 +62,13 @@ class DeliveryTrackerTest {
   }
 
   @Test
-  void rejectBeforeOrDuringAMove_isSentOnce_withTheNewTag() {
+  void rejections_areSentWithTheirKind_beforeTheAcks() {
     List<Entry> entries = deliver(3);
     deliveries.reject(entries.get(0), Rejection.REJECT);
-    deliveries.move(entries, commands);
     deliveries.reject(entries.get(1), Rejection.COUNTED_REQUEUE);
     deliveries.ack(entries.get(2));
-    assertThat(collectCommands(true)).isEmpty();
 
-    entries.forEach(each -> deliveries.continueAs(each, new Entry(each.tag() + 3, consumer)));
-
-    assertThat(collectCommands(true)).containsExactly("reject 4", "counted requeue 5", "ack 6");
+    assertThat(collectCommands(true)).containsExactly("reject 1", "counted requeue 2", "ack 3");
     assertThat(deliveries.outstanding()).isZero();
   }
 
