@@ -45,13 +45,9 @@ import org.slf4j.LoggerFactory;
  * channel or the connection fails, or the broker cancels the consumer, this object reports the
  * reason and ends, and the engine opens another one.
  *
- * <p>It also tracks the offset at which the next channel continues a stream, and closes the
- * connection if the broker sends far more than the prefetch allows. Before it closes the channel of
- * a quorum queue, it waits briefly for messages that are on their way.
- *
  * <p>It owns the lock that its helpers share: {@link PrefetchSwitcher} and {@link OrderedPrefetch}
  * change the prefetch, {@link AckSender} writes the acknowledgements, {@link RequeueRule} decides
- * what other consumers should get, and {@link ConsumerCanceller} stops the deliveries.
+ * what other consumers should get, {@link ConsumerCanceller} stops the deliveries, and {@link SubscriptionCloser} closes the channel.
  */
 public final class QueueSubscription
     implements PrefetchSwitcher.Subscription, AckSender.Subscription {
@@ -70,7 +66,6 @@ public final class QueueSubscription
   private static final long MAX_PREFETCH_EXCESS = 1_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(QueueSubscription.class);
-  private static final long IDLE_NANOS = 200_000_000L;
 
   private final AmqpConnection connection;
   private final Channel channel;
@@ -85,10 +80,11 @@ public final class QueueSubscription
   private final String name;
   private final Instant firstOpened;
   private final ConsumerCanceller canceller;
+  private final SubscriptionCloser closer;
 
   private final Object lock = new Object();
 
-  // `lock` guards the following fields, up to `nextOffset`.
+  // `lock` guards the following fields, up to `position`.
   private final DeliveryTracker deliveries = new DeliveryTracker();
   private final PrefetchSwitcher switcher;
   private final PrefetchDemand demand;
@@ -109,15 +105,7 @@ public final class QueueSubscription
   private boolean closed;
   private volatile @Nullable ChannelLoss loss; // null unless the channel was lost
   private final List<Runnable> onClosed = new ArrayList<>(2);
-
-  /** Whether {@link #close} is waiting until no message is on its way from the broker. */
-  private boolean closing;
-
-  /** The time of the last delivery or acknowledgement. */
-  private long lastActivityNanos = System.nanoTime() - IDLE_NANOS;
-
-  /** The stream offset of the next message. */
-  private @Nullable Long nextOffset;
+  private final StreamPosition position;
 
   private volatile boolean accepted;
 
@@ -146,7 +134,7 @@ public final class QueueSubscription
         String.format(
             "floatvalve-%08x-%d-", ThreadLocalRandom.current().nextInt(), request.generation());
     this.firstOpened = history.firstOpened();
-    this.nextOffset = history.nextOffset();
+    this.position = new StreamPosition(stream, history.nextOffset());
     demand.continueWith(history.peakBytes());
     Subscriber subscriber = new Subscriber(connection, channel, consumed.properties().type());
     this.switcher =
@@ -161,6 +149,7 @@ public final class QueueSubscription
         new ChannelParts(
             channel, consumed, lock, switcher, deliveries, acks, new UnregisteredTags(this));
     this.ordered = consumed.isOrderedQuorum() ? newOrderedPrefetch(history) : null;
+    this.closer = new SubscriptionCloser(parts, canceller, this::isClosed);
     timer.add(acks);
     // RabbitMQ's client passes messages with an unknown consumer tag to this consumer. Without it,
     // the client would throw an exception.
@@ -193,7 +182,7 @@ public final class QueueSubscription
   public SubscriptionHistory history() {
     synchronized (lock) {
       return new SubscriptionHistory(
-          firstOpened, nextOffset, demand.peakBytes(), deliveries.outstanding());
+          firstOpened, position.next(), demand.peakBytes(), deliveries.outstanding());
     }
   }
 
@@ -294,14 +283,9 @@ public final class QueueSubscription
       }
       notifyNow = notifyNext && waiting() > 0;
       notifyNext &= !notifyNow;
-      if (stream) {
-        nextOffset = message.streamOffset() + 1;
-      }
+      position.received(message);
       switcher.handleDelivery(consumer);
-      lastActivityNanos = message.arrivedNanos();
-      if (closing) {
-        lock.notifyAll();
-      }
+      closer.received(message.arrivedNanos());
       if (demand.updateMessageSize(body.length) || ordered != null) {
         continuePrefetchChange();
       }
@@ -406,7 +390,7 @@ public final class QueueSubscription
 
   @Override
   public void expectMessages() {
-    lastActivityNanos = System.nanoTime();
+    closer.expectMessages();
   }
 
   @Override
@@ -567,75 +551,14 @@ public final class QueueSubscription
    * @param deadline a value of {@link System#nanoTime}
    */
   public void close(long deadline) {
-    boolean mayCancel = awaitIdle(deadline);
-    if (ordered != null) {
-      finishInOrder(ordered, deadline);
+    closer.prepare(ordered, deadline);
+    if (markClosed(null)) {
+      closer.closeChannel(connection, deadline);
     }
-    if (!markClosed(null)) {
-      return;
-    }
-    Threads.run("floatvalve-rabbit-guard", connection::abortIfWriteIsStuck);
-    Thread closer =
-        Threads.start(
-            "floatvalve-rabbit-close",
-            () -> {
-              if (mayCancel) {
-                canceller.cancelAll();
-              }
-              AmqpConnection.abort(channel);
-            });
-    Threads.join(closer, Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
   }
 
   public boolean isSingleActive() {
     return consumed.isSingleActive();
-  }
-
-  private void finishInOrder(OrderedPrefetch prefetch, long deadline) {
-    synchronized (lock) {
-      prefetch.awaitComplete(deadline);
-      acks.flush(deadline);
-      if (closed || received < ConsumerCanceller.MAX_PENDING_COMMANDS) {
-        return;
-      }
-    }
-    Threads.join(
-        Threads.start("floatvalve-rabbit-close", () -> PendingAcks.await(parts, deadline)),
-        Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
-  }
-
-  /**
-   * Waits until no message can be on its way from the broker, or until there was no delivery or
-   * acknowledgement for 200 ms. An unordered consumer does not wait for messages that come slowly,
-   * because other consumers could handle them meanwhile.
-   *
-   * @return whether the consumer may be cancelled before the channel is closed
-   */
-  private boolean awaitIdle(long deadline) {
-    synchronized (lock) {
-      if (stream || consumed.classic()) {
-        return false;
-      }
-      closing = true;
-      long receivedBefore = received;
-      long began = System.nanoTime();
-      while (!closed && !switcher.isPrefetchExhausted()) {
-        long now = System.nanoTime();
-        boolean arriveSlowly =
-            now - began > IDLE_NANOS && received - receivedBefore < switcher.unusedPrefetch();
-        long nanos = Math.min(deadline - now, lastActivityNanos + IDLE_NANOS - now);
-        if (nanos <= 0 || (arriveSlowly && canRequeue)) {
-          break;
-        }
-        try {
-          lock.wait(nanos / 1_000_000 + 1);
-        } catch (InterruptedException e) {
-          Thread.currentThread().interrupt();
-          break;
-        }
-      }
-      return request.ordering() == Ordering.NONE;
-    }
   }
 
   /**
@@ -708,9 +631,7 @@ public final class QueueSubscription
       }
       closed = true;
       loss = cause;
-      if (stream && deliveries.oldestUnsettled() instanceof ReceivedMessage open) {
-        nextOffset = open.streamOffset();
-      }
+      position.rewindToUnsettled(deliveries);
       waiting.clear();
       if (cause != null && cause.connection()) {
         // This object stays until the broker is back, and `near` needs only one message.
@@ -727,7 +648,7 @@ public final class QueueSubscription
   @Override
   public @Nullable Long nextOffset() {
     synchronized (lock) {
-      return nextOffset;
+      return position.next();
     }
   }
 
