@@ -429,14 +429,14 @@ final class ConsumerEngine {
         || pulls
         || isStopped()
         || backOff.rule().isReduced(now)) {
-      idleHandlers.sample(now, 0, 0, false);
+      idleHandlers.sample(now, 0, 0, null);
     } else {
       ConsumerChannel open = channel();
       idleHandlers.sample(
           now,
           settings.concurrency() - current.runningHandlers(),
           observation.waiting(),
-          open != null && open.link().hasConstantPrefetch());
+          open == null ? null : open.link().prefetchRemedy());
     }
   }
 

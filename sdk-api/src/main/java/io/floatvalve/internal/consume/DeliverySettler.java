@@ -176,7 +176,9 @@ final class DeliverySettler implements InboundDelivery.Settler {
 
   private void recordHandled(InboundDelivery d, @Nullable FailureDecision decision, long now) {
     boolean inOutage = decision != null && decision.kind() == FailureDecision.Kind.BACK_OFF;
-    if (!inOutage) {
+    if (inOutage) {
+      engine.prefetch.recordOutageCall(now - d.startedNanos());
+    } else {
       engine.prefetch.recordHandlerTime(now - d.startedNanos(), now);
     }
     ConsumerLatency latency = engine.latencyRecorder();

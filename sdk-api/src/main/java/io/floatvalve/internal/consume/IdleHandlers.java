@@ -1,5 +1,6 @@
 package io.floatvalve.internal.consume;
 
+import org.jspecify.annotations.Nullable;
 import static io.floatvalve.internal.health.TextFormat.count;
 import static io.floatvalve.internal.health.TextFormat.time;
 
@@ -28,7 +29,7 @@ final class IdleHandlers {
   private final ConsumerSettings settings;
   private final MessageSelector selector;
   private final KeyOrder keys;
-  private boolean constantPrefetch;
+  private @Nullable String prefetchRemedy;
   private long sinceNanos;
   private int free; // 0 if the handlers are not idle
 
@@ -39,8 +40,8 @@ final class IdleHandlers {
   }
 
   /** Records how many handlers could start now, and how many messages wait in the channel. */
-  void sample(long now, int freeHandlers, int buffered, boolean constantPrefetch) {
-    this.constantPrefetch = constantPrefetch || settings.prefetch() > 0;
+  void sample(long now, int freeHandlers, int buffered, @Nullable String prefetchRemedy) {
+    this.prefetchRemedy = settings.prefetch() > 0 ? "set a higher prefetch" : prefetchRemedy;
     if (free == 0) {
       sinceNanos = now;
     }
@@ -75,8 +76,8 @@ final class IdleHandlers {
                     : "the messages that are in handlers or wait for a retry fill " + limit),
             evidence,
             busyKeys > 0
-                ? (constantPrefetch
-                        ? "set a higher prefetch, so that other keys can pass; or "
+                ? (prefetchRemedy != null
+                        ? prefetchRemedy + ", so that other keys can pass; or "
                         : "")
                     + "make the handler faster for these keys, dead-letter a message that keeps failing, or"
                     + " use finer keys"

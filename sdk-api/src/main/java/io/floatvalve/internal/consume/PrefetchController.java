@@ -54,6 +54,7 @@ final class PrefetchController {
 
   private volatile boolean changed; // whether the channel must be updated before the next tick
   private volatile double handlerNanos;
+  private long outageCallNanos;
   private int lastWanted;
   private int callsWithRaisedPrefetch; // how many remain: see failedAgain
   private boolean foundNoMessage;
@@ -180,12 +181,19 @@ final class PrefetchController {
               lastWanted,
               polled,
               unacknowledgedLimit(),
+              nanosPerMessage(),
               wantsNothing(System.nanoTime()),
               logs ? prefetchReason() : "",
               logs ? limitReason() : "");
     } finally {
       engine.lock.unlock();
     }
+  }
+
+  /** Returns 0 before the first call has ended. Messages of one key can share a batch. */
+  private long nanosPerMessage() {
+    double call = handlerNanos > 0 ? handlerNanos : (double) outageCallNanos;
+    return (long) Math.ceil(call / settings.batchSize());
   }
 
   private String prefetchReason() {
@@ -300,8 +308,15 @@ final class PrefetchController {
         nanos,
         engine.isPullConsumer() ? unsettled.count(Stage.HANDLING) : allowedInHandlers());
     if (handlerNanos != rule.handlerNanos()) {
+      changed |= handlerNanos == 0 && settings.ordering() != Ordering.NONE;
       handlerNanos = rule.handlerNanos();
     }
+  }
+
+  /** Such a call says little about the handler, so it counts only until another one has ended. */
+  void recordOutageCall(long nanos) {
+    assert engine.lock.isHeldByCurrentThread();
+    outageCallNanos = Math.max(1, nanos);
   }
 
   /** Returns the average time that a handler takes for a message; 0 if unknown. */

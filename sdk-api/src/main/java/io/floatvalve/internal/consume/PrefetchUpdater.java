@@ -1,5 +1,6 @@
 package io.floatvalve.internal.consume;
 
+import java.time.Duration;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Traits;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PrefetchUpdater {
   /**
-   * The arguments of {@link ReceiveLink#setPrefetch}, {@link ReceiveLink#limitUnacknowledged} and
+   * The arguments of {@link ReceiveLink#setPrefetch}, {@link ReceiveLink#limitUnacknowledged}, {@link ReceiveLink#setHandlerTime} and
    * {@link ReceiveLink#setPaused}. The reasons are for the log, and empty while debug is off.
    */
   record Wanted(
@@ -27,6 +28,7 @@ final class PrefetchUpdater {
       int prefetch,
       int polled,
       int limit,
+      long handlerNanos,
       boolean paused,
       String prefetchReason,
       String limitReason) {}
@@ -72,6 +74,9 @@ final class PrefetchUpdater {
     if (wanted.limit != limit) {
       link.limitUnacknowledged(wanted.limit);
       log.changed("unacknowledged limit", limit, wanted.limit, wanted.limitReason);
+    }
+    if (wanted.handlerNanos != (before == null ? 0 : before.handlerNanos)) {
+      link.setHandlerTime(Duration.ofNanos(wanted.handlerNanos));
     }
     if (before == null || wanted.paused != before.paused) {
       link.setPaused(wanted.paused);

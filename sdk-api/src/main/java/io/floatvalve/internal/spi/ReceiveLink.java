@@ -218,7 +218,7 @@ public interface ReceiveLink {
 
   /**
    * Returns how long a message may be unacknowledged before the broker closes the channel. Returns
-   * a very long duration if the limit is unknown. The result never changes.
+   * a very long duration if the limit is unknown.
    */
   default Duration consumerTimeout() {
     return Duration.ofSeconds(Long.MAX_VALUE);
@@ -274,9 +274,16 @@ public interface ReceiveLink {
    */
   void close(Duration timeout);
 
-  /** Returns whether the prefetch cannot grow, however many messages are blocked. */
-  default boolean hasConstantPrefetch() {
-    return false;
+  /**
+   * Tells the adapter how long one handler takes for a message, so that an ordered consumer holds
+   * no more than it can handle before the consumer timeout. Called like {@link #setPrefetch}, once
+   * a call has ended.
+   */
+  default void setHandlerTime(Duration perMessage) {}
+
+  /** Returns what the user can do if a ceiling keeps the prefetch from growing; else null. */
+  default @Nullable String prefetchRemedy() {
+    return null;
   }
 
   /**

@@ -41,10 +41,6 @@ import org.jspecify.annotations.Nullable;
 public final class ReceiveChannel implements ReceiveLink {
   private static final Duration RESIZE_EVERY = Duration.ofMillis(500);
   private static final Duration MAX_DELAY = Duration.ofDays(365);
-  // The queue argument with the consumer timeout in milliseconds. RabbitMQ supports it from 3.12
-  // on.
-  private static final String TIMEOUT_ARGUMENT = "x-consumer-timeout";
-  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(30);
 
   private final QueueSubscription source;
   private final ConsumedQueueLimits limits;
@@ -58,7 +54,7 @@ public final class ReceiveChannel implements ReceiveLink {
   private final LegacyRetries legacyRetries;
   private final int handlers;
   private final Traits traits;
-  private final Duration consumerTimeout;
+  private volatile Duration handlerTime = Duration.ZERO;
   private volatile boolean ended;
   private boolean retriesStarted; // only used by the thread that sets the prefetch
   private boolean retryNext; // only used by `poll`
@@ -90,7 +86,6 @@ public final class ReceiveChannel implements ReceiveLink {
     boolean copies = retries != null && FailureQueues.storesRetries(request, settings);
     this.legacyRetries = new LegacyRetries(source, copies ? retries : null);
     this.policies = policies;
-    this.consumerTimeout = consumerTimeout(settings.queue());
     this.traits =
         new Traits(
             source.isResizable(),
@@ -103,17 +98,8 @@ public final class ReceiveChannel implements ReceiveLink {
     if (retries != null) {
       retries.sharing().keepAllWhile(this::mayDeleteRetries);
     }
+    source.updateCeiling(handlerTime, limits);
     source.onClosed(this::handleSourceClosed);
-  }
-
-  /**
-   * Returns the consumer timeout from the application's declaration of the queue, or the broker's
-   * default.
-   */
-  private static Duration consumerTimeout(@Nullable QueueDeclaration queue) {
-    return queue != null && queue.arguments().get(TIMEOUT_ARGUMENT) instanceof Number millis
-        ? Duration.ofMillis(millis.longValue())
-        : DEFAULT_TIMEOUT;
   }
 
   private void handleSourceClosed() {
@@ -179,6 +165,7 @@ public final class ReceiveChannel implements ReceiveLink {
   @Override
   public Observation observe() {
     limits.refresh();
+    source.updateCeiling(handlerTime, limits);
     return source.observe(waiting());
   }
 
@@ -221,8 +208,14 @@ public final class ReceiveChannel implements ReceiveLink {
   }
 
   @Override
-  public boolean hasConstantPrefetch() {
-    return source.hasConstantPrefetch();
+  public void setHandlerTime(Duration perMessage) {
+    handlerTime = perMessage;
+    source.updateCeiling(perMessage, limits);
+  }
+
+  @Override
+  public @Nullable String prefetchRemedy() {
+    return source.prefetchRemedy();
   }
 
   @Override
@@ -263,7 +256,7 @@ public final class ReceiveChannel implements ReceiveLink {
   @Override
   public int requeueWaiting(int keep) {
 
-    return source.requeueWaiting(keep, limits.mayDropRequeued(), consumerTimeout);
+    return source.requeueWaiting(keep, limits.mayDropRequeued(), consumerTimeout());
   }
 
   @Override
@@ -319,7 +312,7 @@ public final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public Duration consumerTimeout() {
-    return consumerTimeout;
+    return limits.consumerTimeout();
   }
 
   @Override

@@ -157,7 +157,7 @@ final class ReceiveChannelOpener extends ChannelOpener<ReceiveChannel> {
           request,
           settings,
           source,
-          new ConsumedQueueLimits(consumed, limit, policies),
+          new ConsumedQueueLimits(consumed, declared, limit, policies),
           retries,
           deadLetters,
           target,

@@ -4,7 +4,7 @@ package io.floatvalve.rabbitmq.internal.prefetch;
  * Decides the prefetch of an ordered consumer of a quorum queue, where each change interrupts the
  * deliveries. The prefetch starts low, because the size of the messages and the speed of the
  * handlers are unknown. When it is too low, it becomes twice what the handlers want, as far as that
- * fits into memory. It falls only if it is far too high, or if it was raised for requeued messages.
+ * fits into memory and below the {@link PrefetchCeiling}. It falls only if it is far too high, or if it was raised for requeued messages.
  * Otherwise each restart would raise it further.
  *
  * <p>Not thread-safe.
@@ -18,6 +18,7 @@ public final class OrderedDemand {
   private static final int FAR_TOO_HIGH = 8;
 
   private final PrefetchDemand demand;
+  private final PrefetchCeiling ceiling;
   private final boolean changeable;
   private final long maxBytes;
   private final long unscaledMaxBytes;
@@ -27,11 +28,13 @@ public final class OrderedDemand {
   /** {@code requeuedBefore} is the number of messages that the previous channel has left. */
   public OrderedDemand(
       PrefetchDemand demand,
+      PrefetchCeiling ceiling,
       boolean changeable,
       long maxBytes,
       long unscaledMaxBytes,
       int requeuedBefore) {
     this.demand = demand;
+    this.ceiling = ceiling;
     this.changeable = changeable;
     this.maxBytes = maxBytes;
     this.unscaledMaxBytes = unscaledMaxBytes;
@@ -51,13 +54,27 @@ public final class OrderedDemand {
         : Math.max(Math.min(FIRST, constant), Math.min(requeuedBefore + 1, fitting()));
   }
 
-  int fitting() {
+  private int fitting() {
     return Math.min(demand.fitting(), PrefetchCalculator.MAX_PREFETCH);
+  }
+
+  private int allowed() {
+    return Math.min(fitting(), ceiling.value());
+  }
+
+  /** Returns how much of a prefetch is below the ceiling if {@code staying} messages add to it. */
+  int beside(int staying, int prefetch) {
+    return Math.max(1, Math.min(prefetch, ceiling.value() - staying));
+  }
+
+  /** Returns whether further messages would be at risk if the consumer were restarted soon. */
+  boolean mustFallAtOnce() {
+    return ceiling.hasLowDeliveryLimit();
   }
 
   /** Returns the prefetch for a consumer that is replaced anyway. */
   int suitable() {
-    return Math.min(fitting(), demand.needed() <= LOWEST ? LOWEST : 2 * demand.wanted());
+    return Math.min(allowed(), demand.needed() <= LOWEST ? LOWEST : 2 * demand.wanted());
   }
 
   /**
@@ -67,9 +84,9 @@ public final class OrderedDemand {
    * @param addsUp whether these stay beside the messages of the new prefetch
    */
   int raised(int total, boolean addsUp) {
-    int next = addsUp ? Math.min(suitable(), fitting() - total) : suitable();
-    int nextTotal = addsUp ? next + Math.min(demand.blocked(), total) : next;
-    if (demand.needed() <= total || nextTotal <= (1 + PrefetchDemand.RESIZE_BY) * total) {
+    int staying = addsUp ? Math.min(demand.blocked(), total) : 0;
+    int next = addsUp ? Math.min(beside(staying, suitable()), fitting() - total) : suitable();
+    if (demand.needed() <= total || next + staying <= (1 + PrefetchDemand.RESIZE_BY) * total) {
       return 0;
     }
     falling = false;
@@ -78,8 +95,8 @@ public final class OrderedDemand {
 
   /** Returns a lower prefetch, or 0. */
   int lowered(int current) {
-    int enough = Math.min(fitting(), Math.max(LOWEST, demand.wanted()));
-    falling |= current > FAR_TOO_HIGH * enough || current > 2 * fitting();
+    int enough = Math.min(allowed(), Math.max(LOWEST, demand.wanted()));
+    falling |= current > FAR_TOO_HIGH * enough || current > 2 * allowed();
     falling &= current > enough;
     return falling ? enough : 0;
   }
@@ -91,8 +108,9 @@ public final class OrderedDemand {
    *
    * @param held how many messages the channel has received
    * @param bytes the size of those that wait
+   * @param requeues how often the first of them was requeued
    */
-  int furtherRequeued(int held, long bytes) {
+  int furtherRequeued(int held, long bytes, long requeues) {
     boolean fits =
         bytes / 3 < maxBytes
             || (held <= demand.constant(unscaledMaxBytes)
@@ -101,9 +119,27 @@ public final class OrderedDemand {
       return 0;
     }
     falling = true;
-    // The first step finds the end of what a slow consumer has left, and fetches little more.
-    int wanted = held <= LOWEST ? suitable() + 1 - held : 3 * held;
-    int step = Math.max(1 + held / 16, Math.min(wanted, fitting() - held));
-    return Math.max(0, Math.min(step, PrefetchCalculator.MAX_PREFETCH - held));
+    int space = Math.min(fitting(), ceiling.forDeliveryLimit()) - held;
+    int longest = Math.max(1 + held / 16, Math.min(Math.max(suitable(), 3 * held), space));
+    long end = Math.min(endOfStep(held, requeues), PrefetchCalculator.MAX_PREFETCH);
+    return (int) Math.max(0, Math.min(longest, end - held));
+  }
+
+  /**
+   * The steps end at the same marks after each start, plus one message for each requeue. So a
+   * consumer fetches one message more than its predecessor, instead of a whole step. The marks are
+   * the powers of two. Beyond the ceiling for a delivery limit, they are a sixteenth apart.
+   */
+  private long endOfStep(int held, long requeues) {
+    int top = ceiling.forDeliveryLimit();
+    int mark = suitable() <= LOWEST ? FIRST : suitable();
+    while (mark + requeues <= held) {
+      if (mark < LOWEST) {
+        mark = LOWEST;
+      } else {
+        mark = mark < top ? Math.min(top, 2 * Integer.highestOneBit(mark + 1)) : mark + mark / 16;
+      }
+    }
+    return mark + requeues;
   }
 }

@@ -109,7 +109,7 @@ public final class OrderedPrefetch {
       parts.startStep(() -> releaseIfQuiet(current, before));
       return;
     }
-    int further = sizes.furtherRequeued(parts.deliveries().outstanding(), requeued.bytes());
+    int further = sizes.furtherRequeued(parts.deliveries().outstanding(), requeued.bytes(), requeued.requeuesOfFirst());
     if (further == 0) {
       requeued.release(true);
       parts.startStep(onRelease::run);
@@ -145,7 +145,7 @@ public final class OrderedPrefetch {
       }
     } else if (current.isFull()) {
       int lower = sizes.lowered(current.prefetch());
-      if (lower > 0 && now - attemptNanos < LOWER_AFTER_NANOS) {
+      if (lower > 0 && !sizes.mustFallAtOnce() && now - attemptNanos < LOWER_AFTER_NANOS) {
         parts.acks().runAt(attemptNanos + LOWER_AFTER_NANOS);
       } else if (lower > 0) {
         lower(current, lower);
@@ -160,7 +160,7 @@ public final class OrderedPrefetch {
     if (!suspendedToLower) {
       parts.startStep(
           () -> {
-            parts.await(() -> parts.unhandled() <= prefetch, ChannelParts.QUIET_NANOS);
+            parts.await(() -> parts.unhandled() <= prefetch || switcher.isStopped(), ChannelParts.QUIET_NANOS);
             way.lowerTowards(current, prefetch);
           });
     }

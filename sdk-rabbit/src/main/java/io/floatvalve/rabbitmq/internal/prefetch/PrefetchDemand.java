@@ -44,6 +44,7 @@ public final class PrefetchDemand {
   private int blocked;
   private long blockedBytes;
   private int maxUnacknowledged = Integer.MAX_VALUE;
+  private int ceiling = PrefetchCalculator.MAX_PREFETCH;
   private int lastWanted; // when the newest consumer was started
 
   /**
@@ -92,6 +93,15 @@ public final class PrefetchDemand {
     maxUnacknowledged = messages;
   }
 
+  /** Sets the value of the {@link PrefetchCeiling}. A prefetch of the application may exceed it. */
+  public void setCeiling(int messages) {
+    ceiling = messages;
+  }
+
+  private int belowCeiling(int prefetch) {
+    return isLimited() ? prefetch : Math.min(prefetch, ceiling);
+  }
+
   boolean isLimited() {
     return maxUnacknowledged != Integer.MAX_VALUE;
   }
@@ -135,7 +145,7 @@ public final class PrefetchDemand {
     }
     lastWanted = wanted(waiting);
     if (!high) {
-      return Math.min(lastWanted, fitting());
+      return Math.min(belowCeiling(lastWanted), fitting());
     }
     int messages =
         isLimited() ? maxWaiting : PrefetchCalculator.fixedWaiting(waiting, maxWaiting, handlers);
@@ -169,7 +179,7 @@ public final class PrefetchDemand {
    * @param unused how many more messages the current consumer may receive
    */
   int next(int current, int draining, int unused) {
-    int wanted = wanted(waiting);
+    int wanted = belowCeiling(wanted(waiting));
     int total = Math.min(wanted, fitting());
     int next =
         total < current
@@ -216,7 +226,7 @@ public final class PrefetchDemand {
       return draining == 0 ? fitting() : 0;
     }
     int high = wanted(Math.max(waiting, Math.min(MAX_COSTLY_RAISE, COSTLY_RAISE_FACTOR * waiting)));
-    int next = Math.min(high, fitting() - current) - draining;
+    int next = Math.min(belowCeiling(high), fitting() - current) - draining;
     boolean tooSmall = Math.min(maxUnacknowledged, waiting + handlers) > current + draining;
     return tooSmall && next > (1 + RESIZE_BY) * current ? next : 0;
   }

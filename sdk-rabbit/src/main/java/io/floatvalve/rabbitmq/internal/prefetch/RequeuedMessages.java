@@ -11,7 +11,7 @@ import java.util.Comparator;
  * it has taken back 1 to 40, and a channel receives 1 to 6 and ends, the next one gets 7 to 40 and
  * then 1 to 6. But the queue also counts each requeue. A message can get behind a younger one only
  * by being requeued more often, and a younger one never gets a higher count. So a stable sort by
- * that count finds the original order.
+ * that count finds the original order. That does not hold for dead-lettered messages, which bring the count of their earlier queue along, so they stay in the order of their arrival.
  *
  * <p>Guarded by the lock of the subscription, except {@link #isCollecting}.
  */
@@ -20,6 +20,7 @@ final class RequeuedMessages {
   private final WaitingMessages waiting;
   private volatile boolean collecting;
   private boolean sorts = true;
+  private boolean anyDeadLettered;
   private boolean tooMany; // whether the queue has more of them than the channel can receive
 
   RequeuedMessages(ConsumedQueue queue, WaitingMessages waiting) {
@@ -31,6 +32,7 @@ final class RequeuedMessages {
   void received(ReceivedMessage message) {
     if (message.redelivered()) {
       collecting |= sorts && !tooMany;
+      anyDeadLettered |= message.header("x-death") != null;
     } else {
       release(false);
     }
@@ -39,10 +41,11 @@ final class RequeuedMessages {
   /** Lets the handlers have the messages that have arrived. */
   void release(boolean othersRemain) {
     tooMany = othersRemain;
-    if (collecting) {
+    if (collecting && !anyDeadLettered) {
       waiting.sort(Comparator.comparingLong(queue::requeuesOf).reversed());
-      collecting = false;
     }
+    anyDeadLettered = false;
+    collecting = false;
   }
 
   /** Must be called if a failed message is requeued. Sorting would put it first again and again. */
@@ -52,6 +55,11 @@ final class RequeuedMessages {
 
   boolean isCollecting() {
     return collecting;
+  }
+
+  long requeuesOfFirst() {
+    ReceivedMessage first = waiting.peek();
+    return first == null ? 0 : Math.max(0, queue.requeuesOf(first));
   }
 
   long bytes() {

@@ -56,7 +56,11 @@ final class SingleActiveChange implements OrderedChange {
   @Override
   public void change(ChannelConsumer old, int prefetch) throws IOException {
     parts.await(() -> isAllHandled() || isAnyBlocked(), QUICK_HANDLER_NANOS);
-    replace(old, prefetch);
+    int next;
+    synchronized (parts.lock()) {
+      next = requeued.isCollecting() ? prefetch : sizes.beside(parts.unhandled(), prefetch);
+    }
+    replace(old, next);
   }
 
   private boolean isAllHandled() {

@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq.internal.subscription;
 
+import java.time.Duration;
+import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.management.QueuePolicies;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
 import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
@@ -21,25 +23,57 @@ import org.slf4j.LoggerFactory;
 public final class ConsumedQueueLimits {
   private static final Logger LOG = LoggerFactory.getLogger(ConsumedQueueLimits.class);
   private static final long REFRESH_NANOS = 30_000_000_000L;
+  private static final long FIRST_RESPONSE_NANOS = 2_000_000_000L;
+  private static final long LOW_DELIVERY_LIMIT = 1_000;
+  private static final long DEFAULT_TIMEOUT_MILLIS = 30 * 60_000;
 
   private final ConsumedQueue queue;
   private final DeliveryLimit withoutPolicy;
   private final @Nullable QueuePolicies policies;
+  private final @Nullable Object timeoutArgument;
+  private final long openedNanos = System.nanoTime();
+  private volatile boolean lowDeliveryLimit;
+  private volatile Duration consumerTimeout = Duration.ofMillis(DEFAULT_TIMEOUT_MILLIS);
   private volatile long refreshedNanos = System.nanoTime() - REFRESH_NANOS;
 
   public ConsumedQueueLimits(
-      ConsumedQueue queue, DeliveryLimit withoutPolicy, @Nullable QueuePolicies policies) {
+      ConsumedQueue queue, @Nullable QueueDeclaration declared, DeliveryLimit withoutPolicy, @Nullable QueuePolicies policies) {
     this.queue = queue;
     this.withoutPolicy = withoutPolicy;
     this.policies = policies;
+    this.timeoutArgument = declared == null ? null : declared.arguments().get("x-consumer-timeout");
+    refresh();
   }
 
   /** Must be called regularly, so that the policy is known when a channel is lost. */
   public void refresh() {
     long now = System.nanoTime();
-    if (now - refreshedNanos >= REFRESH_NANOS && isPolicyKnown()) {
+    if (now - refreshedNanos < REFRESH_NANOS) {
+      return;
+    }
+    boolean known = policies == null || isPolicyKnown();
+    if (known) {
       refreshedNanos = now;
     }
+    lowDeliveryLimit =
+        deliveryLimit().requeues() <= LOW_DELIVERY_LIMIT
+            || (!known && now - openedNanos < FIRST_RESPONSE_NANOS);
+    OptionalLong policy = policy("consumer-timeout");
+    consumerTimeout =
+        Duration.ofMillis(
+            timeoutArgument instanceof Number millis
+                ? Math.min(millis.longValue(), policy.orElse(Long.MAX_VALUE))
+                : policy.orElse(DEFAULT_TIMEOUT_MILLIS));
+  }
+
+  /** Returns whether restarts alone may bring a message to the delivery limit. */
+  boolean mayHaveLowDeliveryLimit() {
+    return lowDeliveryLimit;
+  }
+
+  /** Returns the timeout of the application's declaration or of a policy, or else the default. */
+  public Duration consumerTimeout() {
+    return consumerTimeout;
   }
 
   /** Also asks the broker again, in the background. */

@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.subscription;
 
+import io.floatvalve.rabbitmq.internal.prefetch.PrefetchCeiling;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Envelope;
@@ -88,6 +89,7 @@ public final class QueueSubscription
   private final DeliveryTracker deliveries = new DeliveryTracker();
   private final PrefetchSwitcher switcher;
   private final PrefetchDemand demand;
+  private final PrefetchCeiling ceiling;
   private final AckSender acks;
   private final RequeueRule requeues;
   private final ChannelParts parts;
@@ -128,6 +130,7 @@ public final class QueueSubscription
     this.consumed = consumed;
     this.demand =
         new PrefetchDemand(request.handlers(), request.maxPrefetch(), request.currentMaxBytes());
+    this.ceiling = new PrefetchCeiling(consumed, request.handlers());
     // The consumer tags begin with this name. The channel can have several consumers, because each
     // change of the prefetch starts a new one.
     this.name =
@@ -163,6 +166,7 @@ public final class QueueSubscription
     OrderedDemand sizes =
         new OrderedDemand(
             demand,
+            ceiling,
             consumed.changesInOrder(),
             request.maxBytes(),
             request.unscaledMaxBytes(),
@@ -214,11 +218,15 @@ public final class QueueSubscription
     return consumed.replacement() == ConsumerReplacement.SIDE_BY_SIDE;
   }
 
-  /** Returns whether the prefetch cannot grow here, however many messages are blocked. */
-  public boolean hasConstantPrefetch() {
-    return ordered != null
-        ? !consumed.changesInOrder()
-        : consumed.replacement() == ConsumerReplacement.NEVER;
+  /** See {@link ReceiveLink#prefetchRemedy}. */
+  public @Nullable String prefetchRemedy() {
+    boolean constant =
+        ordered != null
+            ? !consumed.changesInOrder()
+            : consumed.replacement() == ConsumerReplacement.NEVER;
+    synchronized (lock) {
+      return constant ? "set a higher prefetch" : ceiling.remedy(deliveries.outstanding());
+    }
   }
 
   public boolean limitsDeliveries() {
@@ -363,6 +371,15 @@ public final class QueueSubscription
       int here = Math.min(blocked, polled); // the others came through other channels
       demand.setWaiting(messages, here, polledBytes / Math.max(1, polled) * here);
       continuePrefetchChange();
+    }
+  }
+
+  public void updateCeiling(Duration handlerTime, ConsumedQueueLimits limits) {
+    synchronized (lock) {
+      if (ceiling.update(handlerTime, limits.consumerTimeout(), limits.mayHaveLowDeliveryLimit())) {
+        demand.setCeiling(ceiling.value());
+        continuePrefetchChange();
+      }
     }
   }
 
