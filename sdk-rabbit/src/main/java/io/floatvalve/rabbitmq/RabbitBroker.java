@@ -226,7 +226,9 @@ final class RabbitBroker implements Broker {
     List<Thread> closing = new ArrayList<>();
     for (SharedConnection each :
         List.of(publishConnection, retryConnection, commandConnection, deadLetterConnection)) {
-      closing.add(Threads.start("floatvalve-rabbit-close", () -> each.close(timeout)));
+      // The consumers have already waited for their retries and dead letters.
+      Duration wait = each == retryConnection && each.isBlocked() ? Duration.ZERO : timeout;
+      closing.add(Threads.start("floatvalve-rabbit-close", () -> each.close(wait)));
     }
     List<SharedConnection> declaring = new ArrayList<>(temporaryConnections.shutDown());
     declaring.add(consumeConnection);

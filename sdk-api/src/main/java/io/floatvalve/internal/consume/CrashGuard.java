@@ -1,5 +1,8 @@
 package io.floatvalve.internal.consume;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.concurrent.atomic.AtomicBoolean;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.spi.CrashCounter;
 import io.floatvalve.internal.spi.ReceiveSession;
@@ -30,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>If it shows four, the message is dead-lettered without a call.
  * </ol>
  *
- * <p>After a minute, a call is no longer counted and holds up no others, so that a long job neither
- * stalls the consumer nor is dead-lettered because deployments kill it.
+ * <p>After 10 seconds, a call is no longer counted and holds up no others, so that a long job neither
+ * stalls the consumer nor is dead-lettered because deployments kill it. A kill leaves a counter for every running call, so messages run alone only in the 10 seconds after the first such counter was found. If one of the remaining ones crashes the process, the next start examines them.
  *
  * <p>Callers hold the engine's lock, except for {@link #admit}.
  */
@@ -39,11 +42,12 @@ final class CrashGuard {
   /** How soon to ask again if {@link #mayStart} has returned false. */
   static final long CHECK_NANOS = 10_000_000L;
 
+  private static final Logger LOG = LoggerFactory.getLogger(CrashGuard.class);
   private static final int SUSPECT_DELIVERY = 4;
   private static final int MAX_CRASHES = 4;
   private static final int UNSENT_ACKNOWLEDGEMENTS = 32;
   private static final int MAX_COUNTED_CALLS = 128;
-  private static final long WATCH_NANOS = 60_000_000_000L;
+  private static final long WATCH_NANOS = 10_000_000_000L;
   private static final long BROKER_SECONDS = 5;
   private static final FailureDecision CRASHES =
       FailureDecision.deadLetter(
@@ -52,6 +56,7 @@ final class CrashGuard {
   /** Static, because a crash ends the calls of all consumers, and must count for only one. */
   private static final Semaphore TURN = new Semaphore(1);
 
+  private final String name;
   private final Lock lock;
   private final UnsettledDeliveries unsettled;
   private final ReceiveSession session;
@@ -61,11 +66,14 @@ final class CrashGuard {
   private volatile @Nullable Call alone; // has the TURN
   private volatile long firstGeneration; // of the channel of the first call
   private volatile boolean enabled;
+  private final AtomicBoolean logged = new AtomicBoolean();
+  private @Nullable Long aloneUntilNanos; // null until a message wants to run alone
+  private boolean hadTurn;
 
   /** A call that is counted or runs alone. Its fields are guarded by the engine's lock. */
   private static final class Call {
     final InboundDelivery message;
-    final long sinceNanos = System.nanoTime();
+    long untilNanos = System.nanoTime() + WATCH_NANOS;
     @Nullable CrashCounter counter;
     boolean deadLettered;
 
@@ -78,7 +86,7 @@ final class CrashGuard {
       boolean runs = stage == Stage.WAITING || stage == Stage.HANDLING;
       return !(runs || (deadLettered && stage == Stage.FAILED))
           || message.channel.isLost()
-          || now - sinceNanos > WATCH_NANOS;
+          || now - untilNanos > 0;
     }
   }
 
@@ -88,6 +96,7 @@ final class CrashGuard {
       UnsettledDeliveries unsettled,
       ReceiveSession session,
       BooleanSupplier stopped) {
+    this.name = settings.name();
     this.lock = lock;
     this.unsettled = unsettled;
     this.session = session;
@@ -107,11 +116,24 @@ final class CrashGuard {
     if (!d.runsAlone) {
       return true;
     }
-    boolean waits = unsettled.count(Stage.HANDLING) > 0 && now - d.receivedNanos < WATCH_NANOS;
+    if (aloneUntilNanos == null) {
+      aloneUntilNanos = now + WATCH_NANOS;
+    }
+    long left = aloneUntilNanos - now;
+    if (left <= 0) {
+      enabled = false;
+      return true;
+    }
+    // Even beside long jobs, each start examines one message, and watches it for the whole time.
+    boolean waits = unsettled.count(Stage.HANDLING) > 0 && left > WATCH_NANOS / 2;
     if (waits || inOpenBatch > 0 || !TURN.tryAcquire()) {
       return false;
     }
     Call call = new Call(d);
+    if (hadTurn) {
+      call.untilNanos = now + left;
+    }
+    hadTurn = true;
     calls.add(call);
     alone = call;
     return true;
@@ -161,6 +183,7 @@ final class CrashGuard {
       return false;
     }
     if (crashes > 0 && !isAlone) {
+      logFirstCrash(d);
       for (InboundDelivery each : messages) {
         // The first crash is counted for a whole batch, and later ones for one message.
         each.runsAloneNext = each == d || crashes == 1;
@@ -169,6 +192,16 @@ final class CrashGuard {
       return false;
     }
     return !d.channel.isLost();
+  }
+
+  private void logFirstCrash(InboundDelivery d) {
+    if (logged.compareAndSet(false, true)) {
+      LOG.warn(
+          "Consumer '{}': a process crashed or was killed while it handled {}. To find out whether"
+              + " a message causes that, such messages are handled one at a time for about 10 s",
+          name,
+          d.received.describe());
+    }
   }
 
   /** If the broker cannot count, the consumer continues without counters. */

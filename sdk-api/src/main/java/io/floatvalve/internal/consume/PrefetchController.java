@@ -1,5 +1,7 @@
 package io.floatvalve.internal.consume;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.flow.PrefetchRule;
@@ -35,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * and the updates of the channel.
  */
 final class PrefetchController {
+  private static final Logger LOG = LoggerFactory.getLogger(PrefetchController.class);
   private static final int MIN_FIXED_BLOCKED = 16;
   private static final int MAX_FIXED_PENDING = 10_000;
   private static final int SPRING_PREFETCH = 250;
@@ -254,7 +257,7 @@ final class PrefetchController {
     stuckDetector.recordProgress(now);
     rule.received(now, size, buffered);
     if (singleMessageStart.isActive() && !message.isRetryCopy()) {
-      singleMessageStart.received(message.deliveryCount());
+      singleMessageStart.received(message.deliveryCount(), now);
       if (singleMessageStart.isActive()) {
         limitRedeliveries(); // continues after the single messages
       }
@@ -354,9 +357,11 @@ final class PrefetchController {
     boolean republishes;
     boolean paused;
     boolean probing;
+    boolean startedSlowly;
     engine.lock.lock();
     try {
       measure(now, channel, observation, receiver.runningHandlers());
+      startedSlowly = singleMessageStart.endIfDue(now) && receiver.runningHandlers() > 0;
       handling = receiver.runningHandlers() > 0;
       keep = wantsNothing(now) ? 0 : rule.ahead();
       paused = engine.isPaused();
@@ -381,6 +386,12 @@ final class PrefetchController {
       engine.lock.unlock();
     }
     updateChannel();
+    if (startedSlowly) {
+      LOG.warn(
+          "Consumer '{}' has received one message at a time for 10 s, because its first messages"
+              + " were redelivered several times, as after crashes. It now uses all its handlers",
+          settings.name());
+    }
     if (republishes && !paused) {
       republishUnstarted(channel, now);
     }

@@ -11,7 +11,7 @@ package io.floatvalve.internal.flow;
  * with fewer deliveries, which is normally the very first one. Otherwise it returns after twice the
  * number of handlers plus 32 messages, because the bad message was in a handler and so is near the
  * head of the queue. With 16 handlers, that is 64 messages. From the fourth delivery on, a batch
- * consumer counts the messages of all its batches instead of the handlers.
+ * consumer counts the messages of all its batches instead of the handlers. Restarts and kills raise the count too, so it returns after 10 seconds at the latest.
  *
  * <p>The caller also returns to the normal prefetch if a handler hangs or a failed message stays
  * unacknowledged, because no other message could arrive then.
@@ -21,11 +21,13 @@ package io.floatvalve.internal.flow;
 public final class SingleMessageStart {
   private static final int SUSPECT_DELIVERY = 3;
   private static final int UNSENT_ACKNOWLEDGEMENTS = 32;
+  private static final long MAX_NANOS = 10_000_000_000L;
 
   private final int calls;
   private final int inHandlers;
   private boolean active;
   private int received;
+  private long firstNanos;
 
   /** For a consumer that runs {@code calls} handlers with {@code inHandlers} messages in all. */
   public SingleMessageStart(int calls, int inHandlers) {
@@ -41,8 +43,18 @@ public final class SingleMessageStart {
     return active;
   }
 
+  /** Ends the single messages if their time is over, and returns true in that case. */
+  public boolean endIfDue(long now) {
+    boolean due = active && received > 0 && now - firstNanos > MAX_NANOS;
+    active &= !due;
+    return due;
+  }
+
   /** Records a message that the broker delivers for the {@code deliveryCount}th time. */
-  public void received(int deliveryCount) {
+  public void received(int deliveryCount, long now) {
+    if (received == 0) {
+      firstNanos = now;
+    }
     // Whole batches are taken apart only after a further delivery, because that takes long.
     int suspects =
         2 * (deliveryCount == SUSPECT_DELIVERY ? calls : inHandlers) + UNSENT_ACKNOWLEDGEMENTS;

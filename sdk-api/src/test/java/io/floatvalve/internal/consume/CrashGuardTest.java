@@ -59,7 +59,7 @@ class CrashGuardTest extends ConsumerFixture {
   }
 
   @Test
-  void messageThatWasInACrash_runsAlone_butOnlyForAMinute() throws Exception {
+  void messageThatWasInACrash_runsAlone_butOnlyForTenSeconds() throws Exception {
     var consumer = consumerOf(3, Map.of(1, 3)).pull();
     var first = next(consumer);
     assertThat(consumer.poll(Duration.ofMillis(50))).isNull();
@@ -72,7 +72,7 @@ class CrashGuardTest extends ConsumerFixture {
     assertThat(consumer.poll(Duration.ofMillis(50))).isNull();
 
     ConsumerEngine engine = ((RunningConsumer) consumer).engine;
-    engine.runLocked(() -> engine.crashes.endCalls(System.nanoTime() + 61_000_000_000L));
+    engine.runLocked(() -> engine.crashes.endCalls(System.nanoTime() + 11_000_000_000L));
     assertThat(broker.crashes).isEmpty();
     assertThat(id(next(consumer))).isEqualTo(2);
   }

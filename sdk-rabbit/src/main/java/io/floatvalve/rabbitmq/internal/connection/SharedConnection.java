@@ -135,6 +135,12 @@ public final class SharedConnection {
     }
   }
 
+  /** Returns whether the broker has stopped reading from the connection, as in an alarm. */
+  public boolean isBlocked() {
+    AmqpConnection connection = lastOpened;
+    return connection != null && connection.blockedReason() != null;
+  }
+
   public boolean isClosed() {
     synchronized (lock) {
       return closed;

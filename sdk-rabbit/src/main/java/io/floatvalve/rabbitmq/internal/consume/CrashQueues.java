@@ -74,7 +74,7 @@ final class CrashQueues {
         .join();
   }
 
-  private final class Counter implements CrashCounter {
+  private final class Counter implements CrashCounter, AmqpConnection.ConnectionListener {
     private final String name;
     private final boolean alsoAfterCrash;
     private final CompletableFuture<Integer> earlier = new CompletableFuture<>();
@@ -99,23 +99,38 @@ final class CrashQueues {
       return done;
     }
 
+    /** In an alarm, the broker does not respond, so neither the call nor closing waits for it. */
+    @Override
+    public void blocked(String reason) {
+      earlier.completeExceptionally(new IOException("the broker blocks publishing: " + reason));
+      done.complete(true);
+    }
+
     private void run() {
       // SIGTERM is no crash, even if the application does not close its consumers.
       Thread hook = Threads.daemon(() -> resetAll(TIMEOUT));
       int crashes = 0;
+      AmqpConnection watched = null;
       try {
         if (unlessExiting(() -> Runtime.getRuntime().addShutdownHook(hook))) {
-          crashes = readAndRaise();
+          watched = connection.get(TIMEOUT);
+          watched.addListener(this);
+          crashes = earlier.isDone() ? 0 : readAndRaise(watched.newChannel());
         }
         if (raised) {
           earlier.complete(crashes);
           callEnded.join();
         }
       } catch (IOException | InterruptedException | TimeoutException | RuntimeException e) {
-        warn(e);
+        if (!earlier.isDone()) {
+          warn(e);
+        }
         earlier.completeExceptionally(e);
       } finally {
         close();
+        if (watched != null) {
+          watched.removeListener(this);
+        }
         open.remove(name);
         earlier.complete(crashes);
         done.complete(true);
@@ -123,8 +138,7 @@ final class CrashQueues {
       }
     }
 
-    private int readAndRaise() throws IOException, InterruptedException, TimeoutException {
-      Channel own = connection.get(TIMEOUT).newChannel();
+    private int readAndRaise(Channel own) throws IOException, InterruptedException, TimeoutException {
       channel = own;
       AMQP.Queue.DeclareOk queue = own.queueDeclare(name, true, false, false, ARGUMENTS);
       if (queue.getConsumerCount() > 0) {
