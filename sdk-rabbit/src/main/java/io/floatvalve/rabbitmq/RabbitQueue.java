@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
+import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import io.floatvalve.rabbitmq.internal.topology.Binding;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import java.util.ArrayList;
@@ -11,10 +13,15 @@ public final class RabbitQueue {
   private final QueueDeclaration declaration;
 
   private RabbitQueue(QueueDeclaration declaration) {
+    if (declaration.flags().unlimited()
+        && declaration.arguments().containsKey(QueueDeclaration.DELIVERY_LIMIT)) {
+      throw new IllegalStateException(
+          declaration + ": use either withoutDeliveryLimit or x-delivery-limit");
+    }
     this.declaration = declaration;
   }
 
-  /** Describes a quorum queue, which is replicated. It suits most applications. */
+  /** Describes a quorum queue, which is replicated. It suits most applications. Add {@link #withoutDeliveryLimit()}, unless another client declares the queue without that setting. */
   public static RabbitQueue quorum(String name) {
     return new RabbitQueue(QueueDeclaration.durable(name, "quorum"));
   }
@@ -72,6 +79,34 @@ public final class RabbitQueue {
     var flags = new QueueDeclaration.Flags(durable, old.exclusive(), autoDelete, old.temporary());
     return new RabbitQueue(
         new QueueDeclaration(name(), flags, declaration.arguments(), declaration.bindings()));
+  }
+
+  /**
+   * Turns off the delivery limit, by which RabbitMQ 4 deletes a message after 20 redeliveries, even
+   * if only restarts have caused them. This sets {@code x-delivery-limit} to -1, except on RabbitMQ
+   * 3, which has no default limit. If the queue already exists without that argument, it keeps its
+   * limit, and the declaration logs a warning. Throws {@link IllegalStateException} unless this is
+   * a quorum queue without an {@code x-delivery-limit}.
+   */
+  public RabbitQueue withoutDeliveryLimit() {
+    if (QueueProperties.of(declaration).type() != QueueType.QUORUM) {
+      throw new IllegalStateException(this + ": withoutDeliveryLimit needs RabbitQueue.quorum");
+    }
+    var flags = new QueueDeclaration.Flags(true, false, false, false, true);
+    return new RabbitQueue(
+        new QueueDeclaration(name(), flags, declaration.arguments(), declaration.bindings()));
+  }
+
+  /**
+   * Lets only one consumer at a time receive messages, which keeps their order if several processes
+   * consume. This sets {@code x-single-active-consumer}, which cannot be added to an existing
+   * queue. Throws {@link IllegalStateException} for a stream.
+   */
+  public RabbitQueue singleActiveConsumer() {
+    if (QueueProperties.of(declaration).type() == QueueType.STREAM) {
+      throw new IllegalStateException(this + ": singleActiveConsumer needs a quorum or classic queue");
+    }
+    return argument("x-single-active-consumer", true);
   }
 
   /** Adds an argument, such as {@code x-max-length}. */

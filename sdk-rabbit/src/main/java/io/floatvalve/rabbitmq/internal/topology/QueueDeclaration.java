@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq.internal.topology;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
@@ -14,15 +16,21 @@ import java.util.UUID;
 /** A queue as the application has described it, and the commands that create it. */
 public record QueueDeclaration(
     String name, Flags flags, Map<String, Object> arguments, List<Binding> bindings) {
+  private static final Logger LOG = LoggerFactory.getLogger(QueueDeclaration.class);
   private static final String TYPE = "x-queue-type";
-  private static final String DELIVERY_LIMIT = "x-delivery-limit";
+  public static final String DELIVERY_LIMIT = "x-delivery-limit";
 
   /**
    * The flags of a queue.
    *
    * @param temporary whether Floatvalve has chosen the name
+   * @param unlimited whether the delivery limit is turned off, in the way that suits the broker
    */
-  public record Flags(boolean durable, boolean exclusive, boolean autoDelete, boolean temporary) {}
+  public record Flags(boolean durable, boolean exclusive, boolean autoDelete, boolean temporary, boolean unlimited) {
+    public Flags(boolean durable, boolean exclusive, boolean autoDelete, boolean temporary) {
+      this(durable, exclusive, autoDelete, temporary, false);
+    }
+  }
 
   public QueueDeclaration {
     name = AmqpLimits.requireName("queue", name);
@@ -93,24 +101,31 @@ public record QueueDeclaration(
 
   /**
    * Declares the queue, and returns it as it is on the broker. Also accepts the queue if {@link
-   * #createIfMissing} has created it.
+   * #createIfMissing} has created it, or if it lacks the argument that turns the delivery limit off, as after an upgrade from RabbitMQ 3.
    */
   QueueDeclaration create(AmqpConnection connection) throws IOException {
+    QueueDeclaration wanted = flags.unlimited() ? withoutDeliveryLimit(connection) : this;
     try {
-      connection.onSpareChannel(this::send);
-      return this;
+      connection.onSpareChannel(wanted::send);
+      return wanted;
     } catch (IOException e) {
       if (arguments.containsKey(DELIVERY_LIMIT)
           || !DELIVERY_LIMIT.equals(BrokerErrors.inequivalentArgument(e))) {
         throw e;
       }
-      QueueDeclaration unlimited = withoutDeliveryLimit(connection);
+      QueueDeclaration existing = flags.unlimited() ? this : withoutDeliveryLimit(connection);
       try {
-        connection.onSpareChannel(unlimited::send);
+        connection.onSpareChannel(existing::send);
       } catch (IOException second) {
         throw DELIVERY_LIMIT.equals(BrokerErrors.inequivalentArgument(second)) ? e : second;
       }
-      return unlimited;
+      if (flags.unlimited()) {
+        LOG.warn(
+            "Queue '{}' already exists, so withoutDeliveryLimit() cannot turn its delivery limit"
+                + " off. Unless a policy sets a high delivery-limit, restarts can delete messages",
+            name);
+      }
+      return existing;
     }
   }
 
