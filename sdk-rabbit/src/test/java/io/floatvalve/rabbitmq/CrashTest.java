@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq;
 
+import io.floatvalve.testkit.DisruptsBroker;
 import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
 import static io.floatvalve.rabbitmq.ConsumerFixture.text;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
@@ -166,6 +167,48 @@ class CrashTest {
       eventually().until(() -> calls.get() == 3);
     }
     assertThat(fixture.ready(queue) + fixture.ready(dead)).isZero();
+  }
+
+  @Test
+  @NeedsRabbit(ownProcess = true)
+  @DisruptsBroker
+  void close_doesNotWaitForTheEndOfAnAlarm(RabbitNode node) throws Exception {
+    try (ConsumerFixture alarmed = new ConsumerFixture(node)) {
+      alarmed.messaging.declare(queue);
+      alarmed.publish(queue, 0, 3);
+      for (int round = 0; round < 3; round++) {
+        eventually().until(() -> alarmed.ready(queue) == 3);
+        PlainQuorumConsumer.readAll(alarmed, queue);
+      }
+      node.setMemoryAlarm(true);
+      try {
+        startJob(alarmed.messaging).complete(true);
+        eventually().until(() -> calls.get() == 3);
+
+        Thread closing = new Thread(() -> alarmed.messaging.close(Duration.ofHours(1)));
+        closing.start();
+
+        eventually().until(() -> !closing.isAlive());
+        assertThat(alarmed.ready(queue)).isZero();
+      } finally {
+        node.setMemoryAlarm(false);
+      }
+    }
+  }
+
+  /** Without an end of the careful start, the first call would keep the others from starting. */
+  @Tag("long")
+  @Test
+  void longJobsAfterRedeliveries_soonRunSideBySide() throws Exception {
+    publishSuspects(4);
+    CompletableFuture<Boolean> job = new CompletableFuture<>();
+    fixture.messaging.consumer(queue).deadLetter(dead).startNonBlocking(delivery -> {
+      calls.incrementAndGet();
+      return job;
+    });
+
+    eventually().atMost(Duration.ofSeconds(25)).until(() -> calls.get() == 4);
+    job.complete(true);
   }
 
   /** Starts a consumer whose calls last until the returned future is completed. */

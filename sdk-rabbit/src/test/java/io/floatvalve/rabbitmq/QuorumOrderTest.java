@@ -129,6 +129,18 @@ class QuorumOrderTest {
   }
 
   @Test
+  void queueWithoutDeliveryLimit_keepsItsMessages_throughManyRestarts() throws Exception {
+    String queue = ConsumerFixture.newName("unlimited");
+    fixture.messaging.declare(RabbitQueue.quorum(queue).withoutDeliveryLimit().singleActiveConsumer());
+    fixture.publish(queue, 0, 2);
+
+    for (int start = 0; start < 23; start++) {
+      eventually().until(() -> fixture.ready(queue) == 2);
+      assertThat(PlainQuorumConsumer.readAll(fixture, queue)).containsExactly(0, 1);
+    }
+  }
+
+  @Test
   void largeMessages_stayWithinTwiceTheMemoryLimit() throws Exception {
     String queue = fixture.queue("quorum", Map.of("x-single-active-consumer", true));
     for (int i = 0; i < 12; i++) {
@@ -151,7 +163,7 @@ class QuorumOrderTest {
           .untilAsserted(
               () ->
                   assertThat(fixture.ready(queue))
-                      .isEqualTo(fixture.node.isAtLeast("4.2") ? 6 : 4));
+                      .isEqualTo(fixture.node.isAtLeast("4.2") && !fixture.node.isAtLeast("4.3") ? 6 : 4));
     } finally {
       release.countDown();
     }

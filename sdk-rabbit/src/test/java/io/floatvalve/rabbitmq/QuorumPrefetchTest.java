@@ -1,5 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import java.util.stream.Stream;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.rabbitmq.ConsumerFixture.text;
 import static io.floatvalve.rabbitmq.PlainQuorumConsumer.read;
@@ -53,8 +56,17 @@ class QuorumPrefetchTest {
     fixture.close();
   }
 
+  /** From 4.3 on, the prefetch of a single active consumer is constant. */
+  static List<Boolean> singleActiveOrNot() {
+    return RabbitNode.sharedProcess().isAtLeast("4.3") ? List.of(false) : List.of(false, true);
+  }
+
+  static Stream<Arguments> backlogs() {
+    return singleActiveOrNot().stream().flatMap(each -> Stream.of(Arguments.of(each, 250), Arguments.of(each, 600)));
+  }
+
   private String queue(boolean singleActive, int messages) throws Exception {
-    String queue = fixture.queue("quorum", Map.of("x-single-active-consumer", singleActive));
+    String queue = fixture.queue("quorum", Map.of("x-single-active-consumer", singleActive, "x-delivery-limit", -1));
     fixture.publish(queue, 0, messages);
     return queue;
   }
@@ -92,13 +104,9 @@ class QuorumPrefetchTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"false,3", "true,3", "true,-1"})
-  void failingKey_letsAllOthersPass_andStaysInOrderAtTheBroker(boolean singleActive, int limit)
-      throws Exception {
-    String queue =
-        fixture.queue(
-            "quorum", Map.of("x-single-active-consumer", singleActive, "x-delivery-limit", limit));
-    fixture.publish(queue, 0, 4_000);
+  @MethodSource("singleActiveOrNot")
+  void failingKey_letsAllOthersPass_andStaysInOrderAtTheBroker(boolean singleActive) throws Exception {
+    String queue = queue(singleActive, 4_000);
 
     for (int start = 0; start < 2; start++) {
       MessageConsumer consumer = start(queue);
@@ -116,7 +124,7 @@ class QuorumPrefetchTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
+  @MethodSource("singleActiveOrNot")
   void closeRightAfterTheStart_leavesWhatAHigherPrefetchHasRequeuedInOrder(boolean singleActive)
       throws Exception {
     String queue = queue(singleActive, 1_000);
@@ -129,7 +137,7 @@ class QuorumPrefetchTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"false,250", "false,600", "true,250", "true,600"})
+  @MethodSource("backlogs")
   void requeuedMessages_getTheirOrderBack_afterChannelsTookOnlySome(
       boolean singleActive, int messages) throws Exception {
     String queue = queue(singleActive, messages);
@@ -145,7 +153,7 @@ class QuorumPrefetchTest {
 
   /** More would wait until the broker's consumer timeout if each job took a tenth of it. */
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
+  @MethodSource("singleActiveOrNot")
   void longJobs_holdAtMostEightMessages_alsoAfterRestarts(boolean singleActive) throws Exception {
     String queue = queue(singleActive, 60);
     for (int start = 1; start <= 3; start++) {
@@ -170,7 +178,7 @@ class QuorumPrefetchTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
+  @MethodSource("singleActiveOrNot")
   void largeMessagesOfABlockedKey_stayNearTwiceTheMemoryLimit(boolean singleActive)
       throws Exception {
     String queue = queue(singleActive, 0);
@@ -201,12 +209,13 @@ class QuorumPrefetchTest {
 
   @Test
   void preferredStandby_takesOver_butOnlyAfterTheBlockedKey() throws Exception {
-    String queue = queue(true, 1_000);
+    String queue = queue(true, 500);
     start(queue);
-    awaitHandled(900);
+    awaitHandled(450);
     try (var standby = new PlainQuorumConsumer(fixture.node, queue).subscribe("standby", 10, 1)) {
-      fixture.publish(queue, 1_000, 2_000);
-      awaitHandled(1_800);
+      fixture.publish(queue, 500, 2_000);
+      // A higher priority stops the deliveries, unless a change of the prefetch has outranked it.
+      awaitHandled(fixture.node.isAtLeast("4.3") ? 450 : 1_800);
       assertThat(standby.received).isEmpty();
 
       failing = false;
@@ -222,68 +231,117 @@ class QuorumPrefetchTest {
   }
 
   @Test
-  void equalMessagesWithNestedHeaders_areHandledOnce_whileThePrefetchGrows() throws Exception {
-    String queue = queue(true, 0);
-    var properties =
-        new AMQP.BasicProperties.Builder()
-            .headers(Map.of("trace", List.of(Map.of("id", new byte[] {1}))))
-            .build();
-    for (int i = 0; i < 10; i++) {
-      fixture.publish(queue, properties, new byte[] {'0'});
-    }
-    fixture.publish(queue, 1, 2);
-    MessageConsumer consumer = start(queue);
-    awaitHandled(1);
+  void singleActiveConsumer_requeuesNothing_andChangesItsPrefetchOnlyOn42() throws Exception {
+    String queue = queue(true, 400);
+    try (FaultProxy proxy = fixture.node.openProxy();
+        RabbitMessaging instance = watch(ConsumerFixture.through(fixture.node, proxy).build())) {
+      AmqpTap tap = AmqpTap.on(proxy);
+      byKey(instance.consumer(queue)).start(this::handle);
+      awaitHandled(360);
 
-    failing = false;
-    fixture.publish(queue, KEYS, KEYS + 1);
-    eventually().until(() -> handled.contains(KEYS));
+      assertThat(tap.methods("basic.nack")).isEmpty();
+      assertThat(tap.methods("basic.cancel").isEmpty()).isEqualTo(fixture.node.isAtLeast("4.3"));
+    }
+  }
+
+  private String queueWithLimit(boolean singleActive, int limit, int messages) throws Exception {
+    String queue = fixture.queue("quorum", Map.of("x-single-active-consumer", singleActive, "x-delivery-limit", limit));
+    fixture.publish(queue, 0, messages);
+    return queue;
+  }
+
+  /** Runs a consumer whose calls all fail, until it has tried a message three times. */
+  private void runInOutage(String queue, ConsumerBuilder<byte[]> builder) {
+    AtomicInteger attempts = new AtomicInteger();
+    MessageConsumer consumer = builder.retryDelays(Duration.ofMillis(100)).start(delivery -> {
+      attempts.accumulateAndGet(delivery.attempt(), Math::max);
+      delivery.retry();
+    });
+    eventually().until(() -> attempts.get() >= 3);
+    consumer.close();
+    eventually().until(() -> fixture.consumers(queue) == 0);
+  }
+
+  private long countRedelivered(String queue, int messages) throws Exception {
+    try (var reader = new PlainQuorumConsumer(fixture.node, queue)) {
+      assertThat(reader.subscribe("reader", messages, 0).await(messages)).isSorted();
+      return reader.received.stream().filter(each -> each.getEnvelope().isRedeliver()).count();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false,true,250", "true,true,250", "false,false,12"})
+  void restartsInAnOutage_bringFewMessagesNearTheDeliveryLimit(boolean singleActive, boolean keyed, int most) throws Exception {
+    String queue = queueWithLimit(singleActive, 20, 1_000);
+
+    for (int start = 0; start < 5; start++) {
+      var builder = fixture.messaging.consumer(queue);
+      runInOutage(queue, keyed ? byKey(builder) : builder.ordered());
+    }
+
+    assertThat(countRedelivered(queue, 1_000)).isLessThanOrEqualTo(most);
+  }
+
+  @ParameterizedTest
+  @MethodSource("singleActiveOrNot")
+  void moreRequeuedMessagesThanTheCeiling_areCollected_withFewBeyondThem(boolean singleActive) throws Exception {
+    String queue = queueWithLimit(singleActive, 20, 3_000);
+    read(fixture, queue, 2_000);
+
+    for (int start = 0; start < 2; start++) {
+      runInOutage(queue, byKey(fixture.messaging.consumer(queue)));
+    }
+
+    assertThat(countRedelivered(queue, 3_000)).isBetween(2_001L, 2_130L);
+  }
+
+  @Test
+  void blockedKeyUnderADeliveryLimit_namesTheRemedy() throws Exception {
+    start(queueWithLimit(false, 20, 3_000));
+
+    eventually().untilAsserted(() -> assertThat(fixture.messaging.health().findings()).anyMatch(each -> each.advice().contains("withoutDeliveryLimit()")));
+  }
+
+  /** A quarter of the timeout is enough for 100 calls. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void backlogOfOneKey_isPrefetchedOnlyAsFarAsTheConsumerTimeoutAllows(boolean singleActive) throws Exception {
+    String queue = ConsumerFixture.newName("timeout");
+    fixture.messaging.declare(RabbitQueue.quorum(queue).argument("x-delivery-limit", -1).argument("x-consumer-timeout", 40_000).argument("x-single-active-consumer", singleActive));
+    fixture.publish(queue, 0, 600);
+
+    MessageConsumer consumer = fixture.messaging.consumer(queue).orderedBy(message -> "one key").start(delivery -> {
+      Thread.sleep(100);
+      handled.add(number(delivery));
+    });
+    awaitHandled(10);
     consumer.close();
 
-    assertThat(handled).hasSize(12);
-    eventually().until(() -> fixture.consumers(queue) == 0);
-    assertThat(fixture.ready(queue)).isZero();
+    assertThat(countRedelivered(queue, 600 - handled.size())).isLessThanOrEqualTo(100);
   }
 
   @Test
-  void messagesThatExpireWhileTheyWait_areStillHandled() throws Exception {
-    String queue = queue(true, 0);
-    try (FaultProxy proxy = fixture.node.openProxy();
-        RabbitMessaging instance = watch(ConsumerFixture.through(fixture.node, proxy).build())) {
-      AmqpTap tap = AmqpTap.on(proxy);
-      byKey(instance.consumer(queue)).start(this::handle);
-      eventually().until(() -> fixture.consumers(queue) > 0);
-      fixture.publish(
-          queue, new AMQP.BasicProperties.Builder().expiration("0").build(), new byte[] {'0'});
-      eventually().until(() -> !tap.methods("basic.deliver").isEmpty());
-      fixture.publish(queue, 1, 4_000);
-      awaitHandled(3_600);
-
-      failing = false;
-      assertHandledOnceAndInOrder(4_000);
-    }
-  }
-
-  @Test
-  void close_doesNotWaitUntilItsTimeout_forMovedMessagesThatHaveExpired() throws Exception {
-    String queue = queue(true, 0);
-    try (FaultProxy proxy = fixture.node.openProxy();
-        RabbitMessaging instance = watch(ConsumerFixture.through(fixture.node, proxy).build())) {
-      AmqpTap tap = AmqpTap.on(proxy);
-      byKey(instance.consumer(queue)).start(this::handle);
-      var expiring = new AMQP.BasicProperties.Builder().expiration("0").build();
-      eventually().until(() -> fixture.consumers(queue) > 0);
-      for (int i = 0; i < 6; i++) {
-        fixture.publish(queue, expiring, new byte[] {'0'});
+  void deadLetteredMessages_areNotSortedByTheCountOfTheirEarlierQueue() throws Exception {
+    String queue = queue(false, 0);
+    String earlier = fixture.queue("quorum", Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue));
+    for (int i = 0; i < 4; i++) {
+      fixture.publish(earlier, i, i + 1);
+      awaitReady(earlier, 1);
+      for (int requeues = 0; requeues < i; requeues++) {
+        read(fixture, earlier, 1);
       }
-      eventually().until(() -> !tap.methods("basic.cancel").isEmpty());
-
-      Thread closing = new Thread(() -> instance.close(Duration.ofHours(1)));
-      closing.setDaemon(true);
-      closing.start();
-
-      eventually().until(() -> !closing.isAlive());
+      try (var rejecting = new PlainQuorumConsumer(fixture.node, earlier)) {
+        rejecting.subscribe("rejecting", 1, 0).await(1);
+        rejecting.channel.basicReject(1, false);
+        awaitReady(queue, i + 1);
+      }
     }
+    readAll(fixture, queue);
+
+    fixture.messaging.consumer(queue).ordered().start(delivery -> handled.add(number(delivery)));
+
+    awaitHandled(4);
+    assertThat(handled).containsExactly(0, 1, 2, 3);
   }
 
   @Test

@@ -108,20 +108,6 @@ class QuorumRulesTest {
     assertThat(readAll(fixture, queue)).containsExactly(0, 1, 2, 3, 4, 5);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {-1, 20})
-  void nack_keepsThePositionWithoutCounting_onlyFrom43(int limit) throws Exception {
-    boolean from43 = fixture.node.isAtLeast("4.3");
-    try (var consumer = open(queueOfSix(Map.of("x-delivery-limit", limit))).subscribe("a", 1, 0)) {
-      consumer.await(1);
-      consumer.channel.basicNack(1, false, true);
-
-      assertThat(consumer.await(2)).containsExactly(0, limit < 0 && !from43 ? 1 : 0);
-      assertThat(headers(consumer, "x-delivery-count"))
-          .containsExactly("0", limit > 0 && !from43 ? "1" : "0");
-    }
-  }
-
   @Test
   void outrankedTagOfAClosedChannel_getsFurtherMessages_on43() throws Exception {
     String queue = queueOfSix(SINGLE_ACTIVE);

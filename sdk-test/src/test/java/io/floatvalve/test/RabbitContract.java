@@ -255,6 +255,18 @@ abstract class RabbitContract {
   }
 
   @Test
+  void queueWithoutDeliveryLimit_matchesAnExistingQueue_unlessThatSetsALimit() {
+    messaging.declare(RabbitQueue.quorum(queue + ".default"));
+    messaging.declare(RabbitQueue.quorum(queue + ".limited").argument("x-delivery-limit", 5));
+
+    RabbitQueue unlimited = RabbitQueue.quorum(queue + ".default").withoutDeliveryLimit();
+    messaging.declare(unlimited);
+
+    assertRefused(() -> messaging.declare(unlimited.singleActiveConsumer()), "'x-single-active-consumer'");
+    assertRefused(() -> messaging.declare(RabbitQueue.quorum(queue + ".limited").withoutDeliveryLimit()), "'x-delivery-limit'");
+  }
+
+  @Test
   void impossibleConsumer_isRejected() {
     messaging.declare(queue + ".quorum");
 

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.consume;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -75,6 +76,23 @@ class CrashGuardTest extends ConsumerFixture {
     engine.runLocked(() -> engine.crashes.endCalls(System.nanoTime() + 11_000_000_000L));
     assertThat(broker.crashes).isEmpty();
     assertThat(id(next(consumer))).isEqualTo(2);
+  }
+
+  @Test
+  void messagesOfOneKill_runSideBySide_afterTenSeconds() throws Exception {
+    var consumer = consumerOf(3, Map.of(0, 1, 1, 1, 2, 1)).pull();
+    next(consumer).ack();
+    assertThat(id(next(consumer))).isEqualTo(1);
+    assertThat(consumer.poll(Duration.ofMillis(50))).isNull();
+    ConsumerEngine engine = ((RunningConsumer) consumer).engine;
+    long later = System.nanoTime() + 11_000_000_000L;
+    engine.runLocked(() -> engine.crashes.endCalls(later));
+    assertThat(consumer.poll(Duration.ofMillis(50))).as("waits for the running call").isNull();
+
+    var call = engine.locked(() -> Optional.ofNullable(engine.selector.next(later)));
+
+    assertThat(engine.crashes.admit(call.orElseThrow())).isTrue();
+    assertThat(broker.crashes).isEqualTo(Map.of(2, 1));
   }
 
   @Test

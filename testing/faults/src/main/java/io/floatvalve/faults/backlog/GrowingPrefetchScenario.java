@@ -67,7 +67,7 @@ public final class GrowingPrefetchScenario extends Scenario {
       throws Exception {
     Map<String, Object> arguments =
         new HashMap<>(Map.of("x-queue-type", "quorum", "x-single-active-consumer", true));
-    // On 4.3, a cut can leave a dead tag active until this timeout: see quorum-order.md.
+    // On 4.3, a preferred standby can leave a dead tag active until then: see quorum-order.md.
     arguments.put("x-consumer-timeout", 40_000);
     if (index % 3 > 0) {
       arguments.put("x-delivery-limit", index % 3 == 1 ? -1 : 100);
