@@ -54,7 +54,7 @@ public interface RabbitConsumerBuilder<T> extends ConsumerBuilder<T> {
    * Allows no other consumer of the queue. To change the prefetch, Floatvalve subscribes again when
    * all received messages are handled; another consumer may take over then. Only classic queues
    * support this; {@code start} throws for a quorum queue. Declare a quorum queue with the argument
-   * {@code x-single-active-consumer} instead.
+   * {@link RabbitQueue#singleActiveConsumer()} instead.
    */
   RabbitConsumerBuilder<T> exclusive();
 
