@@ -432,7 +432,9 @@ final class PrefetchController {
         running > 0
             && stuckDetector.nanosWithoutProgress(now)
                 > settings.timeouts().handlerWarning().toNanos();
-    if (hangs || unsettled.failed() > 0) {
+    // While backing off, further messages would only wait, and use a delivery at each restart.
+    int staying = backOff.rule().isReduced(now) ? unsettled.count(Stage.DELAYED) : unsettled.failed();
+    if (hangs || staying > 0) {
       singleMessageStart.setActive(false);
     }
   }

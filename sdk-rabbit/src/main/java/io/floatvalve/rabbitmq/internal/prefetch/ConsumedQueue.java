@@ -50,7 +50,8 @@ public record ConsumedQueue(
 
   /** Returns how often a quorum queue has taken the message back, for whatever reason. */
   long requeuesOf(ReceivedMessage message) {
-    Object count = message.header(version43 ? "x-acquired-count" : "x-delivery-count");
+    Object acquired = version43 ? message.header("x-acquired-count") : null;
+    Object count = acquired != null ? acquired : message.header("x-delivery-count");
     return message.redelivered() && count instanceof Number number ? number.longValue() : 0;
   }
 
