@@ -14,7 +14,8 @@ public final class PublishWithOutcomes {
   public static void main(String[] args) {
     try (var messaging = RabbitMessaging.create(args[0])) {
       messaging.declareExchange("shop", "direct");
-      messaging.declare(RabbitQueue.quorum("shop-orders").withoutDeliveryLimit().bind("shop", "order"));
+      messaging.declare(
+          RabbitQueue.quorum("shop-orders").withoutDeliveryLimit().bind("shop", "order"));
 
       var orders = messaging.exchangePublisher("shop", "order", JsonCodec.of(Order.class)).open();
       for (int id = 1; id <= 3; id++) {

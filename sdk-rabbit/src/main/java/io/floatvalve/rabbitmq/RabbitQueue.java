@@ -1,9 +1,9 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
-import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import io.floatvalve.rabbitmq.internal.topology.Binding;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
+import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +21,10 @@ public final class RabbitQueue {
     this.declaration = declaration;
   }
 
-  /** Describes a quorum queue, which is replicated. It suits most applications. Add {@link #withoutDeliveryLimit()}, unless another client declares the queue without that setting. */
+  /**
+   * Describes a quorum queue, which is replicated. It suits most applications. Add {@link
+   * #withoutDeliveryLimit()}, unless another client declares the queue without that setting.
+   */
   public static RabbitQueue quorum(String name) {
     return new RabbitQueue(QueueDeclaration.durable(name, "quorum"));
   }
@@ -104,7 +107,8 @@ public final class RabbitQueue {
    */
   public RabbitQueue singleActiveConsumer() {
     if (QueueProperties.of(declaration).type() == QueueType.STREAM) {
-      throw new IllegalStateException(this + ": singleActiveConsumer needs a quorum or classic queue");
+      throw new IllegalStateException(
+          this + ": singleActiveConsumer needs a quorum or classic queue");
     }
     return argument("x-single-active-consumer", true);
   }

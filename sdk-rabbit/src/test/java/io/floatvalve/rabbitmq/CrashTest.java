@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq;
 
-import io.floatvalve.testkit.DisruptsBroker;
 import static io.floatvalve.rabbitmq.ConsumerFixture.newName;
 import static io.floatvalve.rabbitmq.ConsumerFixture.text;
 import static io.floatvalve.rabbitmq.ConsumerFixture.through;
@@ -10,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.GetResponse;
 import io.floatvalve.testkit.AmqpTap;
+import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -202,10 +202,15 @@ class CrashTest {
   void longJobsAfterRedeliveries_soonRunSideBySide() throws Exception {
     publishSuspects(4);
     CompletableFuture<Boolean> job = new CompletableFuture<>();
-    fixture.messaging.consumer(queue).deadLetter(dead).startNonBlocking(delivery -> {
-      calls.incrementAndGet();
-      return job;
-    });
+    fixture
+        .messaging
+        .consumer(queue)
+        .deadLetter(dead)
+        .startNonBlocking(
+            delivery -> {
+              calls.incrementAndGet();
+              return job;
+            });
 
     eventually().atMost(Duration.ofSeconds(25)).until(() -> calls.get() == 4);
     job.complete(true);

@@ -131,7 +131,8 @@ class QuorumOrderTest {
   @Test
   void queueWithoutDeliveryLimit_keepsItsMessages_throughManyRestarts() throws Exception {
     String queue = ConsumerFixture.newName("unlimited");
-    fixture.messaging.declare(RabbitQueue.quorum(queue).withoutDeliveryLimit().singleActiveConsumer());
+    fixture.messaging.declare(
+        RabbitQueue.quorum(queue).withoutDeliveryLimit().singleActiveConsumer());
     fixture.publish(queue, 0, 2);
 
     for (int start = 0; start < 23; start++) {
@@ -163,7 +164,8 @@ class QuorumOrderTest {
           .untilAsserted(
               () ->
                   assertThat(fixture.ready(queue))
-                      .isEqualTo(fixture.node.isAtLeast("4.2") && !fixture.node.isAtLeast("4.3") ? 6 : 4));
+                      .isEqualTo(
+                          fixture.node.isAtLeast("4.2") && !fixture.node.isAtLeast("4.3") ? 6 : 4));
     } finally {
       release.countDown();
     }

@@ -1,8 +1,5 @@
 package io.floatvalve.rabbitmq;
 
-import java.util.stream.Stream;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.rabbitmq.ConsumerFixture.text;
 import static io.floatvalve.rabbitmq.PlainQuorumConsumer.read;
@@ -13,7 +10,6 @@ import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.rabbitmq.client.AMQP;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.Event;
@@ -30,11 +26,14 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An ordered consumer of a quorum queue adapts its prefetch, and keeps the order. */
@@ -62,11 +61,14 @@ class QuorumPrefetchTest {
   }
 
   static Stream<Arguments> backlogs() {
-    return singleActiveOrNot().stream().flatMap(each -> Stream.of(Arguments.of(each, 250), Arguments.of(each, 600)));
+    return singleActiveOrNot().stream()
+        .flatMap(each -> Stream.of(Arguments.of(each, 250), Arguments.of(each, 600)));
   }
 
   private String queue(boolean singleActive, int messages) throws Exception {
-    String queue = fixture.queue("quorum", Map.of("x-single-active-consumer", singleActive, "x-delivery-limit", -1));
+    String queue =
+        fixture.queue(
+            "quorum", Map.of("x-single-active-consumer", singleActive, "x-delivery-limit", -1));
     fixture.publish(queue, 0, messages);
     return queue;
   }
@@ -105,7 +107,8 @@ class QuorumPrefetchTest {
 
   @ParameterizedTest
   @MethodSource("singleActiveOrNot")
-  void failingKey_letsAllOthersPass_andStaysInOrderAtTheBroker(boolean singleActive) throws Exception {
+  void failingKey_letsAllOthersPass_andStaysInOrderAtTheBroker(boolean singleActive)
+      throws Exception {
     String queue = queue(singleActive, 4_000);
 
     for (int start = 0; start < 2; start++) {
@@ -245,7 +248,9 @@ class QuorumPrefetchTest {
   }
 
   private String queueWithLimit(boolean singleActive, int limit, int messages) throws Exception {
-    String queue = fixture.queue("quorum", Map.of("x-single-active-consumer", singleActive, "x-delivery-limit", limit));
+    String queue =
+        fixture.queue(
+            "quorum", Map.of("x-single-active-consumer", singleActive, "x-delivery-limit", limit));
     fixture.publish(queue, 0, messages);
     return queue;
   }
@@ -253,10 +258,14 @@ class QuorumPrefetchTest {
   /** Runs a consumer whose calls all fail, until it has tried a message three times. */
   private void runInOutage(String queue, ConsumerBuilder<byte[]> builder) {
     AtomicInteger attempts = new AtomicInteger();
-    MessageConsumer consumer = builder.retryDelays(Duration.ofMillis(100)).start(delivery -> {
-      attempts.accumulateAndGet(delivery.attempt(), Math::max);
-      delivery.retry();
-    });
+    MessageConsumer consumer =
+        builder
+            .retryDelays(Duration.ofMillis(100))
+            .start(
+                delivery -> {
+                  attempts.accumulateAndGet(delivery.attempt(), Math::max);
+                  delivery.retry();
+                });
     eventually().until(() -> attempts.get() >= 3);
     consumer.close();
     eventually().until(() -> fixture.consumers(queue) == 0);
@@ -271,7 +280,8 @@ class QuorumPrefetchTest {
 
   @ParameterizedTest
   @CsvSource({"false,true,250", "true,true,250", "false,false,12"})
-  void restartsInAnOutage_bringFewMessagesNearTheDeliveryLimit(boolean singleActive, boolean keyed, int most) throws Exception {
+  void restartsInAnOutage_bringFewMessagesNearTheDeliveryLimit(
+      boolean singleActive, boolean keyed, int most) throws Exception {
     String queue = queueWithLimit(singleActive, 20, 1_000);
 
     for (int start = 0; start < 5; start++) {
@@ -284,7 +294,8 @@ class QuorumPrefetchTest {
 
   @ParameterizedTest
   @MethodSource("singleActiveOrNot")
-  void moreRequeuedMessagesThanTheCeiling_areCollected_withFewBeyondThem(boolean singleActive) throws Exception {
+  void moreRequeuedMessagesThanTheCeiling_areCollected_withFewBeyondThem(boolean singleActive)
+      throws Exception {
     String queue = queueWithLimit(singleActive, 20, 3_000);
     read(fixture, queue, 2_000);
 
@@ -299,21 +310,36 @@ class QuorumPrefetchTest {
   void blockedKeyUnderADeliveryLimit_namesTheRemedy() throws Exception {
     start(queueWithLimit(false, 20, 3_000));
 
-    eventually().untilAsserted(() -> assertThat(fixture.messaging.health().findings()).anyMatch(each -> each.advice().contains("withoutDeliveryLimit()")));
+    eventually()
+        .untilAsserted(
+            () ->
+                assertThat(fixture.messaging.health().findings())
+                    .anyMatch(each -> each.advice().contains("withoutDeliveryLimit()")));
   }
 
   /** A quarter of the timeout is enough for 100 calls. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void backlogOfOneKey_isPrefetchedOnlyAsFarAsTheConsumerTimeoutAllows(boolean singleActive) throws Exception {
+  void backlogOfOneKey_isPrefetchedOnlyAsFarAsTheConsumerTimeoutAllows(boolean singleActive)
+      throws Exception {
     String queue = ConsumerFixture.newName("timeout");
-    fixture.messaging.declare(RabbitQueue.quorum(queue).argument("x-delivery-limit", -1).argument("x-consumer-timeout", 40_000).argument("x-single-active-consumer", singleActive));
+    fixture.messaging.declare(
+        RabbitQueue.quorum(queue)
+            .argument("x-delivery-limit", -1)
+            .argument("x-consumer-timeout", 40_000)
+            .argument("x-single-active-consumer", singleActive));
     fixture.publish(queue, 0, 600);
 
-    MessageConsumer consumer = fixture.messaging.consumer(queue).orderedBy(message -> "one key").start(delivery -> {
-      Thread.sleep(100);
-      handled.add(number(delivery));
-    });
+    MessageConsumer consumer =
+        fixture
+            .messaging
+            .consumer(queue)
+            .orderedBy(message -> "one key")
+            .start(
+                delivery -> {
+                  Thread.sleep(100);
+                  handled.add(number(delivery));
+                });
     awaitHandled(10);
     consumer.close();
 
@@ -323,7 +349,9 @@ class QuorumPrefetchTest {
   @Test
   void deadLetteredMessages_areNotSortedByTheCountOfTheirEarlierQueue() throws Exception {
     String queue = queue(false, 0);
-    String earlier = fixture.queue("quorum", Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue));
+    String earlier =
+        fixture.queue(
+            "quorum", Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue));
     for (int i = 0; i < 4; i++) {
       fixture.publish(earlier, i, i + 1);
       awaitReady(earlier, 1);

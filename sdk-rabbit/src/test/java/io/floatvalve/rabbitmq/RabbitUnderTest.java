@@ -88,7 +88,10 @@ final class RabbitUnderTest implements BrokerUnderTest {
   @Override
   public String createDestination() throws Exception {
     String queue = "contract-" + ProcessHandle.current().pid() + "-" + NAMES.incrementAndGet();
-    Map<String, Object> arguments = type.equals("quorum") && node.isAtLeast("4.0") ? Map.of("x-queue-type", type, "x-delivery-limit", -1) : Map.of("x-queue-type", type);
+    Map<String, Object> arguments =
+        type.equals("quorum") && node.isAtLeast("4.0")
+            ? Map.of("x-queue-type", type, "x-delivery-limit", -1)
+            : Map.of("x-queue-type", type);
     withChannel(channel -> channel.queueDeclare(queue, true, false, false, arguments));
     return queue;
   }

@@ -262,8 +262,11 @@ abstract class RabbitContract {
     RabbitQueue unlimited = RabbitQueue.quorum(queue + ".default").withoutDeliveryLimit();
     messaging.declare(unlimited);
 
-    assertRefused(() -> messaging.declare(unlimited.singleActiveConsumer()), "'x-single-active-consumer'");
-    assertRefused(() -> messaging.declare(RabbitQueue.quorum(queue + ".limited").withoutDeliveryLimit()), "'x-delivery-limit'");
+    assertRefused(
+        () -> messaging.declare(unlimited.singleActiveConsumer()), "'x-single-active-consumer'");
+    assertRefused(
+        () -> messaging.declare(RabbitQueue.quorum(queue + ".limited").withoutDeliveryLimit()),
+        "'x-delivery-limit'");
   }
 
   @Test

@@ -16,12 +16,25 @@ final class SwitchedRestartsTest extends SwitchFixture {
   @Tag("long")
   void restartsUnderABacklog_bringNoMessageToTheDeliveryLimit() throws Exception {
     String dead = queue;
-    queue = client.declare(dead + ".source", Map.of("x-queue-type", "quorum", "x-dead-letter-exchange", "", "x-dead-letter-routing-key", dead));
+    queue =
+        client.declare(
+            dead + ".source",
+            Map.of(
+                "x-queue-type",
+                "quorum",
+                "x-dead-letter-exchange",
+                "",
+                "x-dead-letter-routing-key",
+                dead));
     client.send(queue, numbers(2_000));
-    var service = service(true).start(queue, body -> {
-      Thread.sleep(10);
-      calls.add(body);
-    });
+    var service =
+        service(true)
+            .start(
+                queue,
+                body -> {
+                  Thread.sleep(10);
+                  calls.add(body);
+                });
 
     for (int i = 0; i < 25; i++) {
       awaitCalls(calls.size() + 10);

@@ -1,8 +1,5 @@
 package io.floatvalve.internal.consume;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.concurrent.atomic.AtomicBoolean;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.spi.CrashCounter;
 import io.floatvalve.internal.spi.ReceiveSession;
@@ -14,10 +11,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Dead-letters a message that keeps crashing the process. Its delivery count does not prove that,
@@ -33,8 +33,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>If it shows four, the message is dead-lettered without a call.
  * </ol>
  *
- * <p>After 10 seconds, a call is no longer counted and holds up no others, so that a long job neither
- * stalls the consumer nor is dead-lettered because deployments kill it. A kill leaves a counter for every running call, so messages run alone only in the 10 seconds after the first such counter was found. If one of the remaining ones crashes the process, the next start examines them.
+ * <p>After 10 seconds, a call is no longer counted and holds up no others, so that a long job
+ * neither stalls the consumer nor is dead-lettered because deployments kill it. A kill leaves a
+ * counter for every running call, so messages run alone only in the 10 seconds after the first such
+ * counter was found. If one of the remaining ones crashes the process, the next start examines
+ * them.
  *
  * <p>Callers hold the engine's lock, except for {@link #admit}.
  */

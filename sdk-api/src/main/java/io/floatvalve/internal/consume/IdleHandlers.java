@@ -1,6 +1,5 @@
 package io.floatvalve.internal.consume;
 
-import org.jspecify.annotations.Nullable;
 import static io.floatvalve.internal.health.TextFormat.count;
 import static io.floatvalve.internal.health.TextFormat.time;
 
@@ -10,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the finding {@code handlers-idle}, which explains why a consumer is slow although it has

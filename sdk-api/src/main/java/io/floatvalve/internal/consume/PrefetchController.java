@@ -1,7 +1,5 @@
 package io.floatvalve.internal.consume;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import io.floatvalve.Event;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.flow.PrefetchRule;
@@ -17,6 +15,8 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Manages the prefetch of one consumer, so that its handlers always have a message, but it does not
@@ -433,7 +433,8 @@ final class PrefetchController {
             && stuckDetector.nanosWithoutProgress(now)
                 > settings.timeouts().handlerWarning().toNanos();
     // While backing off, further messages would only wait, and use a delivery at each restart.
-    int staying = backOff.rule().isReduced(now) ? unsettled.count(Stage.DELAYED) : unsettled.failed();
+    int staying =
+        backOff.rule().isReduced(now) ? unsettled.count(Stage.DELAYED) : unsettled.failed();
     if (hangs || staying > 0) {
       singleMessageStart.setActive(false);
     }

@@ -1,8 +1,8 @@
 package io.floatvalve.internal.consume;
 
-import java.time.Duration;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Traits;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PrefetchUpdater {
   /**
-   * The arguments of {@link ReceiveLink#setPrefetch}, {@link ReceiveLink#limitUnacknowledged}, {@link ReceiveLink#setHandlerTime} and
-   * {@link ReceiveLink#setPaused}. The reasons are for the log, and empty while debug is off.
+   * The arguments of {@link ReceiveLink#setPrefetch}, {@link ReceiveLink#limitUnacknowledged},
+   * {@link ReceiveLink#setHandlerTime} and {@link ReceiveLink#setPaused}. The reasons are for the
+   * log, and empty while debug is off.
    */
   record Wanted(
       ConsumerChannel channel,

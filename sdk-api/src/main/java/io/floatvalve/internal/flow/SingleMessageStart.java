@@ -11,7 +11,8 @@ package io.floatvalve.internal.flow;
  * with fewer deliveries, which is normally the very first one. Otherwise it returns after twice the
  * number of handlers plus 32 messages, because the bad message was in a handler and so is near the
  * head of the queue. With 16 handlers, that is 64 messages. From the fourth delivery on, a batch
- * consumer counts the messages of all its batches instead of the handlers. Restarts and kills raise the count too, so it returns after 10 seconds at the latest.
+ * consumer counts the messages of all its batches instead of the handlers. Restarts and kills raise
+ * the count too, so it returns after 10 seconds at the latest.
  *
  * <p>The caller also returns to the normal prefetch if a handler hangs or a failed message stays
  * unacknowledged, because no other message could arrive then.

@@ -138,7 +138,8 @@ final class CrashQueues {
       }
     }
 
-    private int readAndRaise(Channel own) throws IOException, InterruptedException, TimeoutException {
+    private int readAndRaise(Channel own)
+        throws IOException, InterruptedException, TimeoutException {
       channel = own;
       AMQP.Queue.DeclareOk queue = own.queueDeclare(name, true, false, false, ARGUMENTS);
       if (queue.getConsumerCount() > 0) {

@@ -21,7 +21,6 @@ import io.floatvalve.rabbitmq.internal.subscription.ConsumedQueueLimits;
 import io.floatvalve.rabbitmq.internal.subscription.QueueSubscription;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
-import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

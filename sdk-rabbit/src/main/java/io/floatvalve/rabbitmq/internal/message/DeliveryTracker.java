@@ -125,9 +125,7 @@ public final class DeliveryTracker {
     return true;
   }
 
-  /**
-   * Like {@link #requeue}, for a failed delivery.
-   */
+  /** Like {@link #requeue}, for a failed delivery. */
   public boolean reject(Entry entry, Rejection how) {
     boolean settled = requeue(entry);
     if (settled) {

@@ -4,8 +4,8 @@ package io.floatvalve.rabbitmq.internal.prefetch;
  * Decides the prefetch of an ordered consumer of a quorum queue, where each change interrupts the
  * deliveries. The prefetch starts low, because the size of the messages and the speed of the
  * handlers are unknown. When it is too low, it becomes twice what the handlers want, as far as that
- * fits into memory and below the {@link PrefetchCeiling}. It falls only if it is far too high, or if it was raised for requeued messages.
- * Otherwise each restart would raise it further.
+ * fits into memory and below the {@link PrefetchCeiling}. It falls only if it is far too high, or
+ * if it was raised for requeued messages. Otherwise each restart would raise it further.
  *
  * <p>Not thread-safe.
  */

@@ -109,7 +109,9 @@ public final class OrderedPrefetch {
       parts.startStep(() -> releaseIfQuiet(current, before));
       return;
     }
-    int further = sizes.furtherRequeued(parts.deliveries().outstanding(), requeued.bytes(), requeued.requeuesOfFirst());
+    int further =
+        sizes.furtherRequeued(
+            parts.deliveries().outstanding(), requeued.bytes(), requeued.requeuesOfFirst());
     if (further == 0) {
       requeued.release(true);
       parts.startStep(onRelease::run);
@@ -138,8 +140,7 @@ public final class OrderedPrefetch {
     int others = parts.deliveries().outstanding() - current.deliveries().outstanding();
     int higher = sizes.raised(current.prefetch() + others, way.addsUp());
     if (higher > 0) {
-      boolean mayFill =
-          received > receivedAtAttempt && now - attemptNanos >= pauseNanos;
+      boolean mayFill = received > receivedAtAttempt && now - attemptNanos >= pauseNanos;
       if (current.isFull() || mayFill) {
         raise(current, higher, demand, now);
       }
@@ -160,7 +161,9 @@ public final class OrderedPrefetch {
     if (!suspendedToLower) {
       parts.startStep(
           () -> {
-            parts.await(() -> parts.unhandled() <= prefetch || switcher.isStopped(), ChannelParts.QUIET_NANOS);
+            parts.await(
+                () -> parts.unhandled() <= prefetch || switcher.isStopped(),
+                ChannelParts.QUIET_NANOS);
             way.lowerTowards(current, prefetch);
           });
     }
@@ -186,15 +189,8 @@ public final class OrderedPrefetch {
         });
   }
 
-  /**
-   * Waits until the channel has the requeued messages, or for a {@link
-   * System#nanoTime}.
-   */
+  /** Waits until the channel has the requeued messages, or for a {@link System#nanoTime}. */
   public void awaitComplete(long deadline) {
-    parts.await(
-        () ->
-            !isCollecting()
-                && !switcher.isChanging(),
-        deadline - System.nanoTime());
+    parts.await(() -> !isCollecting() && !switcher.isChanging(), deadline - System.nanoTime());
   }
 }

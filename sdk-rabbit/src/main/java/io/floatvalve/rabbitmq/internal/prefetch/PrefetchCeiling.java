@@ -37,7 +37,8 @@ public final class PrefetchCeiling {
     int before = value();
     forDeliveryLimit = quorum && lowDeliveryLimit ? Math.max(lowest, UNDER_DELIVERY_LIMIT) : NONE;
     if (timesOut && !handlerTime.isZero()) {
-      double inTime = (double) consumerTimeout.toMillis() * 1e6 / 4 / (double) handlerTime.toNanos();
+      double inTime =
+          (double) consumerTimeout.toMillis() * 1e6 / 4 / (double) handlerTime.toNanos();
       int next = (int) Math.max(lowest, Math.min(NONE, inTime));
       if (Math.abs(next - forTimeout) > PrefetchDemand.RESIZE_BY * next) {
         forTimeout = next;

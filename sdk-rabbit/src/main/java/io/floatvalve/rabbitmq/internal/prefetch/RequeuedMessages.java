@@ -11,7 +11,8 @@ import java.util.Comparator;
  * it has taken back 1 to 40, and a channel receives 1 to 6 and ends, the next one gets 7 to 40 and
  * then 1 to 6. But the queue also counts each requeue. A message can get behind a younger one only
  * by being requeued more often, and a younger one never gets a higher count. So a stable sort by
- * that count finds the original order. That does not hold for dead-lettered messages, which bring the count of their earlier queue along, so they stay in the order of their arrival.
+ * that count finds the original order. That does not hold for dead-lettered messages, which bring
+ * the count of their earlier queue along, so they stay in the order of their arrival.
  *
  * <p>Guarded by the lock of the subscription, except {@link #isCollecting}.
  */

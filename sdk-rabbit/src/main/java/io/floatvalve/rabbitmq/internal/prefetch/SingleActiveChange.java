@@ -6,11 +6,12 @@ import java.io.IOException;
 import java.util.Map;
 
 /**
- * Changes the prefetch of the single active consumer of a quorum queue on RabbitMQ 4.2. A cancel lets the next
- * consumer in line take over, so a new tag must subscribe first.
+ * Changes the prefetch of the single active consumer of a quorum queue on RabbitMQ 4.2. A cancel
+ * lets the next consumer in line take over, so a new tag must subscribe first.
  *
  * <p>If all messages are handled, it does not matter who takes over, and the new tag gets the
- * application's priority. Otherwise it gets a priority above all others, and the old tag keeps its messages.
+ * application's priority. Otherwise it gets a priority above all others, and the old tag keeps its
+ * messages.
  *
  * <p>The top priority keeps a preferred consumer from taking over, so an idle consumer steps down
  * from it. Only a full tag can be replaced by one with a lower priority, so a tag with a prefetch
@@ -34,12 +35,8 @@ final class SingleActiveChange implements OrderedChange {
   private boolean steppingDown; // whether the current tag is the one with a prefetch of 1
   private long lookAfterNanos = QUICK_HANDLER_NANOS; // for messages that wait behind that one
 
-
   SingleActiveChange(
-      ChannelParts parts,
-      PrefetchDemand demand,
-      OrderedDemand sizes,
-      RequeuedMessages requeued) {
+      ChannelParts parts, PrefetchDemand demand, OrderedDemand sizes, RequeuedMessages requeued) {
     this.parts = parts;
     this.switcher = parts.switcher();
     this.deliveries = parts.deliveries();
@@ -102,8 +99,8 @@ final class SingleActiveChange implements OrderedChange {
   }
 
   /**
-   * The top priority is the time, because the queue briefly revives the tags of a crashed node
-   * when it returns. They must not outrank those of their successor.
+   * The top priority is the time, because the queue briefly revives the tags of a crashed node when
+   * it returns. They must not outrank those of their successor.
    */
   private void sendReplacement(ChannelConsumer old, ChannelConsumer next, boolean full) {
     boolean mayHandOver = full && isAllHandled() && !steppingDown;

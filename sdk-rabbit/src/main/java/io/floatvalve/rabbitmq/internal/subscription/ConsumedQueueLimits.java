@@ -1,11 +1,11 @@
 package io.floatvalve.rabbitmq.internal.subscription;
 
-import java.time.Duration;
-import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.management.QueuePolicies;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
 import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
+import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
+import java.time.Duration;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,7 +37,10 @@ public final class ConsumedQueueLimits {
   private volatile long refreshedNanos = System.nanoTime() - REFRESH_NANOS;
 
   public ConsumedQueueLimits(
-      ConsumedQueue queue, @Nullable QueueDeclaration declared, DeliveryLimit withoutPolicy, @Nullable QueuePolicies policies) {
+      ConsumedQueue queue,
+      @Nullable QueueDeclaration declared,
+      DeliveryLimit withoutPolicy,
+      @Nullable QueuePolicies policies) {
     this.queue = queue;
     this.withoutPolicy = withoutPolicy;
     this.policies = policies;

@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq.internal.subscription;
 
-import io.floatvalve.rabbitmq.internal.prefetch.PrefetchCeiling;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Envelope;
@@ -21,7 +20,7 @@ import io.floatvalve.rabbitmq.internal.prefetch.ConsumerCanceller;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumerReplacement;
 import io.floatvalve.rabbitmq.internal.prefetch.OrderedDemand;
 import io.floatvalve.rabbitmq.internal.prefetch.OrderedPrefetch;
-import io.floatvalve.rabbitmq.internal.prefetch.PendingAcks;
+import io.floatvalve.rabbitmq.internal.prefetch.PrefetchCeiling;
 import io.floatvalve.rabbitmq.internal.prefetch.PrefetchDemand;
 import io.floatvalve.rabbitmq.internal.prefetch.PrefetchSwitcher;
 import io.floatvalve.rabbitmq.internal.prefetch.RequeueRule;
@@ -48,7 +47,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>It owns the lock that its helpers share: {@link PrefetchSwitcher} and {@link OrderedPrefetch}
  * change the prefetch, {@link AckSender} writes the acknowledgements, {@link RequeueRule} decides
- * what other consumers should get, {@link ConsumerCanceller} stops the deliveries, and {@link SubscriptionCloser} closes the channel.
+ * what other consumers should get, {@link ConsumerCanceller} stops the deliveries, and {@link
+ * SubscriptionCloser} closes the channel.
  */
 public final class QueueSubscription
     implements PrefetchSwitcher.Subscription, AckSender.Subscription {

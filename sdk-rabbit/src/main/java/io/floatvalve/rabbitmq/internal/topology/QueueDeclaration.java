@@ -1,7 +1,5 @@
 package io.floatvalve.rabbitmq.internal.topology;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
@@ -12,6 +10,8 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A queue as the application has described it, and the commands that create it. */
 public record QueueDeclaration(
@@ -26,7 +26,12 @@ public record QueueDeclaration(
    * @param temporary whether Floatvalve has chosen the name
    * @param unlimited whether the delivery limit is turned off, in the way that suits the broker
    */
-  public record Flags(boolean durable, boolean exclusive, boolean autoDelete, boolean temporary, boolean unlimited) {
+  public record Flags(
+      boolean durable,
+      boolean exclusive,
+      boolean autoDelete,
+      boolean temporary,
+      boolean unlimited) {
     public Flags(boolean durable, boolean exclusive, boolean autoDelete, boolean temporary) {
       this(durable, exclusive, autoDelete, temporary, false);
     }
@@ -101,7 +106,8 @@ public record QueueDeclaration(
 
   /**
    * Declares the queue, and returns it as it is on the broker. Also accepts the queue if {@link
-   * #createIfMissing} has created it, or if it lacks the argument that turns the delivery limit off, as after an upgrade from RabbitMQ 3.
+   * #createIfMissing} has created it, or if it lacks the argument that turns the delivery limit
+   * off, as after an upgrade from RabbitMQ 3.
    */
   QueueDeclaration create(AmqpConnection connection) throws IOException {
     QueueDeclaration wanted = flags.unlimited() ? withoutDeliveryLimit(connection) : this;

@@ -1,14 +1,24 @@
 package io.floatvalve.rabbitmq.internal.prefetch;
 
-import java.util.Map;
-import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
-import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class PrefetchDemandTest {
-  private static final ConsumedQueue QUEUE = new ConsumedQueue("orders", false, Map.of(), QueueProperties.of(QueueDeclaration.durable("orders", "quorum")), 4, true, false, true, false);
+  private static final ConsumedQueue QUEUE =
+      new ConsumedQueue(
+          "orders",
+          false,
+          Map.of(),
+          QueueProperties.of(QueueDeclaration.durable("orders", "quorum")),
+          4,
+          true,
+          false,
+          true,
+          false);
   private final PrefetchDemand demand = new PrefetchDemand(16, 1_000, () -> 32 << 20);
 
   @Test
@@ -16,7 +26,10 @@ class PrefetchDemandTest {
     PrefetchDemand small = new PrefetchDemand(16, 1_000, () -> 4 << 20);
     small.setWaiting(4, 0, 0);
 
-    assertThat(new OrderedDemand(small, new PrefetchCeiling(QUEUE, 16), false, 4 << 20, 32 << 20, 0).first()).isEqualTo(64);
+    assertThat(
+            new OrderedDemand(small, new PrefetchCeiling(QUEUE, 16), false, 4 << 20, 32 << 20, 0)
+                .first())
+        .isEqualTo(64);
   }
 
   @Test
