@@ -155,6 +155,11 @@ final class RabbitUnderTest implements BrokerUnderTest {
   }
 
   @Override
+  public boolean waitsForTheFirstCall() {
+    return type.equals("quorum");
+  }
+
+  @Override
   public boolean raisesOrderedPrefetch() {
     return !type.equals("quorum") || node.isAtLeast("4.2");
   }

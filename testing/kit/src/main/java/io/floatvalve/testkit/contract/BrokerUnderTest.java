@@ -75,6 +75,11 @@ public interface BrokerUnderTest extends AutoCloseable {
     return true;
   }
 
+  /** Returns whether an ordered consumer looks far ahead only after its first call has ended. */
+  default boolean waitsForTheFirstCall() {
+    return false;
+  }
+
   /** Returns whether an ordered consumer raises its prefetch to look behind a blocked key. */
   default boolean raisesOrderedPrefetch() {
     return true;

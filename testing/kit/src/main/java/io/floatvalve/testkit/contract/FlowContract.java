@@ -1,5 +1,6 @@
 package io.floatvalve.testkit.contract;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import static io.floatvalve.testkit.contract.BatchContract.NEVER;
 import static io.floatvalve.testkit.contract.Waits.poll;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -29,11 +30,16 @@ interface FlowContract {
     fixture.publish(messages);
     HandlerRecorder handlers = new HandlerRecorder();
     CountDownLatch release = fixture.latch();
+    AtomicBoolean endsAtOnce = new AtomicBoolean(fixture.broker.waitsForTheFirstCall());
 
     MessageConsumer consumer =
         lookingAhead(fixture, 1_600)
             .concurrency(16)
-            .start(handlers.record(delivery -> release.await()));
+            .start(handlers.record(delivery -> {
+              if (!endsAtOnce.getAndSet(false)) {
+                release.await();
+              }
+            }));
 
     fixture.waitUntil(() -> handlers.running() == 16);
     release.countDown();
