@@ -364,12 +364,32 @@ class QuorumPrefetchTest {
         awaitReady(queue, i + 1);
       }
     }
-    readAll(fixture, queue);
 
     fixture.messaging.consumer(queue).ordered().start(delivery -> handled.add(number(delivery)));
 
     awaitHandled(4);
     assertThat(handled).containsExactly(0, 1, 2, 3);
+  }
+
+  @Test
+  void deadLetteredBacklog_staysBelowTheCeiling_althoughItLooksRequeued() throws Exception {
+    String queue = queueWithLimit(false, 20, 0);
+    String earlier =
+        fixture.queue(
+            "quorum", Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue));
+    fixture.publish(earlier, 0, 600);
+    try (var rejecting = new PlainQuorumConsumer(fixture.node, earlier)) {
+      read(fixture, earlier, 600);
+      rejecting.subscribe("rejecting", 600, 0).await(600);
+      rejecting.channel.basicNack(600, true, false);
+      awaitReady(queue, 600);
+    }
+
+    try (var consumer = fixture.messaging.consumer(queue).ordered().pull()) {
+      Delivery<byte[]> first = ConsumerFixture.next(consumer);
+      assertThat(600 - fixture.ready(queue)).isLessThanOrEqualTo(250);
+      first.ack();
+    }
   }
 
   @Test

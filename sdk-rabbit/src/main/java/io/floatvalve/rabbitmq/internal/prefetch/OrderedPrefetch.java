@@ -109,10 +109,9 @@ public final class OrderedPrefetch {
       parts.startStep(() -> releaseIfQuiet(current, before));
       return;
     }
-    int further =
-        sizes.furtherRequeued(
-            parts.deliveries().outstanding(), requeued.bytes(), requeued.requeuesOfFirst());
-    if (further == 0) {
+    int held = parts.deliveries().outstanding();
+    int further = sizes.furtherRequeued(held, requeued.bytes(), requeued.requeuesOfFirst());
+    if (further == 0 || (requeued.mayBeNew() && sizes.reachesCeilingOfDeliveryLimit(held))) {
       requeued.release(true);
       parts.startStep(onRelease::run);
     } else {

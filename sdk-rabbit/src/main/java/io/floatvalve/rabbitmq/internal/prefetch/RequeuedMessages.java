@@ -58,6 +58,11 @@ final class RequeuedMessages {
     return collecting;
   }
 
+  /** A dead-lettered message can be marked as redelivered at its first delivery. */
+  boolean mayBeNew() {
+    return anyDeadLettered;
+  }
+
   long requeuesOfFirst() {
     ReceivedMessage first = waiting.peek();
     return first == null ? 0 : Math.max(0, queue.requeuesOf(first));

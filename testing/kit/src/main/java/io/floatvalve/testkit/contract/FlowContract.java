@@ -1,6 +1,5 @@
 package io.floatvalve.testkit.contract;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import static io.floatvalve.testkit.contract.BatchContract.NEVER;
 import static io.floatvalve.testkit.contract.Waits.poll;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -35,11 +35,13 @@ interface FlowContract {
     MessageConsumer consumer =
         lookingAhead(fixture, 1_600)
             .concurrency(16)
-            .start(handlers.record(delivery -> {
-              if (!endsAtOnce.getAndSet(false)) {
-                release.await();
-              }
-            }));
+            .start(
+                handlers.record(
+                    delivery -> {
+                      if (!endsAtOnce.getAndSet(false)) {
+                        release.await();
+                      }
+                    }));
 
     fixture.waitUntil(() -> handlers.running() == 16);
     release.countDown();
