@@ -3,15 +3,13 @@ package io.floatvalve.internal.util;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Consumer;
 
 /**
  * Divides the heap between the publishers and consumers that have no {@code memoryLimit} from the
  * application. Publishers share one quarter of it, and consumers another. Thread-safe.
  */
 public final class HeapBudget {
-  private static final Logger LOG = LoggerFactory.getLogger(HeapBudget.class);
   private static final AtomicLong PUBLISHED_IN_PROCESS = new AtomicLong();
 
   /** Smaller changes are not counted, so that busy publishers do not contend for the counter. */
@@ -44,7 +42,7 @@ public final class HeapBudget {
   }
 
   /** A load test does not reveal that, because only an outage fills all limits. */
-  private void warnIfTooSmall() {
+  private void warnIfTooSmall(Consumer<String> warn) {
     long shared = 0;
     long sum = limitsOfConsumers();
     for (OfPublisher each : publishers) {
@@ -54,12 +52,13 @@ public final class HeapBudget {
     sum += Math.min(shared, heap / 4);
     if (sum > heap && !warned) {
       warned = true;
-      LOG.warn(
-          "The memory limits of the publishers and consumers add up to at least {} MiB, but the heap"
-              + " has only {} MiB. If they all fill up in an outage, the process runs out of memory."
-              + " Set a lower memoryLimit for each of them",
-          sum >> 20,
-          heap >> 20);
+      warn.accept(
+          "The memory limits of the publishers and consumers add up to at least "
+              + (sum >> 20)
+              + " MiB, but the heap has only "
+              + (heap >> 20)
+              + " MiB. If they all fill up in an outage, the process runs out of memory. Set a"
+              + " lower memoryLimit for each of them");
     }
   }
 
@@ -90,10 +89,10 @@ public final class HeapBudget {
       this.limit = limit;
     }
 
-    public void open() {
+    public void open(Consumer<String> warn) {
       synchronized (HeapBudget.this) {
         publishers.add(this);
-        warnIfTooSmall();
+        warnIfTooSmall(warn);
       }
     }
 
@@ -161,11 +160,11 @@ public final class HeapBudget {
       this.bytes = limit.bytes();
     }
 
-    public void open() {
+    public void open(Consumer<String> warn) {
       synchronized (HeapBudget.this) {
         consumers.add(this);
         divide();
-        warnIfTooSmall();
+        warnIfTooSmall(warn);
       }
     }
 
