@@ -35,9 +35,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>After 10 seconds, a call is no longer counted and holds up no others, so that a long job
  * neither stalls the consumer nor is dead-lettered because deployments kill it. A kill leaves a
- * counter for every running call, so messages run alone only in the 10 seconds after the first such
- * counter was found. If one of the remaining ones crashes the process, the next start examines
- * them.
+ * counter for every running call, so messages with one crash run alone only in the 10 seconds after
+ * the first such counter was found, and then side by side. After a second crash, each runs alone,
+ * because the deadly one must be found before the delivery limit deletes them all.
  *
  * <p>Callers hold the engine's lock, except for {@link #admit}.
  */
@@ -47,6 +47,7 @@ final class CrashGuard {
 
   private static final Logger LOG = LoggerFactory.getLogger(CrashGuard.class);
   private static final int SUSPECT_DELIVERY = 4;
+  private static final int ALWAYS_ALONE = 2; // crashes
   private static final int MAX_CRASHES = 4;
   private static final int UNSENT_ACKNOWLEDGEMENTS = 32;
   private static final int MAX_COUNTED_CALLS = 128;
@@ -71,12 +72,13 @@ final class CrashGuard {
   private volatile boolean enabled;
   private final AtomicBoolean logged = new AtomicBoolean();
   private @Nullable Long aloneUntilNanos; // null until a message wants to run alone
-  private boolean hadTurn;
+  private long lastStartNanos = System.nanoTime();
 
   /** A call that is counted or runs alone. Its fields are guarded by the engine's lock. */
   private static final class Call {
     final InboundDelivery message;
-    long untilNanos = System.nanoTime() + WATCH_NANOS;
+    final long untilNanos = System.nanoTime() + WATCH_NANOS;
+    long aloneUntilNanos;
     @Nullable CrashCounter counter;
     boolean deadLettered;
 
@@ -113,33 +115,31 @@ final class CrashGuard {
   /** Returns false while another message runs alone, or this one must wait to do so. */
   boolean mayStart(InboundDelivery d, int inOpenBatch, long now) {
     Call current = alone;
-    if (current != null) {
+    if (current != null && (current.message == d || now - current.aloneUntilNanos < 0)) {
       return current.message == d;
     }
-    if (!d.runsAlone) {
-      return true;
-    }
-    if (aloneUntilNanos == null) {
-      aloneUntilNanos = now + WATCH_NANOS;
-    }
-    long left = aloneUntilNanos - now;
+    long left = d.runsAlone ? nanosAlone(d, now) : 0;
     if (left <= 0) {
-      enabled = false;
-      return true;
+      lastStartNanos = now;
+      return !d.runsAlone || inOpenBatch == 0;
     }
-    // Even beside long jobs, each start examines one message, and watches it for the whole time.
-    boolean waits = unsettled.count(Stage.HANDLING) > 0 && left > WATCH_NANOS / 2;
+    boolean waits = unsettled.count(Stage.HANDLING) > 0 && now - lastStartNanos < WATCH_NANOS;
     if (waits || inOpenBatch > 0 || !TURN.tryAcquire()) {
       return false;
     }
     Call call = new Call(d);
-    if (hadTurn) {
-      call.untilNanos = now + left;
-    }
-    hadTurn = true;
+    call.aloneUntilNanos = now + left;
+    lastStartNanos = now;
     calls.add(call);
     alone = call;
     return true;
+  }
+
+  private long nanosAlone(InboundDelivery d, long now) {
+    if (aloneUntilNanos == null) {
+      aloneUntilNanos = now + WATCH_NANOS;
+    }
+    return d.knownCrashes >= ALWAYS_ALONE ? Long.MAX_VALUE / 2 : aloneUntilNanos - now;
   }
 
   /**
@@ -177,15 +177,20 @@ final class CrashGuard {
     Call current = alone;
     Call call = current != null && current.message == d ? current : new Call(d);
     boolean isAlone = call == current;
-    CrashCounter counter = session.raiseCrashCounter(d.received, isAlone);
+    int ceiling = d.runsAlone ? ALWAYS_ALONE : 1;
+    if (isAlone && d.knownCrashes >= ALWAYS_ALONE) {
+      ceiling = Integer.MAX_VALUE;
+    }
+    CrashCounter counter = session.raiseCrashCounter(d.received, ceiling);
     int crashes = counter == null ? 0 : await(counter);
-    boolean deadly = isAlone && crashes >= MAX_CRASHES;
+    boolean deadly = crashes < ceiling && crashes >= MAX_CRASHES;
     watch(call, counter, deadly);
     if (deadly) {
       d.decide(CRASHES);
       return false;
     }
-    if (crashes > 0 && !isAlone) {
+    if (crashes >= ceiling) {
+      d.knownCrashes = crashes;
       logFirstCrash(d);
       for (InboundDelivery each : messages) {
         // The first crash is counted for a whole batch, and later ones for one message.
@@ -201,7 +206,7 @@ final class CrashGuard {
     if (logged.compareAndSet(false, true)) {
       LOG.warn(
           "Consumer '{}': a process crashed or was killed while it handled {}. To find out whether"
-              + " a message causes that, such messages are handled one at a time for about 10 s",
+              + " a message causes that, such messages are handled one at a time: for about 10 s after one crash, and all of them after two",
           name,
           d.received.describe());
     }

@@ -116,6 +116,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements BackOff
   // Whether this attempt, or the next one, must be the only call: see CrashGuard.
   boolean runsAlone;
   boolean runsAloneNext;
+  int knownCrashes;
 
   // Written by TimedCall.
   @Nullable TimedCall call;
@@ -165,6 +166,7 @@ final class InboundDelivery extends UnsettledDeliveries.Entry implements BackOff
     this.isRetry = true;
     this.needsOwnCall = last.needsOwnCall;
     this.runsAlone = last.runsAloneNext;
+    this.knownCrashes = last.knownCrashes;
     this.key = last.key;
     this.ownsKey = last.ownsKey;
     last.ownsKey = false;

@@ -241,6 +241,7 @@ final class MessageSelector {
       batch.add(d);
       if (d.runsAlone) {
         batch.skipWait();
+        break;
       }
       offerToBatch(d.key);
     }

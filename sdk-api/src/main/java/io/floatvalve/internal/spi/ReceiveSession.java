@@ -23,10 +23,9 @@ public interface ReceiveSession {
   /**
    * Raises the crash counter of a message in the background. Returns null if it has none.
    *
-   * @param alsoAfterCrash false if a counter that is not 0 must only be read
+   * @param ceiling a counter that has reached this value is only read
    */
-  default @Nullable CrashCounter raiseCrashCounter(
-      ReceiveLink.Received message, boolean alsoAfterCrash) {
+  default @Nullable CrashCounter raiseCrashCounter(ReceiveLink.Received message, int ceiling) {
     return null;
   }
 

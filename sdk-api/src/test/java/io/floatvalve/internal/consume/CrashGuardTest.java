@@ -92,7 +92,23 @@ class CrashGuardTest extends ConsumerFixture {
     var call = engine.locked(() -> Optional.ofNullable(engine.selector.next(later)));
 
     assertThat(engine.crashes.admit(call.orElseThrow())).isTrue();
-    assertThat(broker.crashes).isEqualTo(Map.of(2, 1));
+    assertThat(broker.crashes).as("a further crash counts").isEqualTo(Map.of(2, 2));
+  }
+
+  @Test
+  void messagesOfTwoCrashes_runAlone_evenAfterTenSeconds() throws Exception {
+    var consumer = consumerOf(3, Map.of(0, 2, 1, 2, 2, 2)).pull();
+    next(consumer);
+    ConsumerEngine engine = ((RunningConsumer) consumer).engine;
+    long later = System.nanoTime() + 11_000_000_000L;
+    engine.runLocked(() -> engine.crashes.endCalls(later));
+    assertThat(consumer.poll(Duration.ofMillis(50))).isNull();
+
+    var call = engine.locked(() -> Optional.ofNullable(engine.selector.next(later)));
+
+    assertThat(engine.crashes.admit(call.orElseThrow())).isTrue();
+    assertThat(broker.crashes).isEqualTo(Map.of(1, 3, 2, 2));
+    assertThat(consumer.poll(Duration.ofMillis(50))).isNull();
   }
 
   @Test

@@ -110,11 +110,11 @@ public final class FakeConsumeBroker implements Broker {
       }
 
       @Override
-      public CrashCounter raiseCrashCounter(ReceiveLink.Received message, boolean alsoAfterCrash) {
+      public CrashCounter raiseCrashCounter(ReceiveLink.Received message, int ceiling) {
         countedCalls.incrementAndGet();
         Integer id = (Integer) message.nativeMessage();
         int earlier = crashes.getOrDefault(id, 0);
-        if (earlier > 0 && !alsoAfterCrash) {
+        if (earlier >= ceiling) {
           return new FakeCounter(CompletableFuture.completedFuture(earlier), () -> {});
         }
         crashes.put(id, earlier + 1);

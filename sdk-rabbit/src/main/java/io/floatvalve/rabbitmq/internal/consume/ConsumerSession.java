@@ -165,10 +165,9 @@ public final class ConsumerSession implements ReceiveSession {
   }
 
   @Override
-  public @Nullable CrashCounter raiseCrashCounter(
-      ReceiveLink.Received message, boolean alsoAfterCrash) {
+  public @Nullable CrashCounter raiseCrashCounter(ReceiveLink.Received message, int ceiling) {
     CrashQueues queues = crashQueues;
-    return queues == null ? null : queues.raise((ReceivedMessage) message, alsoAfterCrash);
+    return queues == null ? null : queues.raise((ReceivedMessage) message, ceiling);
   }
 
   @Override

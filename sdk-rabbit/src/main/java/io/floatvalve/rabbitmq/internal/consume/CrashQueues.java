@@ -55,9 +55,9 @@ final class CrashQueues {
   }
 
   /** Returns null if a call for a message with the same content is being counted. */
-  @Nullable CrashCounter raise(ReceivedMessage message, boolean alsoAfterCrash) {
+  @Nullable CrashCounter raise(ReceivedMessage message, int ceiling) {
     String name = "%s.crashes.%08x".formatted(source, message.fingerprint().hashCode());
-    Counter counter = new Counter(name, alsoAfterCrash);
+    Counter counter = new Counter(name, ceiling);
     if (open.putIfAbsent(name, counter) != null) {
       return null;
     }
@@ -76,16 +76,16 @@ final class CrashQueues {
 
   private final class Counter implements CrashCounter, AmqpConnection.ConnectionListener {
     private final String name;
-    private final boolean alsoAfterCrash;
+    private final int ceiling;
     private final CompletableFuture<Integer> earlier = new CompletableFuture<>();
     private final CompletableFuture<Boolean> callEnded = new CompletableFuture<>();
     private final CompletableFuture<Boolean> done = new CompletableFuture<>();
     private @Nullable Channel channel;
     private boolean raised;
 
-    Counter(String name, boolean alsoAfterCrash) {
+    Counter(String name, int ceiling) {
       this.name = name;
-      this.alsoAfterCrash = alsoAfterCrash;
+      this.ceiling = ceiling;
     }
 
     @Override
@@ -145,7 +145,7 @@ final class CrashQueues {
       if (queue.getConsumerCount() > 0) {
         return 0;
       }
-      if (queue.getMessageCount() == 0 || alsoAfterCrash) {
+      if (queue.getMessageCount() < ceiling) {
         own.basicConsume(name, false, "", false, true, null, new DefaultConsumer(own));
         raised = true;
         own.confirmSelect();

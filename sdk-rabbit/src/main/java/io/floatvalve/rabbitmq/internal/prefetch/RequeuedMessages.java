@@ -2,6 +2,8 @@ package io.floatvalve.rabbitmq.internal.prefetch;
 
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
 
 /**
  * Keeps the requeued messages of a quorum queue from an ordered consumer's handlers until all have
@@ -22,6 +24,7 @@ final class RequeuedMessages {
   private volatile boolean collecting;
   private boolean sorts = true;
   private boolean anyDeadLettered;
+  private boolean lastWasRejected;
   private boolean tooMany; // whether the queue has more of them than the channel can receive
 
   RequeuedMessages(ConsumedQueue queue, WaitingMessages waiting) {
@@ -33,10 +36,18 @@ final class RequeuedMessages {
   void received(ReceivedMessage message) {
     if (message.redelivered()) {
       collecting |= sorts && !tooMany;
-      anyDeadLettered |= message.header("x-death") != null;
+      Object deaths = message.header("x-death");
+      anyDeadLettered |= deaths != null;
+      lastWasRejected =
+          deaths instanceof List<?> all && !all.stream().allMatch(RequeuedMessages::isExpiry);
     } else {
       release(false);
     }
+  }
+
+  private static boolean isExpiry(Object death) {
+    return death instanceof Map<?, ?> fields
+        && "expired".equals(String.valueOf(fields.get("reason")));
   }
 
   /** Lets the handlers have the messages that have arrived. */
@@ -58,9 +69,9 @@ final class RequeuedMessages {
     return collecting;
   }
 
-  /** A dead-lettered message can be marked as redelivered at its first delivery. */
+  /** A message that was rejected elsewhere can be marked as redelivered at its first delivery. */
   boolean mayBeNew() {
-    return anyDeadLettered;
+    return lastWasRejected;
   }
 
   long requeuesOfFirst() {
