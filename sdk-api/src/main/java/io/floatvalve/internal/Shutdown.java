@@ -70,6 +70,9 @@ final class Shutdown {
     try {
       long deadline = System.nanoTime() + timeout.toNanos();
       boolean handled = consumers.drain(timeout);
+      if (!handled && deadline - System.nanoTime() <= 0) {
+        giveUpHandlers();
+      }
       boolean published = publishers.closeWithin(timeUntil(deadline));
       consumers.closeWithin(timeUntil(deadline));
       broker.close(timeUntil(deadline));
@@ -83,6 +86,13 @@ final class Shutdown {
     }
   }
 
+  /**
+   * A late handler must not acknowledge a message after a closed publisher has rejected its result.
+   */
+  private void giveUpHandlers() {
+    consumers.closeWithin(Duration.ofNanos(MIN_STEP_NANOS));
+  }
+
   private static Duration timeUntil(long deadline) {
     return Duration.ofNanos(Math.max(MIN_STEP_NANOS, deadline - System.nanoTime()));
   }
@@ -91,9 +101,8 @@ final class Shutdown {
     try {
       if (!closed.await(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
         cutShort = true;
-        Duration step = Duration.ofNanos(MIN_STEP_NANOS);
-        boolean unused = publishers.closeWithin(step);
-        consumers.closeWithin(step); // or a handler could acknowledge what it has failed to publish
+        giveUpHandlers();
+        boolean unused = publishers.closeWithin(Duration.ofNanos(MIN_STEP_NANOS));
         LOG.warn("The connections to {} are still closing after {}", broker.describe(), timeout);
       }
     } catch (InterruptedException e) {

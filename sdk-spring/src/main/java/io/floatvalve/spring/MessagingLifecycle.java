@@ -17,7 +17,10 @@ import org.springframework.beans.factory.config.DestructionAwareBeanPostProcesso
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 import org.springframework.beans.factory.support.MergedBeanDefinitionPostProcessor;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.EnvironmentAware;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.core.env.Environment;
 
 /**
  * Starts consumers after all other beans and stops them before all others, so that handlers can use
@@ -31,6 +34,7 @@ import org.springframework.context.SmartLifecycle;
  */
 final class MessagingLifecycle
     implements SmartLifecycle,
+        EnvironmentAware,
         MergedBeanDefinitionPostProcessor,
         DestructionAwareBeanPostProcessor {
   private static final Logger LOG = LoggerFactory.getLogger(MessagingLifecycle.class);
@@ -41,6 +45,7 @@ final class MessagingLifecycle
   private final ObjectProvider<FloatvalveProperties> properties;
   private final Set<Messaging> all = ConcurrentHashMap.newKeySet();
   private volatile boolean running;
+  private volatile boolean timeoutIsSet;
   private volatile Duration closeTimeout = Duration.ZERO;
   private volatile Duration minCloseTime = Duration.ZERO;
 
@@ -49,6 +54,11 @@ final class MessagingLifecycle
 
   MessagingLifecycle(ObjectProvider<FloatvalveProperties> properties) {
     this.properties = properties;
+  }
+
+  @Override
+  public void setEnvironment(Environment environment) {
+    timeoutIsSet = Binder.get(environment).bind("floatvalve.close-timeout", String.class).isBound();
   }
 
   /**
@@ -94,7 +104,9 @@ final class MessagingLifecycle
     stoppedNanos = OptionalLong.of(System.nanoTime());
     all.forEach(each -> stopConsumers(each, Duration.ZERO));
     all.forEach(each -> stopConsumers(each, remaining()));
-    minCloseTime = Collections.min(List.of(MIN_CLOSE_TIME, remaining()));
+    // Only the default stands for the grace period. Other beans do not shorten a chosen timeout.
+    minCloseTime =
+        timeoutIsSet ? remaining() : Collections.min(List.of(MIN_CLOSE_TIME, remaining()));
     running = false;
   }
 

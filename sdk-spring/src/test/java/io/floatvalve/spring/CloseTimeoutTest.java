@@ -67,6 +67,25 @@ final class CloseTimeoutTest {
     assertThat(timeouts.get(0)).isBetween(Duration.ofSeconds(3), Duration.ofMillis(24_500));
   }
 
+  @Test
+  void otherBeans_doNotShortenAChosenTimeout(RabbitNode node) {
+    List<Duration> timeouts = new ArrayList<>();
+    long[] stopNanos = {0};
+    runner
+        .withPropertyValues("floatvalve.close-timeout=10s")
+        .withBean(Messaging.class, () -> recording(RabbitMessaging.create(node.uri()), timeouts))
+        .run(
+            context -> {
+              long start = System.nanoTime();
+              context.stop();
+              stopNanos[0] = System.nanoTime() - start;
+              Thread.sleep(500);
+            });
+
+    assertThat(timeouts.get(0))
+        .isGreaterThanOrEqualTo(Duration.ofSeconds(10).minusNanos(stopNanos[0]));
+  }
+
   private static Messaging recording(Messaging real, List<Duration> timeouts) {
     return (Messaging)
         Proxy.newProxyInstance(

@@ -43,6 +43,7 @@ final class SendQueueAdmission {
   /** So many callers may always wait for as long as the broker keeps confirming. */
   private static final int FEW_CALLERS = 16;
 
+  private static final int MANY_CALLERS = 10_000;
   private static final long USUAL_WAIT_NANOS = 1_000_000_000;
 
   // The rate of the application's own limit is certain, so more of the timeout can be used.
@@ -172,7 +173,7 @@ final class SendQueueAdmission {
 
   /** With a thread for each message, callers that never time out would fill the heap. */
   private boolean hasTooManyWaiters() {
-    return waiters >= MAX_QUEUED || (waiters >= FEW_CALLERS && memory.isTooMuchBlocked());
+    return waiters >= MANY_CALLERS || (waiters >= FEW_CALLERS && memory.isTooMuchBlocked());
   }
 
   /**

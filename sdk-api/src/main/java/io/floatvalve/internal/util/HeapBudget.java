@@ -121,8 +121,15 @@ public final class HeapBudget {
       if (!limit.isDefault()) {
         return limit.bytes();
       }
-      long left = heap / 16 * (callerCanWait ? 3 : 4) - (published.get() - counted);
-      return Math.min(limit.bytes(), Math.max(unavailable + heap / 512, left / 9 * 8));
+      long others = published.get() - counted;
+      long share = (heap / 16 * (callerCanWait ? 3 : 4) - others) / 9 * 8;
+      if (!callerCanWait) {
+        // Its message would be rejected, and several publishers may count the same payload.
+        share = Math.max(share, Math.min(heap / 16, (heap / 2 - others) / 2));
+      } else if (isTooMuchBlocked()) {
+        share = Math.min(share, heap / 16);
+      }
+      return Math.min(limit.bytes(), Math.max(unavailable + heap / 512, share));
     }
 
     /** Adds the payload of a caller that begins to wait for space, or subtracts it afterwards. */

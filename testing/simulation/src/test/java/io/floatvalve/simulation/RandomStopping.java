@@ -26,11 +26,14 @@ final class RandomStopping extends RandomSetUp {
     int heap = note("heap in MiB", oneOf(2, 8));
     instance = broker.style(note("style", oneOf(Style.values()))).heapOfInstances(heap).connect();
     instance.network.setSpeed(note("link", oneOf(1e5, 1e6, 1e8)));
+    boolean allBlock = true;
     for (int i = note("publishers", oneOf(1, 2, 5)); i > 0; i--) {
-      publishers.add(instance.publisher("q").blockIfQueueFull(!draw("never blocks", 4)).open());
+      boolean blocks = !draw("never blocks", 4);
+      allBlock &= blocks;
+      publishers.add(instance.publisher("q").blockIfQueueFull(blocks).open());
     }
     int size = note("size", oneOf(20_000, 100_000));
-    maxBudgeted = ((long) heap << 18) + 2L * publishers.size() * size;
+    maxBudgeted = ((long) heap << 20) / (allBlock ? 4 : 2) + 2L * publishers.size() * size;
     List<Thread> threads = new ArrayList<>();
     for (int i = note("callers", oneOf(1, 4, 24)); i > 0; i--) {
       threads.add(Time.inBackground(() -> publishSome(Message.of(new byte[size]))));

@@ -55,7 +55,30 @@ final class SmallHeapTest {
   }
 
   @Test
-  void twentyPublishers_holdAboutAQuarterOfTheHeap_andEachKeepsABuffer() {
+  void twentyPublishers_holdAtMostAQuarterOfTheHeap() {
+    Instance instance = broker.connect();
+    List<Sender> all = Stream.generate(() -> sender(instance, true)).limit(20).toList();
+    instance.network.stall(3);
+
+    all.forEach(each -> Time.inBackground(() -> each.burst(600)));
+    Time.sleep(2);
+
+    assertThat(instance.budgetedBytes()).isBetween(40L << 20, 64L << 20);
+  }
+
+  @Test
+  void burstOverEightPublishersThatNeverBlock_isConfirmed() {
+    Instance instance = broker.connect();
+    List<Sender> all = Stream.generate(() -> sender(instance, false)).limit(8).toList();
+    instance.network.stall(1);
+
+    all.forEach(each -> each.burst(120));
+
+    assertThat(all).allMatch(each -> each.count(Kind.CONFIRMED) == 120);
+  }
+
+  @Test
+  void twentyPublishersThatNeverBlock_holdAboutHalfOfTheHeap_andEachKeepsABuffer() {
     Instance instance = broker.connect();
     List<Sender> all = Stream.generate(() -> sender(instance, false)).limit(20).toList();
     instance.network.stall(3);
@@ -63,7 +86,7 @@ final class SmallHeapTest {
     all.forEach(each -> each.burst(600));
 
     assertThat(all).allMatch(each -> each.count(Kind.CONFIRMED) >= 5);
-    assertThat(broker.messages("orders")).hasSizeBetween(650, 800);
+    assertThat(broker.messages("orders")).hasSizeBetween(1_300, 1_450);
     assertThat(instance.budgetedBytes()).isZero();
   }
 
