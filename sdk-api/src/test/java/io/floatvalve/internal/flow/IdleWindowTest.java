@@ -52,6 +52,7 @@ final class IdleWindowTest {
   void distantBroker_keepsItsWindow() {
     confirm(3_000, 10_000, 100, false);
     idle();
+    confirm(10, 10_000, 100, true);
 
     assertThat(window.size()).isBetween(2_999, 3_000);
     assertThat(window.maySend(2, 20 << 20)).isTrue();

@@ -178,4 +178,20 @@ final class PrefetchRuleTest {
 
     assertThat(rule.ahead()).isEqualTo(handlers / 4);
   }
+
+  @Test
+  void handlersThatAreStillIdleAtTheTick_raiseThePrefetch() {
+    int before = 0;
+    for (long start = 0; start <= 100 * MS; start += 100 * MS) {
+      for (int i = 0; i < 200; i++) {
+        rule.received(start, bytes, 0);
+        rule.handled(start, MS / 10, handlers);
+      }
+      before = rule.ahead();
+      rule.starved(start + MS, start == 0 ? 0 : handlers, handlers, 0);
+      rule.tick(start + 100 * MS, new Sample(0, 0, 0, false, false));
+    }
+
+    assertThat(rule.ahead()).isGreaterThan(before);
+  }
 }
