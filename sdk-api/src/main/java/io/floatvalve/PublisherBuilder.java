@@ -42,7 +42,7 @@ public interface PublisherBuilder<T> {
   /**
    * Limits the payload bytes of all messages in the send queue and all unconfirmed messages, from 1
    * byte to 1 TiB. Default: 64 MiB, as long as all publishers with this default stay within a
-   * quarter of the heap, or within half of it if they never block.
+   * quarter of the heap, or within three eighths if they never block.
    */
   PublisherBuilder<T> memoryLimit(long bytes);
 

@@ -71,7 +71,7 @@ final class Shutdown {
       long deadline = System.nanoTime() + timeout.toNanos();
       boolean handled = consumers.drain(timeout);
       if (!handled && deadline - System.nanoTime() <= 0) {
-        giveUpHandlers();
+        consumers.giveUpHandlers();
       }
       boolean published = publishers.closeWithin(timeUntil(deadline));
       consumers.closeWithin(timeUntil(deadline));
@@ -86,13 +86,6 @@ final class Shutdown {
     }
   }
 
-  /**
-   * A late handler must not acknowledge a message after a closed publisher has rejected its result.
-   */
-  private void giveUpHandlers() {
-    consumers.closeWithin(Duration.ofNanos(MIN_STEP_NANOS));
-  }
-
   private static Duration timeUntil(long deadline) {
     return Duration.ofNanos(Math.max(MIN_STEP_NANOS, deadline - System.nanoTime()));
   }
@@ -101,8 +94,10 @@ final class Shutdown {
     try {
       if (!closed.await(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
         cutShort = true;
-        giveUpHandlers();
-        boolean unused = publishers.closeWithin(Duration.ofNanos(MIN_STEP_NANOS));
+        consumers.giveUpHandlers();
+        Duration step = Duration.ofNanos(MIN_STEP_NANOS);
+        boolean unused = publishers.closeWithin(step);
+        consumers.closeWithin(step);
         LOG.warn("The connections to {} are still closing after {}", broker.describe(), timeout);
       }
     } catch (InterruptedException e) {

@@ -24,6 +24,7 @@ final class ConsumerCloser {
   private final ConsumerEngine engine;
   private final UnsettledDeliveries unsettled;
   private volatile boolean drained; // whether drainOnce was called
+  private volatile @Nullable ConsumerChannel givenUp; // counts as lost, but must still be closed
 
   ConsumerCloser(ConsumerEngine engine, UnsettledDeliveries unsettled) {
     this.engine = engine;
@@ -109,6 +110,15 @@ final class ConsumerCloser {
     return drain(timeout, true);
   }
 
+  void giveUpHandlers() {
+    engine.stopReceiving();
+    ConsumerChannel channel = engine.channel();
+    if (channel != null && !channel.isLost()) {
+      givenUp = channel;
+      channel.markLost();
+    }
+  }
+
   void closeWithin(Duration timeout) {
     if (engine.isClosing() && engine.handlers.isCalledByHandler()) {
       // Prevent a deadlock: the thread that closes the consumer waits for the handler that has
@@ -136,7 +146,7 @@ final class ConsumerCloser {
     }
     long deadline = System.nanoTime() + timeout.toNanos();
     ConsumerChannel last = engine.channel();
-    if (last != null && !last.isLost()) {
+    if (last != null && (!last.isLost() || last == givenUp)) {
       last.markLost();
       last.link().close(timeout);
     }

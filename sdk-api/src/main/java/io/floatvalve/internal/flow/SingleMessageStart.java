@@ -12,7 +12,8 @@ package io.floatvalve.internal.flow;
  * number of handlers plus 32 messages, because the bad message was in a handler and so is near the
  * head of the queue. With 16 handlers, that is 64 messages. From the fourth delivery on, a batch
  * consumer counts the messages of all its batches instead of the handlers. Restarts and kills raise
- * the count too, so it returns after 10 seconds at the latest.
+ * the count too, so it also returns after 10 seconds, unless these messages have been delivered
+ * eight times. The delivery limit is then the greater danger.
  *
  * <p>The caller also returns to the normal prefetch if a handler hangs or a failed message stays
  * unacknowledged, because no other message could arrive then.
@@ -21,6 +22,7 @@ package io.floatvalve.internal.flow;
  */
 public final class SingleMessageStart {
   private static final int SUSPECT_DELIVERY = 3;
+  private static final int ENDANGERED_DELIVERY = 8;
   private static final int UNSENT_ACKNOWLEDGEMENTS = 32;
   private static final long MAX_NANOS = 10_000_000_000L;
 
@@ -29,6 +31,7 @@ public final class SingleMessageStart {
   private boolean active;
   private int received;
   private long firstNanos;
+  private boolean endangered;
 
   /** For a consumer that runs {@code calls} handlers with {@code inHandlers} messages in all. */
   public SingleMessageStart(int calls, int inHandlers) {
@@ -46,7 +49,7 @@ public final class SingleMessageStart {
 
   /** Ends the single messages if their time is over, and returns true in that case. */
   public boolean endIfDue(long now) {
-    boolean due = active && received > 0 && now - firstNanos > MAX_NANOS;
+    boolean due = active && !endangered && received > 0 && now - firstNanos > MAX_NANOS;
     active &= !due;
     return due;
   }
@@ -56,6 +59,7 @@ public final class SingleMessageStart {
     if (received == 0) {
       firstNanos = now;
     }
+    endangered = deliveryCount >= ENDANGERED_DELIVERY;
     // Whole batches are taken apart only after a further delivery, because that takes long.
     int suspects =
         2 * (deliveryCount == SUSPECT_DELIVERY ? calls : inHandlers) + UNSENT_ACKNOWLEDGEMENTS;

@@ -125,9 +125,7 @@ public final class HeapBudget {
       long share = (heap / 16 * (callerCanWait ? 3 : 4) - others) / 9 * 8;
       if (!callerCanWait) {
         // Its message would be rejected, and several publishers may count the same payload.
-        share = Math.max(share, Math.min(heap / 16, (heap / 2 - others) / 2));
-      } else if (isTooMuchBlocked()) {
-        share = Math.min(share, heap / 16);
+        share = Math.max(share, Math.min(heap / 16, heap / 8 * 3 - others));
       }
       return Math.min(limit.bytes(), Math.max(unavailable + heap / 512, share));
     }

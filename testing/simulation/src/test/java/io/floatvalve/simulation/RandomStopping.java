@@ -33,7 +33,7 @@ final class RandomStopping extends RandomSetUp {
       publishers.add(instance.publisher("q").blockIfQueueFull(blocks).open());
     }
     int size = note("size", oneOf(20_000, 100_000));
-    maxBudgeted = ((long) heap << 20) / (allBlock ? 4 : 2) + 2L * publishers.size() * size;
+    maxBudgeted = ((long) heap << 20) / 8 * (allBlock ? 2 : 3) + 2L * publishers.size() * size;
     List<Thread> threads = new ArrayList<>();
     for (int i = note("callers", oneOf(1, 4, 24)); i > 0; i--) {
       threads.add(Time.inBackground(() -> publishSome(Message.of(new byte[size]))));

@@ -78,7 +78,7 @@ final class SmallHeapTest {
   }
 
   @Test
-  void twentyPublishersThatNeverBlock_holdAboutHalfOfTheHeap_andEachKeepsABuffer() {
+  void twentyPublishersThatNeverBlock_holdAboutThreeEighthsOfTheHeap_andEachKeepsABuffer() {
     Instance instance = broker.connect();
     List<Sender> all = Stream.generate(() -> sender(instance, false)).limit(20).toList();
     instance.network.stall(3);
@@ -86,7 +86,7 @@ final class SmallHeapTest {
     all.forEach(each -> each.burst(600));
 
     assertThat(all).allMatch(each -> each.count(Kind.CONFIRMED) >= 5);
-    assertThat(broker.messages("orders")).hasSizeBetween(1_300, 1_450);
+    assertThat(broker.messages("orders")).hasSizeBetween(1_000, 1_150);
     assertThat(instance.budgetedBytes()).isZero();
   }
 
