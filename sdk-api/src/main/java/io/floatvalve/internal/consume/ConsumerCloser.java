@@ -24,6 +24,7 @@ final class ConsumerCloser {
   private final ConsumerEngine engine;
   private final UnsettledDeliveries unsettled;
   private volatile boolean drained; // whether drainOnce was called
+  private volatile boolean handlersGivenUp;
   private volatile @Nullable ConsumerChannel givenUp; // counts as lost, but must still be closed
 
   ConsumerCloser(ConsumerEngine engine, UnsettledDeliveries unsettled) {
@@ -111,6 +112,7 @@ final class ConsumerCloser {
   }
 
   void giveUpHandlers() {
+    handlersGivenUp = true;
     engine.stopReceiving();
     ConsumerChannel channel = engine.channel();
     if (channel != null && !channel.isLost()) {
@@ -154,5 +156,8 @@ final class ConsumerCloser {
     engine.runLocked(engine.settler::settleAllAsLost);
     engine.wake();
     engine.unregister();
+    if (handlersGivenUp) {
+      engine.handlers.abandon();
+    }
   }
 }

@@ -19,7 +19,7 @@ final class DelayCause {
     this.sending = sending;
   }
 
-  private Reason reason() {
+  Reason reason() {
     return switch (engine.state()) {
       case RECOVERING, CLOSING_RECOVERING -> Reason.NO_CONNECTION;
       case BLOCKED, CLOSING_BLOCKED -> Reason.CONNECTION_BLOCKED;

@@ -48,6 +48,7 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
   int partition = NO_PARTITION;
   boolean timeoutRestarts; // whenever an earlier message is confirmed; see PublishTimeouts
   boolean hidden; // the application never sees this future, so it has no callbacks
+  boolean sharesPayload; // see HeapBudget.OfPublisher.tryShare
   boolean callerWaits; // it comes from the blocking `publish`
   boolean awaited; // whether a thread waits or has waited for the outcome
   volatile @Nullable Waiter waiter; // changed under the lock
@@ -97,6 +98,9 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
           "cannot change the outcome from " + outcome + " to " + newOutcome);
     }
     outcome = newOutcome;
+    if (sharesPayload) {
+      owner.memory().release(message.payload());
+    }
   }
 
   boolean decided() {

@@ -113,6 +113,7 @@ final class SendQueueAdmission {
       return new NotSent(message, Reason.TOO_LARGE, detail);
     }
     NotSent notSent = waitOrReject(pending);
+    pending.sharesPayload = notSent == null && !mayBlock() && memory.tryShare(message.payload());
     if (isChained()) {
       reservedForBytes = maxBytes(true);
     } else if (notSent == null) {
@@ -138,12 +139,12 @@ final class SendQueueAdmission {
       if (pending.nanosLeft(pending.queuedNanos) <= 0) {
         return delayCause.outcomeAfterTimeout(message);
       }
-      if (pending.queuedNanos - pending.calledNanos >= engine.timeoutNanos()) {
-        if (overdue == null) {
-          overdue = pending;
-        } else if (overdue != pending && hasTooManyWaiters()) {
-          return delayCause.outcomeAfterTimeout(message);
-        }
+      long waited = pending.queuedNanos - pending.calledNanos;
+      if (waited >= engine.timeoutNanos() && overdue == null) {
+        overdue = pending;
+      } else if (overdue != pending && hasTooManyWaiters(waited)) {
+        return new NotSent(
+            message, delayCause.reason(), "too many callers wait; " + delayCause.describe());
       }
       if (hasSpace(pending.bytes, ahead)
           && (hasTurn(pending, ahead, queuedAtFirst) || !mayBlock())) {
@@ -172,8 +173,13 @@ final class SendQueueAdmission {
   }
 
   /** With a thread for each message, callers that never time out would fill the heap. */
-  private boolean hasTooManyWaiters() {
-    return waiters >= MANY_CALLERS || (waiters >= FEW_CALLERS && memory.isTooMuchBlocked());
+  private boolean hasTooManyWaiters(long waitedNanos) {
+    if (waiters < FEW_CALLERS || waitedNanos < engine.timeoutNanos() / 2) {
+      return false;
+    }
+    return waitedNanos < engine.timeoutNanos()
+        ? memory.blockedShare() > 0.5
+        : memory.blockedShare() > 0.125 || waiters >= MANY_CALLERS;
   }
 
   /**

@@ -1,7 +1,9 @@
 package io.floatvalve.internal.util;
 
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -18,6 +20,7 @@ public final class HeapBudget {
   private final long heap;
   private final AtomicLong published;
   private final AtomicLong blocked = new AtomicLong();
+  private final Map<Object, Integer> holdersOfPayloads = new ConcurrentHashMap<>();
   private final Set<OfPublisher> publishers = new HashSet<>(); // guarded by this
   private final Set<OfConsumer> consumers = new HashSet<>(); // guarded by this
   private boolean warned; // guarded by this
@@ -112,6 +115,29 @@ public final class HeapBudget {
     }
 
     /**
+     * Counts a payload only once if several messages have the same array, as in a broadcast. That
+     * is not worth the work for a short queue. It ends at a sixteenth of the heap, because the
+     * client library can copy each message.
+     *
+     * @return whether {@link #release} must follow
+     */
+    public boolean tryShare(byte[] payload) {
+      if (counted <= heap / 1024 || counted > heap / 16) {
+        return false;
+      }
+      if (holdersOfPayloads.merge(payload, 1, Integer::sum) > 1) {
+        published.addAndGet(-payload.length);
+      }
+      return true;
+    }
+
+    public void release(byte[] payload) {
+      if (holdersOfPayloads.computeIfPresent(payload, (key, n) -> n > 1 ? n - 1 : null) != null) {
+        published.addAndGet(payload.length);
+      }
+    }
+
+    /**
      * Returns how many bytes the publisher may use now.
      *
      * @param unavailable the bytes that wait for an unavailable partition. A little more always
@@ -121,10 +147,10 @@ public final class HeapBudget {
       if (!limit.isDefault()) {
         return limit.bytes();
       }
-      long others = published.get() - counted;
+      long others = Math.max(0, published.get() - counted);
       long share = (heap / 16 * (callerCanWait ? 3 : 4) - others) / 9 * 8;
       if (!callerCanWait) {
-        // Its message would be rejected, and several publishers may count the same payload.
+        // Otherwise a short burst over several publishers would be rejected.
         share = Math.max(share, Math.min(heap / 16, heap / 8 * 3 - others));
       }
       return Math.min(limit.bytes(), Math.max(unavailable + heap / 512, share));
@@ -135,9 +161,9 @@ public final class HeapBudget {
       blocked.addAndGet(bytes);
     }
 
-    /** Returns whether the waiting callers of all publishers hold over an eighth of the heap. */
-    public boolean isTooMuchBlocked() {
-      return blocked.get() > heap / 8;
+    /** Returns the share of the heap that the waiting callers of all publishers hold. */
+    public double blockedShare() {
+      return (double) blocked.get() / heap;
     }
   }
 

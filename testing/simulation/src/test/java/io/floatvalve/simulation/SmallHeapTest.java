@@ -91,6 +91,39 @@ final class SmallHeapTest {
   }
 
   @Test
+  void broadcastOverTwentyPublishersThatNeverBlock_countsEachPayloadOnce() {
+    Instance instance = broker.connect();
+    List<Sender> all = Stream.generate(() -> sender(instance, false)).limit(20).toList();
+    instance.network.stall(1);
+
+    for (int i = 0; i < 150; i++) {
+      Message message = Message.of(new byte[100_000]);
+      for (Sender each : all) {
+        var unused = each.publisher.publishAsync(message);
+      }
+    }
+    all.forEach(each -> each.publisher.close());
+
+    assertThat(broker.messages("orders").size()).isEqualTo(3_000);
+    assertThat(instance.budgetedBytes()).isZero();
+  }
+
+  @Test
+  void callersThatHoldHalfOfTheHeap_areShedAfterHalfOfTheTimeout() {
+    Sender sender = sender(broker.connect(), true).ofSize(1_000_000);
+    sender.instance.network.stall(20);
+
+    for (int i = 0; i < 200; i++) {
+      Time.inBackground(() -> sender.burst(1));
+    }
+    Time.sleep(14);
+    assertThat(sender.outcomes).isEmpty();
+    Time.sleep(3);
+
+    assertThat(sender.outcomes.get(Kind.NOT_SENT)).isBetween(15, 25);
+  }
+
+  @Test
   void messageLargerThanTheBudget_fitsBesideASmallOne() {
     Sender sender = sender(broker.heapOfInstances(16).connect(), false);
     sender.instance.network.stall(3);
