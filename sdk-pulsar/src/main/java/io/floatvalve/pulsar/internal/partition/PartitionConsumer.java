@@ -45,7 +45,6 @@ public final class PartitionConsumer {
   private static final long NO_ARRIVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   // Used instead of `NO_ARRIVAL_NANOS` while handlers are running.
   private static final long NO_ARRIVAL_WHILE_HANDLING_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final long RECENT_ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int CHECKS_BEFORE_REPAIR = 4;
   static final long NO_CONNECTION = -1;
 
@@ -56,7 +55,7 @@ public final class PartitionConsumer {
   private final boolean isRetryTopic;
   private final boolean canBeOvertaken;
   private final String source;
-  private final AtomicLong received = new AtomicLong();
+  private final PartitionTraffic traffic = new PartitionTraffic();
   private final AtomicLong tracked = new AtomicLong(); // written by one thread at a time
   private final AtomicLong settled = new AtomicLong();
   private final AckSender acks;
@@ -70,7 +69,6 @@ public final class PartitionConsumer {
   private volatile @Nullable ReceiveQueue queue;
   private volatile ArrivalTimes arrivalTimes = new ArrivalTimes(); // of the current Pulsar consumer
   private volatile boolean resubscribing;
-  private volatile long lastArrivalNanos;
   private volatile @Nullable String closeReason;
 
   private boolean withinBatch; // used by the thread that receives messages
@@ -129,11 +127,23 @@ public final class PartitionConsumer {
    * prefetch.
    */
   boolean isActive() {
-    return !isRetryTopic || hasRecentMessages();
+    return !isRetryTopic || hasRecentMessages(System.nanoTime());
   }
 
-  boolean hasRecentMessages() {
-    return depth() > 0 || System.nanoTime() - lastArrivalNanos < RECENT_ARRIVAL_NANOS;
+  private boolean hasRecentMessages(long now) {
+    return depth() > 0 || traffic.hasRecentArrival(now);
+  }
+
+  /** Caller must hold the lock of {@link Partitions}. */
+  PrefetchShares.Load measureLoad(long now) {
+    traffic.measure(tracked.get(), now);
+    boolean hasMessages = hasRecentMessages(now);
+    return new PrefetchShares.Load(
+        size(),
+        !isRetryTopic || hasMessages,
+        hasMessages,
+        traffic.recentlyTaken(now),
+        traffic.busyPeriods());
   }
 
   /** Returns whether the broker counts redeliveries. */
@@ -187,7 +197,7 @@ public final class PartitionConsumer {
     consumer = subscribed;
     long now = System.nanoTime();
     connection.handleSubscribed(subscribed.getLastDisconnectedTimestamp(), now);
-    lastArrivalNanos = now - RECENT_ARRIVAL_NANOS; // as if the last message had arrived long ago
+    traffic.forgetLastArrival(now);
     permitsGranted = false;
     resumed = false;
     resubscribing = false;
@@ -198,8 +208,7 @@ public final class PartitionConsumer {
   private void recordArrival(Message<byte[]> message, ArrivalTimes times) {
     long now = System.nanoTime();
     times.add(message, now);
-    lastArrivalNanos = now;
-    received.lazySet(received.get() + 1); // changed by one thread only
+    traffic.recordArrival(message.size(), now);
     ReceiveQueue q = queue;
     if (q != null) {
       onArrival.accept(q);
@@ -507,7 +516,7 @@ public final class PartitionConsumer {
     String loss = null;
     boolean connected = c.isConnected();
     if (connection.detectLoss(
-        connected, c.getLastDisconnectedTimestamp(), lastArrivalNanos, nowNanos)) {
+        connected, c.getLastDisconnectedTimestamp(), traffic.lastArrivalNanos(), nowNanos)) {
       loss = connection.describeLoss(topic);
       unreadable.handleReconnected(c);
       checksWithLostPermits = 0;
@@ -554,7 +563,7 @@ public final class PartitionConsumer {
     if (!resumed || !unreadable.hasLostPermits(c) || q.depth() > 0) {
       return false;
     }
-    long sinceArrival = nowNanos - lastArrivalNanos;
+    long sinceArrival = nowNanos - traffic.lastArrivalNanos();
     boolean idle = tracked.get() == settled.get();
     if (sinceArrival < NO_ARRIVAL_NANOS
         || (!idle
@@ -637,8 +646,8 @@ public final class PartitionConsumer {
         + (c == null || resubscribing ? 0 : UnreadableEntries.countedByClient(c));
   }
 
-  long received() {
-    return received.get();
+  PartitionTraffic traffic() {
+    return traffic;
   }
 
   /** See {@link ResizableReceiveQueue#markDeletePosition}. */

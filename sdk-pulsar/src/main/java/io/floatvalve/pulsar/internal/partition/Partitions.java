@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -18,18 +19,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Holds the {@link PartitionConsumer} of each partition of one consumer, including those of its
  * retry topics. The engine sets one prefetch for the whole consumer, and this class divides it
- * among their receive queues. It also pauses all of them while the handlers are busy or the limit
- * of unacknowledged messages is reached, and adds up their measurements. Thread-safe.
- *
- * <p>A partition is idle if its queue is empty and no message has arrived for a second. While
- * others have messages, its queue does not grow and gets at most an equal share, and the others
- * share the rest. For example, with a prefetch of 100 and four partitions, of which two are idle
- * with a queue size of 5, the other two get 45 each. If all are idle, or if the engine has set a
- * limit of unacknowledged messages, all four get equal shares. An idle retry topic always gets one
- * permit for each partition.
+ * among their receive queues, as {@link PrefetchShares} decides. It also pauses all of them while
+ * the handlers are busy or the limit of unacknowledged messages is reached, and adds up their
+ * measurements. Thread-safe.
  */
 public final class Partitions {
   private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
+  private static final long RECLAIM_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final Subscription subscription;
   private final Consumer<ReceiveQueue> onArrival;
@@ -43,6 +39,8 @@ public final class Partitions {
   private int permits; // 0 until `setPrefetch` is called
   private int polled;
   private int buffered;
+  private List<PartitionConsumer> toReclaim = List.of();
+  private long reclaimedNanos = System.nanoTime() - RECLAIM_EVERY_NANOS;
   private boolean paused;
   private long pausedNanos;
   private boolean handlersBusy;
@@ -91,7 +89,7 @@ public final class Partitions {
     if (rest.remove(failed)) {
       all = rest.toArray(PartitionConsumer[]::new);
       byTopic.remove(failed.topic());
-      receivedByRemoved.addAndGet(failed.received());
+      receivedByRemoved.addAndGet(failed.traffic().arrived());
       unreadableOfRemoved.addAndGet(failed.countUnreadable());
       var unused = closeQuietly(failed);
     }
@@ -146,47 +144,46 @@ public final class Partitions {
     distributePrefetch();
   }
 
-  /**
-   * Distributes the prefetch among the active partitions. Those with messages also get what the
-   * idle ones have not requested yet. Caller must hold the lock.
-   */
+  /** Caller must hold the lock. */
   private void distributePrefetch() {
     if (permits == 0) {
       return;
     }
-    List<PartitionConsumer> busy = new ArrayList<>();
-    List<PartitionConsumer> idle = new ArrayList<>();
-    // Permits cannot be taken back, so only equal shares stay within a fixed limit.
-    boolean fixed = maxUnacknowledged != Integer.MAX_VALUE;
+    long now = System.nanoTime();
+    List<PrefetchShares.Load> loads = new ArrayList<>(all.length);
+    int messageBytes = 1;
     for (PartitionConsumer each : all) {
-      if (!each.isActive()) {
-        // One permit is enough for the first new message, which makes the partition active again.
-        each.setPrefetch(1);
-      } else if (fixed || each.hasRecentMessages()) {
-        busy.add(each);
-      } else {
-        idle.add(each);
-      }
+      loads.add(each.measureLoad(now));
+      messageBytes = Math.max(messageBytes, each.traffic().messageBytes());
     }
     // The queues fill again while the engine polls, so the part of the prefetch that is meant for
     // blocked messages needs no permits.
     int total = Math.max(1, Math.min(subscription.maxPrefetch(), permits - polled - buffered));
-    if (busy.isEmpty()) {
-      shareEqually(total, idle);
-      return;
+    int fitting =
+        (int) Math.min(subscription.maxPrefetch(), subscription.maxBytes() / messageBytes);
+    var shares = new PrefetchShares(loads, total, maxUnacknowledged != Integer.MAX_VALUE, fitting);
+    for (int i = 0; i < all.length; i++) {
+      all[i].setPrefetch(shares.of(i));
     }
-    int equalShare = total / (busy.size() + idle.size());
-    for (PartitionConsumer each : idle) {
-      each.setPrefetch(Math.max(1, Math.min(each.size(), equalShare)));
-      total -= each.size();
-    }
-    shareEqually(Math.max(total, equalShare * busy.size()), busy);
+    toReclaim = shares.toReclaim().stream().map(i -> all[i]).toList();
   }
 
-  private static void shareEqually(int total, List<PartitionConsumer> partitions) {
-    int count = partitions.size();
-    for (int i = 0; i < count; i++) {
-      partitions.get(i).setPrefetch(Math.max(1, total / count + (i < total % count ? 1 : 0)));
+  /**
+   * Resubscribes to the idle partitions whose permits a busy one needs, because nothing else ends
+   * them. No message may be received meanwhile.
+   */
+  public synchronized void reclaimPermits(long now) {
+    if (toReclaim.isEmpty()
+        || now - reclaimedNanos < RECLAIM_EVERY_NANOS
+        || !subscription.mayReclaimPermits()) {
+      return;
+    }
+    for (PartitionConsumer each : toReclaim) {
+      if (each.unacknowledged() == 0 && each.depth() == 0 && each.resubscribe()) {
+        LOG.debug(
+            "{}: subscribing again, because a busy partition needs its permits", each.topic());
+        reclaimedNanos = now;
+      }
     }
   }
 
@@ -268,7 +265,7 @@ public final class Partitions {
       }
       waiting += each.depth();
       bytes += each.bytes();
-      received += each.received();
+      received += each.traffic().arrived();
       broken += each.countUnreadable();
       partly += each.partlyAcked();
     }

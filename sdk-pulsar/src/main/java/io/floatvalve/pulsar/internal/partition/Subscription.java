@@ -458,4 +458,17 @@ public final class Subscription {
   int maxPrefetch() {
     return request.maxPrefetch();
   }
+
+  /** Returns the most payload bytes that the receive queues may hold together. */
+  long maxBytes() {
+    return request.currentMaxBytes().getAsLong();
+  }
+
+  /**
+   * Returns whether resubscribing to an idle partition is harmless. Under Failover and Exclusive,
+   * another instance could take it over, and a non-durable subscription would lose its position.
+   */
+  boolean mayReclaimPermits() {
+    return resizable && isSharedOrKeyShared() && keepsUnacknowledged();
+  }
 }
