@@ -88,6 +88,25 @@ final class PartialFailureTest {
   }
 
   @Test
+  void movedTopic_isExplained_andItsNewMessagesAreNoRedeliveries() throws Exception {
+    node.rest().createTopic(orders);
+    node.rest().createTopic(refunds);
+    try (PulsarMessaging messaging = messaging(node)) {
+      fromBoth(messaging).ordered().start(delivery -> handled.add(delivery.value()));
+      send(node, orders, 0, 1);
+      send(node, refunds, 1, 2);
+      eventually().until(() -> handled.size() == 2 && BrokerFixture.backlog(node, refunds) == 0);
+
+      node.rest().unloadTopic(refunds);
+
+      eventually().until(() -> messaging.explain().toString().contains(refunds + " lost"));
+      send(node, refunds, 2, 500);
+      eventually().until(() -> handled.contains("499"));
+      assertThat(messaging.explain().toString()).doesNotContain("many-redeliveries");
+    }
+  }
+
+  @Test
   void topicThatIsCreatedLater_isReadFromItsBeginning() throws Exception {
     node.rest().createTopic(orders);
     try (PulsarMessaging messaging = messaging(node)) {

@@ -12,7 +12,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
+import io.floatvalve.Event;
 import io.floatvalve.Health;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
@@ -52,8 +54,11 @@ final class PatternConsumerTest {
   }
 
   private PulsarConsumerBuilder<String> consumer() {
-    return messaging
-        .consumer(Pattern.compile(prefix + "orders.*"), Codec.text())
+    return consumer(messaging);
+  }
+
+  private PulsarConsumerBuilder<String> consumer(PulsarMessaging of) {
+    return of.consumer(Pattern.compile(prefix + "orders.*"), Codec.text())
         .subscription("s")
         .configureConsumer(c -> c.autoUpdatePartitionsInterval(1, TimeUnit.SECONDS));
   }
@@ -209,5 +214,32 @@ final class PatternConsumerTest {
     requireNonNull(next.poll(TIMEOUT)).retryAfter(Duration.ofMillis(10));
     assertThat(requireNonNull(next.poll(TIMEOUT)).unwrap(Message.class).getTopicName())
         .endsWith(retries);
+  }
+
+  @Test
+  void deletedTopic_isNoLostConnection_butTheLossOfAllTopicsIs() throws Exception {
+    Queue<Event.Type> events = new ConcurrentLinkedQueue<>();
+    send(node, eu, 0, 1);
+    send(node, us, 1, 2);
+    try (FaultProxy proxy = node.openProxy();
+        PulsarMessaging watched =
+            BrokerFixture.builder(proxy).onEvent(event -> events.add(event.type())).build()) {
+      consumer(watched).start(this::record);
+      awaitHandled(eu + ":0:1", us + ":1:1");
+      eventually().until(() -> watched.health().status() == Health.Status.UP);
+      events.clear();
+
+      node.rest().deleteTopic(eu);
+
+      eventually()
+          .during(Duration.ofSeconds(3))
+          .until(() -> watched.health().status() != Health.Status.DOWN);
+      assertThat(events).doesNotContain(Event.Type.CONNECTION_LOST);
+
+      proxy.refuse().cut(FaultProxy.Cut.RESET);
+
+      eventually().until(() -> watched.health().status() == Health.Status.DOWN);
+      eventually().until(() -> events.contains(Event.Type.CONNECTION_LOST));
+    }
   }
 }

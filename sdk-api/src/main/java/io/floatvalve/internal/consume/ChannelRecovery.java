@@ -296,6 +296,11 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
                 null));
   }
 
+  @Override
+  public void partlyDisconnected(String detail) {
+    engine.statistics.recordLostChannel(detail, null);
+  }
+
   /** Called by the client library when it has reconnected. */
   @Override
   public void reconnected() {

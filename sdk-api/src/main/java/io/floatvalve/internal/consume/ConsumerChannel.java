@@ -20,6 +20,8 @@ final class ConsumerChannel implements ReceiveLink.Listener {
 
     void disconnected(String detail);
 
+    void partlyDisconnected(String detail);
+
     void reconnected();
 
     void lost(ConsumerChannel channel, String detail);
@@ -87,6 +89,11 @@ final class ConsumerChannel implements ReceiveLink.Listener {
   public void disconnected(String detail) {
     connected = false;
     listener.disconnected(detail);
+  }
+
+  @Override
+  public void partlyDisconnected(String detail) {
+    listener.partlyDisconnected(detail);
   }
 
   @Override

@@ -514,6 +514,11 @@ public interface ReceiveLink {
      */
     void disconnected(String detail);
 
+    /**
+     * Some partitions have lost their connection, but others work. No {@link #reconnected} follows.
+     */
+    default void partlyDisconnected(String detail) {}
+
     /** The client library has reconnected. */
     void reconnected();
 

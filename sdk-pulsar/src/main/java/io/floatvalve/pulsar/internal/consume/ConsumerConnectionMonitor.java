@@ -7,8 +7,10 @@ import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.partition.PartitionConsumer;
 import io.floatvalve.pulsar.internal.partition.Partitions;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -24,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>It lets {@link SourceTopics} subscribe to partitions that are new or have no Pulsar
  *       consumer. If all source topics have failed, it has the whole consumer closed and reported
  *       to the engine, and the checks end.
- *   <li>It tells the engine when a partition is disconnected, and when all are connected again.
- *       Pulsar's client reconnects by itself, but reports neither event.
+ *   <li>It tells the engine when all source partitions have lost their connection, and when they
+ *       are connected again. Pulsar's client reconnects by itself, but reports neither event.
  *   <li>It runs the periodic tasks of {@link SubscriptionConsumer}.
  * </ul>
  *
@@ -48,6 +50,9 @@ final class ConsumerConnectionMonitor {
   private volatile List<String> unavailable = List.of(); // empty unless other partitions work
   private volatile boolean cancelled;
 
+  // The partitions that have lost a connection in the current incident. Some may be back before the
+  // last one has noticed. Used by one thread only.
+  private final Set<PartitionConsumer> affected = new HashSet<>();
   private boolean lossReported; // used by one thread only
   private long allOrNoneUpNanos; // used by one thread only
 
@@ -126,7 +131,10 @@ final class ConsumerConnectionMonitor {
     String lost = null;
     for (PartitionConsumer each : partitions.all()) {
       String reason = each.checkConnection(now);
-      lost = lost == null ? reason : lost;
+      if (reason != null) {
+        affected.add(each);
+        lost = lost == null ? reason : lost;
+      }
     }
     return lost;
   }
@@ -134,9 +142,11 @@ final class ConsumerConnectionMonitor {
   private void reportConnections(@Nullable String lost, long now) {
     List<String> down = new ArrayList<>();
     boolean any = false;
+    boolean unaffected = false;
     for (PartitionConsumer each : partitions.all()) {
       if (each.isUp()) {
         any |= !each.isRetryTopic();
+        unaffected |= !each.isRetryTopic() && !each.isResubscribing() && !affected.contains(each);
       } else {
         down.add(each.topic());
       }
@@ -147,15 +157,17 @@ final class ConsumerConnectionMonitor {
     }
     boolean partly = now - allOrNoneUpNanos >= PARTIAL_OUTAGE_AFTER_NANOS;
     unavailable = partly ? down : List.of();
-    if (lost != null || !all) {
-      connected = false;
+    connected = all;
+    if (all || partly) {
+      affected.clear();
     }
-    if (!partly && !lossReported && (lost != null || !all)) {
+    if (!unaffected && !partly && !lossReported && (lost != null || !all)) {
       lossReported = true;
       listener.disconnected(lost == null ? "connection lost" : lost);
+    } else if (lost != null && !lossReported) {
+      listener.partlyDisconnected(lost);
     }
-    if ((!connected && all) || (lossReported && partly)) {
-      connected = all;
+    if (lossReported && (all || partly)) {
       lossReported = false;
       listener.reconnected();
     }

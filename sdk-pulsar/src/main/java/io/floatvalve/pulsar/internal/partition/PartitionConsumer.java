@@ -162,6 +162,11 @@ public final class PartitionConsumer {
     return connection.isUp();
   }
 
+  /** Returns whether the Pulsar consumer is being replaced, so that a loss would go unnoticed. */
+  public boolean isResubscribing() {
+    return resubscribing;
+  }
+
   /** Returns why Pulsar's client has closed the consumer, or null if the consumer is open. */
   public @Nullable String closeReason() {
     return closeReason;
