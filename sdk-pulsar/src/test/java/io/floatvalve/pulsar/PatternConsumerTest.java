@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
@@ -154,6 +155,7 @@ final class PatternConsumerTest {
   @Test
   void deletedTopic_isDropped_althoughAnOrderedMessageKeepsFailing() throws Exception {
     send(node, eu, 0, 5);
+    node.rest().createTopic(eu + "-s-RETRY");
     consumer()
         .ordered()
         .deadLetter(prefix + "dead")
@@ -167,6 +169,7 @@ final class PatternConsumerTest {
               }
             });
     eventually().until(() -> handled.size() > 1);
+    eventually().until(() -> node.rest().topicStats(eu + "-s-RETRY").has("subscriptions", "s"));
 
     node.rest().deleteTopic(eu);
 
@@ -241,5 +244,60 @@ final class PatternConsumerTest {
       eventually().until(() -> watched.health().status() == Health.Status.DOWN);
       eventually().until(() -> events.contains(Event.Type.CONNECTION_LOST));
     }
+  }
+
+  private String listTopics() {
+    return node.rest().send("GET", "persistent/" + namespace, "");
+  }
+
+  @Test
+  void retryTopic_isCreatedByTheFirstRetry_andFoundByOtherInstances() throws Exception {
+    send(node, eu, 0, 1);
+    node.rest().createTopic(us);
+    var failing = consumer().name("failing").deadLetter(prefix + "orders-DLQ").pull();
+    Delivery<String> first = requireNonNull(failing.poll(TIMEOUT));
+    consumer().start(this::record);
+    assertThat(listTopics()).doesNotContain("-RETRY");
+
+    first.retryAfter(Duration.ofSeconds(2));
+    eventually().until(() -> backlog(node, eu) == 0);
+    failing.close();
+
+    awaitHandled(eu + ":0:2");
+    assertThat(listTopics()).contains(eu + "-s-RETRY").doesNotContain(us + "-s-RETRY");
+  }
+
+  @Test
+  void firstRetry_isStored_whileTheConsumerCloses() throws Exception {
+    send(node, eu, 0, 1);
+    CountDownLatch closing = new CountDownLatch(1);
+    try (PulsarMessaging patient =
+        BrokerFixture.builder(node.serviceUrl()).closeTimeout(TIMEOUT).build()) {
+      consumer(patient)
+          .start(
+              delivery -> {
+                record(delivery);
+                closing.await();
+                Thread.sleep(500); // the call outlasts the end of the deliveries
+                delivery.retryAfter(Duration.ofHours(1));
+              });
+      awaitHandled(eu + ":0:1");
+
+      closing.countDown();
+    }
+
+    eventually().until(() -> backlog(node, eu) == 0);
+    assertThat(backlog(node, eu + "-s-RETRY")).isOne();
+  }
+
+  @Test
+  void ttlOfTheNamespace_isReported_beforeARetryTopicExists() {
+    node.rest().send("POST", "namespaces/" + namespace + "/messageTTL", "30");
+    node.rest().createTopic(eu);
+
+    consumer().start(this::record);
+
+    BrokerFixture.awaitFinding(messaging, "harmful-policy", eu + "-s-RETRY", "30 s");
+    assertThat(listTopics()).doesNotContain("-RETRY");
   }
 }

@@ -80,8 +80,9 @@ final class PatternSearch {
 
   private void follow(Set<String> listed) {
     chooseTopics(listed);
-    // The first message of a new topic can already need its retry topic.
-    failureTopics.addRetryTopics(subscription.retryTopics());
+    // Another instance or a replay may have created a retry topic.
+    failureTopics.addRetryTopics(
+        subscription.retryTopics().stream().filter(listed::contains).toList());
     sources.update();
     Set<String> needed =
         sources

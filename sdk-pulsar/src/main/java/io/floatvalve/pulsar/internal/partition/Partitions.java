@@ -70,7 +70,8 @@ public final class Partitions {
    */
   synchronized CompletableFuture<PartitionConsumer> add(
       String topic, boolean existedAtStart, int prefetch) {
-    if (stopped || closed) {
+    // A handler that fails while the consumer stops may still need a new retry topic.
+    if (closed || (stopped && !subscription.isRetryTopic(topic))) {
       return CompletableFuture.failedFuture(
           new BrokerException(BrokerException.Kind.CLOSED, "the consumer is closing", null));
     }

@@ -82,9 +82,17 @@ public final class SubscribedTopic {
 
   /** Starts an attempt. The result never fails: see {@link #problem}. */
   public CompletableFuture<Void> open() {
+    return startAttempt(subscription.partitions(name, isSubscribed()));
+  }
+
+  /** Like {@link #open}, but creates a retry topic even if its source topic was just deleted. */
+  public CompletableFuture<Void> create() {
+    return startAttempt(subscription.createPartitions(name));
+  }
+
+  private CompletableFuture<Void> startAttempt(CompletableFuture<List<String>> lookup) {
     CompletableFuture<Void> started =
-        subscription
-            .partitions(name, isSubscribed())
+        lookup
             .thenCompose(this::subscribe)
             .handle(
                 (nothing, error) -> {

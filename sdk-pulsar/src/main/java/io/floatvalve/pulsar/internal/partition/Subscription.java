@@ -351,6 +351,11 @@ public final class Subscription {
     return create || subscribed ? lookup.partitions(topic, create) : partitionsIfListed(topic);
   }
 
+  /** Like {@link #partitions}, but lets the broker create any missing topic. */
+  CompletableFuture<List<String>> createPartitions(String topic) {
+    return lookup.partitions(topic, true);
+  }
+
   /**
    * Avoids the lookup of a missing topic. Pulsar's client would log a stack trace, and brokers
    * before 3.0.6 and 3.3.1 would create it.

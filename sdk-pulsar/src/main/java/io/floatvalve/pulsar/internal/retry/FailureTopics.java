@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.PulsarClientException;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * topic, and the dead-letter topic. Thread-safe.
  *
  * <ul>
- *   <li>It subscribes to the retry topics, so that retries come back to the handlers.
+ *   <li>It subscribes to the retry topics, so that retries come back to the handlers. A pattern can
+ *       match thousands of topics, so its consumer creates a retry topic only for the first retry.
  *   <li>If a dead-letter topic is set, it creates its subscription and by default renews it every
  *       25 s, because the broker keeps no message without a subscription.
  *   <li>It keeps {@link ExpiryPolicies} and {@link DeletedRetries} up to date, which tell whether
@@ -60,9 +62,8 @@ public final class FailureTopics {
   private volatile @Nullable Rejection rejectedDeadLetter;
   private volatile boolean deadLettersWereKept;
   private volatile @Nullable Throwable whyDeadLettersAreNotKept;
-  // The following fields are used only by `open`, and then by `refreshIfDue`.
-  private long refreshedNanos = System.nanoTime();
-  private CompletableFuture<Void> keeping = CompletableFuture.completedFuture(null);
+  private long refreshedNanos = System.nanoTime(); // used only by `refreshIfDue`
+  private volatile CompletableFuture<Void> keeping = CompletableFuture.completedFuture(null);
 
   public FailureTopics(
       Subscription subscription,
@@ -81,14 +82,21 @@ public final class FailureTopics {
    */
   public CompletableFuture<Void> open() {
     keeping = keepDeadLetters();
-    return subscribe(subscription.retryTopics());
+    return subscribe(
+        subscription.pattern() == null ? subscription.retryTopics() : List.of(),
+        SubscribedTopic::open);
   }
 
   /** Subscribes to those of these retry topics that are new. Does not wait. */
   public void addRetryTopics(List<String> topics) {
+    addMissing(topics, SubscribedTopic::open);
+  }
+
+  private synchronized void addMissing(
+      List<String> topics, Function<SubscribedTopic, CompletableFuture<Void>> open) {
     List<String> added = topics.stream().filter(each -> !retryTopics.containsKey(each)).toList();
     if (!added.isEmpty()) {
-      var unused = subscribe(added);
+      var unused = subscribe(added, open);
     }
   }
 
@@ -104,12 +112,13 @@ public final class FailureTopics {
     deleted.forget(topic.name());
   }
 
-  private CompletableFuture<Void> subscribe(List<String> topics) {
+  private CompletableFuture<Void> subscribe(
+      List<String> topics, Function<SubscribedTopic, CompletableFuture<Void>> open) {
     List<CompletableFuture<Void>> opening = new ArrayList<>(List.of(keeping));
     for (String name : topics) {
       SubscribedTopic topic = new SubscribedTopic(name, subscription, partitions);
+      opening.add(open.apply(topic)); // before another thread can check it
       retryTopics.put(name, topic);
-      opening.add(topic.open());
     }
     CompletableFuture<Void> opened =
         CompletableFuture.allOf(opening.toArray(CompletableFuture[]::new));
@@ -171,6 +180,9 @@ public final class FailureTopics {
   @SuppressWarnings("FutureReturnValueIgnored") // the result is passed to `listener`
   public void republish(
       ReceivedMessage original, RepublishDetails copy, RepublishListener listener) {
+    if (!copy.deadLetter() && subscription.pattern() != null && subscription.storesRetries()) {
+      addMissing(List.of(subscription.retryTopicOf(original)), SubscribedTopic::create);
+    }
     policiesRead
         .thenCompose(nothing -> send(original, copy))
         .whenComplete(
