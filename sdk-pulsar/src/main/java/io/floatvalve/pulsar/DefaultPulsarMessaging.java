@@ -38,7 +38,7 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
         adminUrl == null ? null : AdminReader.of(adminUrl, broker.settings(), ADMIN_INTERVAL);
     if (admin != null) {
       useStatisticsReader(admin);
-      broker.useAdminApi(admin.http());
+      broker.useAdminApi(admin.requests());
     }
     broker.declarations().onRefused(this::reportRefusedDeclaration);
     broker.connect(CONNECT_INTERVAL, this::reportUnreachable, this::reportReachable);

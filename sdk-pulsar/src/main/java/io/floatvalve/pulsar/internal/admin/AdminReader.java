@@ -2,7 +2,6 @@ package io.floatvalve.pulsar.internal.admin;
 
 import io.floatvalve.internal.admin.AdminHttp;
 import io.floatvalve.internal.admin.Json;
-import io.floatvalve.internal.admin.RefreshingCache;
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.BrokerStatistics.Member;
 import io.floatvalve.internal.health.BrokerStatistics.Spread;
@@ -14,119 +13,26 @@ import io.floatvalve.pulsar.internal.client.TopicNames;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Reads statistics of topics and subscriptions from Pulsar's admin API. */
 public final class AdminReader implements BrokerStatisticsReader {
-  private static final Duration TIMEOUT = Duration.ofSeconds(3);
+  static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-  /**
-   * With an interval of 2 s, a response stays valid for three polls, so one failed poll leaves no
-   * gap.
-   */
-  private static final int MAX_AGE_IN_INTERVALS = 8;
-
-  private static final List<String> DISPATCH_THROTTLE_COUNTERS =
-      List.of(
-          "dispatchThrottledMsgEventsBySubscriptionLimit",
-          "dispatchThrottledBytesEventsBySubscriptionLimit",
-          "dispatchThrottledMsgEventsByTopicLimit",
-          "dispatchThrottledBytesEventsByTopicLimit",
-          "dispatchThrottledMsgEventsByBrokerLimit",
-          "dispatchThrottledBytesEventsByBrokerLimit");
-
-  /*
-   * When the broker stops reading from a connection, it increases `publishRateLimitedTimes` of each
-   * topic with a producer on this connection. The reason can be the rate limit of only one of them,
-   * or too many pending publishes. So a topic counts as throttled only if it has a publish limit
-   * and its publish rate is close to this limit. The broker resets the counter about once a minute.
-   */
-  private static final double NEAR_THE_LIMIT = 0.8;
-
-  /** The statistics of one topic, and the limits that apply to it. */
-  private record TopicStatistics(Json stats, OptionalLong unackedLimit, PublishLimit limit) {}
-
-  /** The maximum publish rate of a topic, in messages and bytes per second; 0 means no limit. */
-  private record PublishLimit(double messages, double bytes) {
-    static final PublishLimit NONE = new PublishLimit(0, 0);
-
-    static PublishLimit of(Json json) {
-      return new PublishLimit(
-          limitOf(json.at("publishThrottlingRateInMsg")),
-          limitOf(json.at("publishThrottlingRateInByte")));
-    }
-
-    private static double limitOf(Json number) {
-      return Math.max(0, number.number().orElse(0));
-    }
-
-    PublishLimit multipliedBy(long partitions) {
-      return new PublishLimit(messages * partitions, bytes * partitions);
-    }
-
-    boolean isNone() {
-      return messages == 0 && bytes == 0;
-    }
-
-    boolean isNear(long count, long size, double seconds) {
-      return (messages > 0 && count >= NEAR_THE_LIMIT * messages * seconds)
-          || (bytes > 0 && size >= NEAR_THE_LIMIT * bytes * seconds);
-    }
-  }
-
-  private record Request(List<Address> addresses, @Nullable String group) {}
-
-  /**
-   * The latest statistics of the requested topics. {@code before} contains the counters of the
-   * previous response.
-   */
-  private record Statistics(
-      List<TopicStatistics> topics, ThrottleCounters before, ThrottleCounters now) {}
-
-  /**
-   * Counts how often the broker has throttled clients.
-   *
-   * @param dispatch the number for consumers, in total for all requested topics
-   * @param publish the counters for publishers, one element for each topic
-   * @param nanos the {@link System#nanoTime} at which the counters were read
-   */
-  private record ThrottleCounters(long dispatch, List<PublishCounters> publish, long nanos) {}
-
-  /**
-   * The publish counters of one topic.
-   *
-   * @param pauses how often the broker has stopped reading from the connections of publishers
-   * @param messages how many messages were published
-   * @param bytes how many bytes were published
-   * @param nanos the {@link System#nanoTime} at which the counters were read
-   */
-  private record PublishCounters(long pauses, long messages, long bytes, long nanos) {
-    /**
-     * Returns how often the broker has throttled publishers since the earlier counters were read.
-     * Returns 0 if the publish rate was far below the limit, because the pauses then had another
-     * reason.
-     */
-    long throttledSince(PublishCounters before, PublishLimit limit) {
-      long more = pauses < before.pauses ? pauses : pauses - before.pauses;
-      double seconds = (nanos - before.nanos) / 1e9;
-      boolean near = limit.isNear(messages - before.messages, bytes - before.bytes, seconds);
-      return seconds > 0 && near ? more : 0;
-    }
-  }
+  private record Key(String topic, @Nullable String group) {}
 
   private final AdminHttp http;
-  private final Duration maxAge;
-  private final RefreshingCache<Request, Statistics> cache;
-  // Guarded by the lock of this map.
-  private final Map<Request, ThrottleCounters> previousCounters = new HashMap<>();
+  private final AdminRequests requests;
+  private final Duration interval;
+  private final Map<Key, WatchedTopic> topics = new ConcurrentHashMap<>();
+  private volatile long cleanedNanos = System.nanoTime();
 
   /**
    * Creates a reader of the admin API.
@@ -145,8 +51,12 @@ public final class AdminReader implements BrokerStatisticsReader {
 
   private AdminReader(AdminHttp http, Duration interval) {
     this.http = http;
-    this.maxAge = interval.multipliedBy(MAX_AGE_IN_INTERVALS);
-    this.cache = new RefreshingCache<>(interval, maxAge, this::requestStatistics);
+    this.requests = new AdminRequests(http);
+    this.interval = interval;
+  }
+
+  public AdminRequests requests() {
+    return requests;
   }
 
   public AdminHttp http() {
@@ -156,76 +66,34 @@ public final class AdminReader implements BrokerStatisticsReader {
   @Override
   public Optional<BrokerStatistics> of(
       List<Address> addresses, @Nullable String group, String name) {
-    Request request = new Request(List.copyOf(addresses), group);
-    return cache
-        .of(request)
-        .map(answer -> toBrokerStatistics(answer.value(), answer.age(), group, name))
-        .or(() -> Optional.of(BrokerStatistics.unavailable(cache.whyEmpty(request))));
+    forgetAbandoned(System.nanoTime());
+    String caller = group + "/" + name;
+    List<WatchedTopic.Reading> readings = new ArrayList<>();
+    String whyEmpty = null;
+    for (int i = 0; i < addresses.size(); i++) {
+      WatchedTopic topic =
+          topics.computeIfAbsent(
+              new Key(addresses.get(i).name(), group),
+              key -> new WatchedTopic(requests, adminPath(key.topic()), group, interval));
+      // The result has only one limit of unacknowledged messages.
+      WatchedTopic.Reading reading = topic.read(caller, i == addresses.size() - 1);
+      if (reading == null) {
+        whyEmpty = topic.whyEmpty();
+      } else {
+        readings.add(reading);
+      }
+    }
+    return Optional.of(
+        whyEmpty == null
+            ? toBrokerStatistics(readings, group, name)
+            : BrokerStatistics.unavailable(whyEmpty));
   }
 
-  private CompletableFuture<Statistics> requestStatistics(Request request) {
-    List<CompletableFuture<TopicStatistics>> requests =
-        request.addresses().stream()
-            .map(each -> requestTopic(adminPath(each.name()), request.group() == null))
-            .toList();
-    CompletableFuture<List<TopicStatistics>> all =
-        CompletableFuture.allOf(requests.toArray(CompletableFuture[]::new))
-            .thenApply(nothing -> requests.stream().map(CompletableFuture::join).toList());
-    return all.thenApply(
-        topics -> {
-          ThrottleCounters now = countersOf(topics, request.group());
-          synchronized (previousCounters) {
-            // Old counters would report throttling that has long ended.
-            previousCounters.values().removeIf(old -> now.nanos() - old.nanos() > maxAge.toNanos());
-            ThrottleCounters before = previousCounters.put(request, now);
-            return new Statistics(topics, before == null ? now : before, now);
-          }
-        });
-  }
-
-  private CompletableFuture<TopicStatistics> requestTopic(String path, boolean publishing) {
-    CompletableFuture<PublishLimit> limit =
-        publishing ? requestLimit(path) : CompletableFuture.completedFuture(PublishLimit.NONE);
-    return http.get(path + "/partitions")
-        .thenCompose(
-            answer -> {
-              long partitions = answer.at("partitions").number().orElse(0);
-              String stats = partitions > 0 ? "/partitioned-stats?perPartition=false" : "/stats";
-              return http.get(path + stats)
-                  .thenCombine(
-                      limit,
-                      (statistics, limitOfOne) ->
-                          new TopicStatistics(
-                              statistics,
-                              OptionalLong.empty(),
-                              limitOfOne.multipliedBy(Math.max(1, partitions))));
-            })
-        .thenCombine(
-            http.get(path + "/maxUnackedMessagesOnConsumer?applied=true")
-                .handle(
-                    (unacked, error) -> error == null ? unacked.number() : OptionalLong.empty()),
-            (topic, unackedLimit) ->
-                new TopicStatistics(topic.stats(), unackedLimit, topic.limit()));
-  }
-
-  /**
-   * Reads the publish limit of a topic. A topic without its own limit has the limit of its
-   * namespace. The result is {@link PublishLimit#NONE} if there is no limit, or if the token does
-   * not allow the request.
-   */
-  private CompletableFuture<PublishLimit> requestLimit(String path) {
-    String namespace = path.replaceFirst("^/admin/v2/[^/]+/([^/]+/[^/]+)/.*$", "$1");
-    return requestLimitAt(path)
-        .thenCompose(
-            own ->
-                own.isNone()
-                    ? requestLimitAt("/admin/v2/namespaces/" + namespace)
-                    : CompletableFuture.completedFuture(own));
-  }
-
-  private CompletableFuture<PublishLimit> requestLimitAt(String path) {
-    return http.get(path + "/publishRate")
-        .handle((json, error) -> error == null ? PublishLimit.of(json) : PublishLimit.NONE);
+  private void forgetAbandoned(long now) {
+    if (now - cleanedNanos >= interval.toNanos()) {
+      cleanedNanos = now;
+      topics.values().removeIf(each -> each.isAbandoned(now));
+    }
   }
 
   public static String adminPath(String topic) {
@@ -239,26 +107,8 @@ public final class AdminReader implements BrokerStatisticsReader {
     return path.toString();
   }
 
-  private static ThrottleCounters countersOf(List<TopicStatistics> topics, @Nullable String group) {
-    long dispatch = 0;
-    List<PublishCounters> publish = new ArrayList<>();
-    for (TopicStatistics each : topics) {
-      publish.add(
-          new PublishCounters(
-              each.stats().at("publishRateLimitedTimes").number().orElse(0),
-              each.stats().at("msgInCounter").number().orElse(0),
-              each.stats().at("bytesInCounter").number().orElse(0),
-              System.nanoTime()));
-      Json subscription = each.stats().at("subscriptions").at(group == null ? "" : group);
-      for (String field : DISPATCH_THROTTLE_COUNTERS) {
-        dispatch += subscription.at(field).number().orElse(0);
-      }
-    }
-    return new ThrottleCounters(dispatch, publish, System.nanoTime());
-  }
-
   private BrokerStatistics toBrokerStatistics(
-      Statistics statistics, Duration age, @Nullable String group, String name) {
+      List<WatchedTopic.Reading> readings, @Nullable String group, String name) {
     Spread spread = Spread.UNKNOWN;
     long stored = 0;
     long backlog = 0;
@@ -269,10 +119,11 @@ public final class AdminReader implements BrokerStatisticsReader {
     List<Member> members = new ArrayList<>();
     OptionalLong limit = OptionalLong.empty();
     boolean subscribed = false;
-    for (TopicStatistics each : statistics.topics()) {
-      stored += each.stats().at("storageSize").number().orElse(0);
+    for (WatchedTopic.Reading reading : readings) {
+      TopicStatistics each = reading.topic();
+      stored += each.number("storageSize");
       limit = each.unackedLimit().isPresent() ? each.unackedLimit() : limit;
-      Json subscription = each.stats().at("subscriptions").at(group == null ? "" : group);
+      Json subscription = each.subscription(group);
       if (!subscription.exists()) {
         continue;
       }
@@ -297,13 +148,12 @@ public final class AdminReader implements BrokerStatisticsReader {
         }
       }
     }
-    long dispatched = Math.max(0, statistics.now().dispatch() - statistics.before().dispatch());
-    long published = 0;
-    for (int i = 0; i < statistics.topics().size(); i++) {
-      PublishCounters before = statistics.before().publish().get(i);
-      PublishCounters now = statistics.now().publish().get(i);
-      published += now.throttledSince(before, statistics.topics().get(i).limit());
-    }
+    long dispatched = readings.stream().mapToLong(WatchedTopic.Reading::dispatchThrottled).sum();
+    long published = readings.stream().mapToLong(WatchedTopic.Reading::publishThrottled).sum();
+    long now = System.nanoTime();
+    Duration age =
+        Duration.ofNanos(
+            readings.stream().mapToLong(each -> now - each.countedNanos()).max().orElse(0));
     OptionalLong unknown = OptionalLong.empty();
     return new BrokerStatistics(
         "Pulsar admin at " + http,

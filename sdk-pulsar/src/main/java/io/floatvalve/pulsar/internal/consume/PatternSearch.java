@@ -84,6 +84,7 @@ final class PatternSearch {
     failureTopics.addRetryTopics(
         subscription.retryTopics().stream().filter(listed::contains).toList());
     sources.update();
+    failureTopics.readNewPolicies();
     Set<String> needed =
         sources
             .names()

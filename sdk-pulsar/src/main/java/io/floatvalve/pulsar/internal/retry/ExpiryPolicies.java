@@ -1,18 +1,23 @@
 package io.floatvalve.pulsar.internal.retry;
 
 import io.floatvalve.Health;
-import io.floatvalve.internal.admin.AdminHttp;
 import io.floatvalve.internal.admin.Json;
 import io.floatvalve.pulsar.internal.admin.AdminReader;
+import io.floatvalve.pulsar.internal.admin.AdminRequests;
 import io.floatvalve.pulsar.internal.partition.Subscription;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,9 +30,14 @@ import org.jspecify.annotations.Nullable;
  * or evicts its backlog, a running consumer keeps its excess prefetched messages, because the
  * broker could delete them instead of redelivering them. Policies that threaten retries or dead
  * letters become the finding {@code harmful-policy}.
+ *
+ * <p>It reads one topic after the other: each new one, and 16 of the others at each refresh.
  */
 public final class ExpiryPolicies {
-  private final @Nullable AdminHttp admin;
+  private static final int TOPICS_PER_REFRESH = 16;
+  private static final long MAX_RETRY_WAIT_SECONDS = 6;
+
+  private final @Nullable AdminRequests admin;
   private final Subscription subscription;
   // The topics from which the consumer may ask the broker to redeliver a message.
   private volatile List<String> redelivering = List.of();
@@ -39,7 +49,16 @@ public final class ExpiryPolicies {
   private volatile long subscriptionMinutes;
   private final Set<String> evicting = ConcurrentHashMap.newKeySet();
 
-  public ExpiryPolicies(@Nullable AdminHttp admin, Subscription subscription) {
+  // The topics whose TTL was requested, with or without success, and the waits of first retries.
+  private final Set<String> ttlRead = ConcurrentHashMap.newKeySet();
+  private final Map<String, CompletableFuture<Void>> ttlWaits = new ConcurrentHashMap<>();
+
+  private final AtomicBoolean reading = new AtomicBoolean();
+  // The topics that have had a turn, the longest ago first. Guarded by this.
+  private final Set<String> turns = new LinkedHashSet<>();
+  private volatile boolean closed;
+
+  public ExpiryPolicies(@Nullable AdminRequests admin, Subscription subscription) {
     this.admin = admin;
     this.subscription = subscription;
   }
@@ -60,55 +79,148 @@ public final class ExpiryPolicies {
     }
     this.redelivering = redelivering;
     this.failureTopics = failureTopics;
-    Set<String> all = new HashSet<>(redelivering);
-    all.addAll(failureTopics);
+    Set<String> all = new LinkedHashSet<>();
+    if (subscription.hasDeadLetterTopic()) {
+      all.add(subscription.deadLetterTopic());
+    }
+    all.addAll(redelivering);
+    turns.retainAll(all);
+    ttlWaits.keySet().retainAll(all);
+    ttlRead.retainAll(all);
     ttlSeconds.keySet().retainAll(all);
     evicting.retainAll(all);
     return all;
   }
 
-  /** Reads the policies. The result never fails: a policy that cannot be read keeps its value. */
-  CompletableFuture<Void> read() {
-    if (admin == null) {
-      return CompletableFuture.completedFuture(null);
+  /**
+   * Begins to read policies, unless an earlier call is still reading. A policy that cannot be read
+   * keeps its value.
+   *
+   * @param refresh false to read only new topics
+   * @param isMissing finds the retry topics that do not exist yet
+   */
+  void read(boolean refresh, Predicate<String> isMissing) {
+    if (admin == null || !reading.compareAndSet(false, true)) {
+      return;
     }
-    List<CompletableFuture<Void>> reading = new ArrayList<>();
-    for (String topic : updateTopics()) {
-      reading.add(readTtl(admin, topic));
-      reading.add(readEviction(admin, topic));
+    Set<String> all = updateTopics();
+    List<String> missing = all.stream().filter(isMissing).toList();
+    missing.forEach(all::remove);
+    List<String> chosen = choose(all, refresh ? TOPICS_PER_REFRESH : 0);
+    CompletableFuture<Void> done =
+        refresh || !chosen.isEmpty()
+            ? readNamespaces(missing)
+            : CompletableFuture.completedFuture(null);
+    for (String topic : chosen) {
+      done =
+          done.thenCompose(
+              nothing ->
+                  allIgnoringFailures(List.of(readTtl(this::get, topic), readEviction(topic))));
     }
-    if (subscription.hasDeadLetterTopic()) {
-      reading.add(
-          admin
-              .get(namespacePath(subscription.deadLetterTopic()))
-              .thenApply(namespace -> namespace.at("subscription_expiration_time_minutes"))
-              .thenAccept(minutes -> subscriptionMinutes = minutes.number().orElse(0)));
-    }
-    return CompletableFuture.allOf(reading.toArray(CompletableFuture[]::new))
+    var unused = done.whenComplete((nothing, failure) -> reading.set(false));
+  }
+
+  private synchronized List<String> choose(Set<String> topics, int again) {
+    List<String> chosen =
+        Stream.concat(
+                topics.stream().filter(each -> !turns.contains(each)), turns.stream().limit(again))
+            .toList();
+    chosen.forEach(turns::remove);
+    turns.addAll(chosen);
+    return chosen;
+  }
+
+  private static CompletableFuture<Void> allIgnoringFailures(List<CompletableFuture<Void>> all) {
+    return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
         .exceptionally(failure -> null);
   }
 
-  /** A broker without topic policies has a TTL only for the namespace. */
-  private CompletableFuture<Void> readTtl(AdminHttp http, String topic) {
-    return http.get(AdminReader.adminPath(topic) + "/messageTTL?applied=true")
-        .exceptionallyCompose(
-            failure ->
-                http.get(namespacePath(topic)).thenApply(all -> all.at("message_ttl_in_seconds")))
-        .thenAccept(ttl -> ttlSeconds.put(topic, ttl.number().orElse(0)));
+  private CompletableFuture<Json> get(String path) {
+    return admin == null || closed
+        ? CompletableFuture.failedFuture(new IllegalStateException("the consumer is closed"))
+        : admin.get(this, /* first= */ false, path);
   }
 
-  private CompletableFuture<Void> readEviction(AdminHttp http, String topic) {
-    return http.get(AdminReader.adminPath(topic) + "/backlogQuotaMap?applied=true")
-        .exceptionallyCompose(failure -> http.get(namespacePath(topic) + "/backlogQuotaMap"))
-        .thenAccept(
-            quotas -> {
-              if (evicts(quotas.at("destination_storage"), "limitSize")
-                  || evicts(quotas.at("message_age"), "limitTime")) {
-                evicting.add(topic);
-              } else {
-                evicting.remove(topic);
-              }
-            });
+  /** The missing retry topics of a pattern will have the policies of its namespace. */
+  private CompletableFuture<Void> readNamespaces(List<String> missing) {
+    List<CompletableFuture<Void>> all = new ArrayList<>();
+    if (subscription.hasDeadLetterTopic()) {
+      all.add(
+          get(namespacePath(subscription.deadLetterTopic()))
+              .thenApply(namespace -> namespace.at("subscription_expiration_time_minutes"))
+              .thenAccept(minutes -> subscriptionMinutes = minutes.number().orElse(0)));
+    }
+    if (!missing.isEmpty()) {
+      String path = namespacePath(missing.get(0));
+      all.add(
+          get(path)
+              .thenAccept(
+                  namespace -> inheritTtl(missing, namespace.at("message_ttl_in_seconds"))));
+      all.add(
+          get(path + "/backlogQuotaMap")
+              .thenAccept(quotas -> missing.forEach(each -> setEviction(each, quotas))));
+    }
+    return allIgnoringFailures(all);
+  }
+
+  private synchronized void inheritTtl(List<String> topics, Json ttl) {
+    topics.stream().filter(each -> !ttlWaits.containsKey(each)).forEach(each -> setTtl(each, ttl));
+  }
+
+  private synchronized void setTtl(String topic, Json ttl) {
+    ttlSeconds.put(topic, ttl.number().orElse(0));
+  }
+
+  /**
+   * Finds out whether the broker may delete a retry before it is due. The first retry of a topic
+   * waits some seconds for its TTL. Until that arrives, the TTLs of the other topics count too.
+   */
+  CompletableFuture<Boolean> mayDeleteRetry(String topic, Duration delay) {
+    if (admin == null || ttlRead.contains(topic)) {
+      return CompletableFuture.completedFuture(deletesRetry(topic, delay));
+    }
+    CompletableFuture<Void> own = new CompletableFuture<>();
+    CompletableFuture<Void> wait = ttlWaits.putIfAbsent(topic, own);
+    if (wait == null) {
+      wait = own.completeOnTimeout(null, MAX_RETRY_WAIT_SECONDS, TimeUnit.SECONDS);
+      var unused =
+          readTtl(admin::getUrgently, topic).whenComplete((nothing, failure) -> own.complete(null));
+    }
+    return wait.thenApply(
+        nothing ->
+            ttlRead.contains(topic)
+                ? deletesRetry(topic, delay)
+                : ttlSeconds.keySet().stream().anyMatch(other -> deletesRetry(other, delay)));
+  }
+
+  void close() {
+    closed = true;
+  }
+
+  /** A broker without topic policies has a TTL only for the namespace. */
+  private CompletableFuture<Void> readTtl(
+      Function<String, CompletableFuture<Json>> get, String topic) {
+    return get.apply(AdminReader.adminPath(topic) + "/messageTTL?applied=true")
+        .exceptionallyCompose(
+            failure ->
+                get.apply(namespacePath(topic)).thenApply(all -> all.at("message_ttl_in_seconds")))
+        .thenAccept(ttl -> setTtl(topic, ttl))
+        .whenComplete((nothing, failure) -> ttlRead.add(topic));
+  }
+
+  private CompletableFuture<Void> readEviction(String topic) {
+    return get(AdminReader.adminPath(topic) + "/backlogQuotaMap?applied=true")
+        .exceptionallyCompose(failure -> get(namespacePath(topic) + "/backlogQuotaMap"))
+        .thenAccept(quotas -> setEviction(topic, quotas));
+  }
+
+  private void setEviction(String topic, Json quotas) {
+    if (evicts(quotas.at("destination_storage"), "limitSize")
+        || evicts(quotas.at("message_age"), "limitTime")) {
+      evicting.add(topic);
+    } else {
+      evicting.remove(topic);
+    }
   }
 
   private static boolean evicts(Json quota, String limit) {
@@ -126,7 +238,7 @@ public final class ExpiryPolicies {
   }
 
   /** Returns whether the broker may delete a retry with this delay before it is due. */
-  boolean deletesRetry(String topic, Duration delay) {
+  private boolean deletesRetry(String topic, Duration delay) {
     long ttl = ttlOf(topic);
     return ttl > 0 && delay.plus(Republisher.MAX_EARLY_DELIVERY).toSeconds() >= ttl;
   }

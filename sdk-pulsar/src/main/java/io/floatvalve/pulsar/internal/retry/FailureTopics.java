@@ -58,7 +58,6 @@ public final class FailureTopics {
   private final ExpiryPolicies policies;
   private final DeletedRetries deleted = new DeletedRetries();
   private final Map<String, SubscribedTopic> retryTopics = new ConcurrentSkipListMap<>();
-  private volatile CompletableFuture<Void> policiesRead = CompletableFuture.completedFuture(null);
   private volatile @Nullable Rejection rejectedDeadLetter;
   private volatile boolean deadLettersWereKept;
   private volatile @Nullable Throwable whyDeadLettersAreNotKept;
@@ -92,6 +91,18 @@ public final class FailureTopics {
     addMissing(topics, SubscribedTopic::open);
   }
 
+  /** Begins to read the policies of the topics that are new. */
+  public void readNewPolicies() {
+    policies.read(/* refresh= */ false, this::isMissing);
+  }
+
+  private boolean isMissing(String topic) {
+    SubscribedTopic known = retryTopics.get(topic);
+    return subscription.pattern() != null
+        && subscription.isRetryTopic(topic)
+        && (known == null || !known.hasConsumers());
+  }
+
   private synchronized void addMissing(
       List<String> topics, Function<SubscribedTopic, CompletableFuture<Void>> open) {
     List<String> added = topics.stream().filter(each -> !retryTopics.containsKey(each)).toList();
@@ -123,11 +134,11 @@ public final class FailureTopics {
     CompletableFuture<Void> opened =
         CompletableFuture.allOf(opening.toArray(CompletableFuture[]::new));
     // The admin API knows the policies of a topic only when it exists.
-    policiesRead =
+    var unused =
         opened
             .copy()
             .completeOnTimeout(null, MAX_POLICY_DELAY_SECONDS, TimeUnit.SECONDS)
-            .thenCompose(nothing -> policies.read());
+            .thenRun(this::readNewPolicies);
     return opened;
   }
 
@@ -174,16 +185,13 @@ public final class FailureTopics {
     if (keeping.isDone()) {
       keeping = keepDeadLetters();
     }
-    policies.read();
+    policies.read(/* refresh= */ true, this::isMissing);
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // the result is passed to `listener`
   public void republish(
       ReceivedMessage original, RepublishDetails copy, RepublishListener listener) {
-    if (!copy.deadLetter() && subscription.pattern() != null && subscription.storesRetries()) {
-      addMissing(List.of(subscription.retryTopicOf(original)), SubscribedTopic::create);
-    }
-    policiesRead
+    CompletableFuture.completedFuture(null)
         .thenCompose(nothing -> send(original, copy))
         .whenComplete(
             (nothing, failure) -> {
@@ -204,8 +212,12 @@ public final class FailureTopics {
       return republisher.send(original, copy).thenAccept(id -> {});
     }
     String topic = subscription.retryTopicOf(original);
+    if (subscription.pattern() != null && subscription.storesRetries()) {
+      addMissing(List.of(topic), SubscribedTopic::create);
+    }
     return requireSubscription(retryTopics.get(topic))
-        .thenCompose(nothing -> sendRetry(topic, original, copy));
+        .thenCompose(nothing -> policies.mayDeleteRetry(topic, copy.delay()))
+        .thenCompose(expires -> sendRetry(topic, original, copy, expires));
   }
 
   /** Nobody would read a retry in a topic to which this consumer cannot subscribe. */
@@ -228,9 +240,9 @@ public final class FailureTopics {
   }
 
   private CompletableFuture<Void> sendRetry(
-      String topic, ReceivedMessage original, RepublishDetails copy) {
+      String topic, ReceivedMessage original, RepublishDetails copy, boolean expires) {
     long now = System.nanoTime();
-    if (policies.deletesRetry(topic, copy.delay()) || deleted.threatens(topic, copy.delay(), now)) {
+    if (expires || deleted.threatens(topic, copy.delay(), now)) {
       return CompletableFuture.failedFuture(
           new CannotRepublishException(
               "the message TTL ends before the retry is due. Set the topic's TTL to 0"));
@@ -322,6 +334,7 @@ public final class FailureTopics {
 
   /** Closes the producers. Does not wait. */
   public CompletableFuture<Void> close() {
+    policies.close();
     return republisher.close();
   }
 }
