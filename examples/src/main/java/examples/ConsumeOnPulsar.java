@@ -17,7 +17,7 @@ public final class ConsumeOnPulsar {
       messaging
           .consumer("orders", JsonCodec.of(Order.class))
           .subscription("billing")
-          .deadLetter("orders.dead")
+          .deadLetter("orders-billing-DLQ")
           .start(
               delivery -> {
                 System.out.println("Billing " + delivery.value());

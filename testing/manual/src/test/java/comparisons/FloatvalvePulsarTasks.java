@@ -17,7 +17,7 @@ final class FloatvalvePulsarTasks {
     messaging
         .consumer("orders", Schema.JSON(Order.class))
         .subscription("billing")
-        .deadLetter("orders.dead")
+        .deadLetter("orders-billing-DLQ")
         .start(delivery -> bill.accept(delivery.value()));
     // End of task 12 of docs/comparison.md
     return messaging;

@@ -27,7 +27,7 @@ final class PulsarClientTasks {
         .deadLetterPolicy(
             DeadLetterPolicy.builder()
                 .maxRedeliverCount(4)
-                .deadLetterTopic("orders.dead")
+                .deadLetterTopic("orders-billing-DLQ")
                 .initialSubscriptionName("billing")
                 .build())
         .negativeAckRedeliveryBackoff(

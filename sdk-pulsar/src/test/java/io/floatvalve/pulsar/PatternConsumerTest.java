@@ -14,6 +14,7 @@ import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
+import io.floatvalve.testkit.CapturedLog;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
@@ -299,5 +300,27 @@ final class PatternConsumerTest {
 
     BrokerFixture.awaitFinding(messaging, "harmful-policy", eu + "-s-RETRY", "30 s");
     assertThat(listTopics()).doesNotContain("-RETRY");
+  }
+
+  /** Lets another service store the messages "0" and "1" as dead letters. */
+  private void storeDeadLetters(String dead) throws Exception {
+    String source = prefix + topic("refunds");
+    send(node, source, 0, 2);
+    BrokerFixture.from(messaging, source)
+        .deadLetter(dead)
+        .start(delivery -> delivery.deadLetter("bad"));
+    eventually().ignoreExceptions().until(() -> backlog(node, dead) == 2);
+  }
+
+  @Test
+  void deadLettersOfOthers_areRead_withOneWarning() throws Exception {
+    storeDeadLetters(eu + ".dead");
+    storeDeadLetters(us + ".dead");
+    try (CapturedLog log = CapturedLog.start()) {
+      consumer().subscription("audit").start(this::record);
+
+      eventually().until(() -> handled.size() == 4);
+      assertThat(log.text()).containsOnlyOnce("the pattern '" + prefix + "orders.*' matches");
+    }
   }
 }

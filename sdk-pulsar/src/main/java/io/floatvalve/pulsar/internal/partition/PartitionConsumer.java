@@ -3,7 +3,6 @@ package io.floatvalve.pulsar.internal.partition;
 import io.floatvalve.pulsar.internal.client.ConnectionState;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.message.EntryId;
-import io.floatvalve.pulsar.internal.message.MessageMapper;
 import io.floatvalve.pulsar.internal.permits.ArrivalInterceptor;
 import io.floatvalve.pulsar.internal.permits.ArrivalTimes;
 import io.floatvalve.pulsar.internal.permits.ReceiveQueue;
@@ -64,6 +63,7 @@ public final class PartitionConsumer {
   private final ConnectionBatchTracker batches = new ConnectionBatchTracker();
   private final FailoverRole role = new FailoverRole(this::queued, tracked::get);
   private final OrderViolationDetector order;
+  private final MessageWarnings warnings;
 
   private volatile @Nullable Consumer<byte[]> consumer;
   private volatile @Nullable ReceiveQueue queue;
@@ -72,7 +72,6 @@ public final class PartitionConsumer {
   private volatile @Nullable String closeReason;
 
   private boolean withinBatch; // used by the thread that receives messages
-  private boolean delayLogged; // used by the thread that receives messages
 
   // The lock of this object guards the following fields.
   private volatile int prefetch; // also read without the lock
@@ -107,6 +106,7 @@ public final class PartitionConsumer {
     this.source = subscription.sourceOf(topic);
     this.acks = new AckSender(topic, subscription.ackReceiptsEnabled());
     this.order = new OrderViolationDetector(topic, subscription.orderAtRisk());
+    this.warnings = new MessageWarnings(topic, subscription);
     this.prefetch = prefetch;
   }
 
@@ -404,7 +404,7 @@ public final class PartitionConsumer {
     if (unreadable.skipIfUndecryptable(message, queue)) {
       return null;
     }
-    warnIfDelayIsIgnored(message);
+    warnings.check(message);
     order.record(message, arrived);
     BatchTracker.Batch batch = null;
     int index = -1;
@@ -418,23 +418,6 @@ public final class PartitionConsumer {
     }
     tracked.lazySet(tracked.get() + 1);
     return new ReceivedMessage(this, message, batch, index, arrived, connection.isReconnected());
-  }
-
-  /**
-   * Logs one warning if the broker has ignored the delay of a message. Brokers delay messages only
-   * for Shared and Key_Shared subscriptions.
-   */
-  private void warnIfDelayIsIgnored(Message<byte[]> message) {
-    if (delayLogged || subscription.isSharedOrKeyShared()) {
-      return;
-    }
-    if (message.hasProperty(MessageMapper.DELIVER_AT)) {
-      delayLogged = true;
-      LOG.warn(
-          "{}: deliverAfter has no effect on an ordered subscription. The broker delivers delayed"
-              + " messages at once.",
-          topic);
-    }
   }
 
   /**

@@ -9,6 +9,7 @@ public final class TopicHistory {
   private final Set<String> partitioned = new HashSet<>();
   private final Set<String> original = new HashSet<>();
   private boolean started;
+  private boolean metDeadLetter;
 
   synchronized void recordTopics(List<String> topics) {
     if (!started) {
@@ -33,5 +34,12 @@ public final class TopicHistory {
 
   synchronized boolean wasPartitioned(String topic) {
     return partitioned.contains(topic);
+  }
+
+  /** Records that the pattern has matched a dead letter. Returns true only the first time. */
+  synchronized boolean recordDeadLetter() {
+    boolean first = !metDeadLetter;
+    metDeadLetter = true;
+    return first;
   }
 }

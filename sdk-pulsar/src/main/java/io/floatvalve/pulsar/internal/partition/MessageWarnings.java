@@ -1,0 +1,55 @@
+package io.floatvalve.pulsar.internal.partition;
+
+import io.floatvalve.pulsar.internal.client.TopicNames;
+import io.floatvalve.pulsar.internal.message.FailureProperties;
+import io.floatvalve.pulsar.internal.message.MessageMapper;
+import org.apache.pulsar.client.api.Message;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warns once about messages of a partition that show a mistake in the application's set-up. Used by
+ * one thread at a time.
+ */
+final class MessageWarnings {
+  private static final Logger LOG = LoggerFactory.getLogger(MessageWarnings.class);
+
+  private final String topic;
+  private final Subscription subscription;
+  private boolean watchesDelays;
+  private boolean watchesDeadLetters;
+
+  MessageWarnings(String topic, Subscription subscription) {
+    this.topic = topic;
+    this.subscription = subscription;
+    // Brokers delay messages only for Shared and Key_Shared subscriptions.
+    this.watchesDelays = !subscription.isSharedOrKeyShared();
+    this.watchesDeadLetters = subscription.pattern() != null;
+  }
+
+  void check(Message<byte[]> message) {
+    if (watchesDelays && message.hasProperty(MessageMapper.DELIVER_AT)) {
+      watchesDelays = false;
+      LOG.warn(
+          "{}: deliverAfter has no effect on an ordered subscription. The broker delivers delayed"
+              + " messages at once.",
+          topic);
+    }
+    if (watchesDeadLetters && message.hasProperty(FailureProperties.SUBSCRIPTION)) {
+      watchesDeadLetters = false;
+      warnAboutDeadLetters();
+    }
+  }
+
+  private void warnAboutDeadLetters() {
+    if (subscription.history().recordDeadLetter()) {
+      LOG.warn(
+          "Subscription '{}': the pattern '{}' matches {}, so the dead letters there are handled as"
+              + " new messages. If they fail again, they can pass between consumers without end."
+              + " Narrow the pattern, or give dead-letter topics names that end in -DLQ",
+          subscription.name(),
+          subscription.pattern(),
+          TopicNames.withoutPartition(topic));
+    }
+  }
+}
