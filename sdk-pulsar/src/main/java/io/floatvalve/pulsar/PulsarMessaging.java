@@ -112,7 +112,8 @@ public interface PulsarMessaging extends Messaging {
    * <p>The consumer looks for new topics every 5 seconds, and reads them from their beginning. Give
    * the namespace a retention policy, because the broker may delete messages as long as their topic
    * has no subscription. The consumer skips its own dead-letter topic, system topics, and names
-   * that end in {@code -RETRY} or {@code -DLQ}.
+   * that end in {@code -RETRY}. It reads names that end in {@code -DLQ} only if the pattern
+   * requires that ending, as {@code .*-DLQ} does.
    *
    * @throws IllegalArgumentException if the pattern spans namespaces, or names non-persistent
    *     topics

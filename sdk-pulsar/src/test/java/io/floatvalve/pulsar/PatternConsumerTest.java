@@ -323,4 +323,18 @@ final class PatternConsumerTest {
       assertThat(log.text()).containsOnlyOnce("the pattern '" + prefix + "orders.*' matches");
     }
   }
+
+  @Test
+  void patternThatNamesTheEnding_readsDeadLetters_withoutAWarning() throws Exception {
+    storeDeadLetters(eu + "-DLQ");
+    try (CapturedLog log = CapturedLog.start()) {
+      messaging
+          .consumer(Pattern.compile(prefix + ".*-DLQ"), Codec.text())
+          .subscription("audit")
+          .start(this::record);
+
+      awaitHandled(eu + "-DLQ:0:1", eu + "-DLQ:1:1");
+      assertThat(log.text()).doesNotContain("the pattern '" + prefix);
+    }
+  }
 }

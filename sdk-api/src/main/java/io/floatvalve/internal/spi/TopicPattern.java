@@ -16,7 +16,8 @@ public final class TopicPattern {
   private static final Pattern FORM =
       Pattern.compile("((?:persistent://)?([-=:.\\w]+/[-=:.\\w]+)/)?[^/]+");
   private static final Pattern RESERVED =
-      Pattern.compile("__.*|.*(-RETRY|-DLQ|__transaction_pending_ack)");
+      Pattern.compile("__.*|.*(-RETRY|__transaction_pending_ack)");
+  private static final Pattern NAMES_DLQ = Pattern.compile("(?i)DLQ");
 
   private final Pattern pattern;
   private final String prefix;
@@ -46,10 +47,23 @@ public final class TopicPattern {
     return prefix + topic.substring(topic.lastIndexOf('/') + 1);
   }
 
-  /** Compares the whole name. Retry, dead-letter and system topics never match. */
+  /**
+   * Compares the whole name. Retry and system topics never match, and a name that ends in {@code
+   * -DLQ} only if the pattern asks for that ending.
+   */
   public boolean matches(String name) {
     return pattern.matcher(name).matches()
+        && (!name.endsWith("-DLQ") || matchesByItsEnding(name))
         && !RESERVED.matcher(name.substring(name.lastIndexOf('/') + 1)).matches();
+  }
+
+  /**
+   * The text of the pattern is no proof: {@code orders.*|audit-DLQ} must skip {@code orders-DLQ}.
+   */
+  private boolean matchesByItsEnding(String name) {
+    String withOtherEnding = name.substring(0, name.length() - 1) + "R";
+    return NAMES_DLQ.matcher(pattern.pattern()).find()
+        && !pattern.matcher(withOtherEnding).matches();
   }
 
   @Override

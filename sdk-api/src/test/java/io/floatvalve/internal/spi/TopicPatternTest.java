@@ -50,4 +50,17 @@ final class TopicPatternTest {
     assertThat(new TopicPattern(Pattern.compile("shop/eu/.*")).matches("shop/eu/" + name))
         .isFalse();
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    ".*-DLQ, true",
+    "(?i).*-dlq, true",
+    "orders-(eu|DLQ), true",
+    "orders.*|audit-DLQ, false",
+    ".*(?<!audit-DLQ), false",
+    ".*Q, false"
+  })
+  void deadLetterTopic_matchesOnlyByItsEnding(String pattern, boolean matches) {
+    assertThat(new TopicPattern(Pattern.compile(pattern)).matches("orders-DLQ")).isEqualTo(matches);
+  }
 }

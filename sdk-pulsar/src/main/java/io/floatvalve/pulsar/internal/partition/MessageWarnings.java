@@ -24,7 +24,9 @@ final class MessageWarnings {
     this.subscription = subscription;
     // Brokers delay messages only for Shared and Key_Shared subscriptions.
     this.watchesDelays = !subscription.isSharedOrKeyShared();
-    this.watchesDeadLetters = subscription.pattern() != null;
+    // A pattern matches this ending only on purpose.
+    this.watchesDeadLetters =
+        subscription.pattern() != null && !TopicNames.withoutPartition(topic).endsWith("-DLQ");
   }
 
   void check(Message<byte[]> message) {
