@@ -12,14 +12,22 @@ import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.Schema;
 import org.apache.pulsar.client.api.schema.GenericRecord;
+import org.apache.pulsar.common.schema.KeyValue;
+import org.apache.pulsar.common.schema.KeyValueEncodingType;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Consumes messages whose schema the application does not know. */
 @NeedsPulsar
@@ -107,5 +115,71 @@ final class AutoConsumeTest {
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("AUTO_PRODUCE_BYTES");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void separatedKeyValues_stayWhole_throughRetryDeadLetterAndReplay(
+      boolean batches, PulsarNode node) throws Exception {
+    String topic = topic("changes");
+    String dead = topic + "-DLQ";
+    Queue<String> handled = new ConcurrentLinkedQueue<>();
+    AtomicBoolean repaired = new AtomicBoolean();
+    var schema =
+        Schema.KeyValue(
+            Schema.AVRO(Order.class), Schema.JSON(Order.class), KeyValueEncodingType.SEPARATED);
+    try (PulsarMessaging messaging = messaging(node);
+        var producer =
+            pulsarClient(node).newProducer(schema).topic(topic).enableBatching(batches).create()) {
+      messaging.declareSubscription(topic, "s");
+      Stream.<KeyValue<Order, Order>>of(
+              new KeyValue<>(new Order(), new Order()),
+              new KeyValue<>(new Order(), null),
+              new KeyValue<>(null, new Order()))
+          .map(producer::sendAsync)
+          .toList()
+          .forEach(CompletableFuture::join);
+      String[] pairs = {"AVRO Zoë=JSON Zoë", "AVRO Zoë=null", "null=JSON Zoë"};
+
+      messaging
+          .consumer(topic, Schema.AUTO_CONSUME())
+          .subscription("s")
+          .retryDelays(Duration.ofMillis(10))
+          .maxAttempts(2)
+          .deadLetter(dead)
+          .start(
+              delivery -> {
+                handled.add(describePair(delivery.value()));
+                if (!repaired.get()) {
+                  delivery.retry();
+                }
+              });
+
+      eventually().ignoreExceptions().until(() -> backlog(node, dead) == 3);
+      assertThat(handled).containsOnly(pairs).hasSize(6);
+      assertThat(node.rest().topicStats(topic + "-s-RETRY").number("msgInCounter")).isEqualTo(3);
+      try (var plain =
+          pulsarClient(node)
+              .newReader(Schema.AUTO_CONSUME())
+              .topic(dead)
+              .startMessageId(MessageId.earliest)
+              .create()) {
+        assertThat(List.of(plain.readNext(), plain.readNext(), plain.readNext()))
+            .extracting(each -> describePair(each.getValue()))
+            .containsOnly(pairs);
+      }
+
+      handled.clear();
+      repaired.set(true);
+      messaging.deadLetters(dead).subscription("s").replay();
+      eventually().untilAsserted(() -> assertThat(handled).containsOnly(pairs));
+    }
+  }
+
+  private static String describePair(GenericRecord value) {
+    KeyValue<?, ?> pair = (KeyValue<?, ?>) value.getNativeObject();
+    return Stream.of(pair.getKey(), pair.getValue())
+        .map(each -> each == null ? "null" : describe((GenericRecord) each))
+        .collect(Collectors.joining("="));
   }
 }

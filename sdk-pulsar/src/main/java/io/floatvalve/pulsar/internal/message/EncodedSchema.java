@@ -28,6 +28,7 @@ public final class EncodedSchema implements Schema<byte[]> {
 
   private final @Nullable Schema<?> values;
   private final SchemaInfo info;
+  private final SeparatedKeyValues pairs = new SeparatedKeyValues(this::lookUp);
   private volatile @Nullable SchemaInfoProvider versions;
 
   private EncodedSchema(@Nullable Schema<?> values, SchemaInfo info) {
@@ -84,6 +85,11 @@ public final class EncodedSchema implements Schema<byte[]> {
     return version == null || !values.supportSchemaVersioning()
         ? values.decode(payload)
         : values.decode(payload, version);
+  }
+
+  /** Returns null unless {@code AUTO_CONSUME} has met a key-value message with a separate key. */
+  @Nullable Object decodeSeparated(Message<?> message, byte @Nullable [] payload) {
+    return values != null && isAutoConsume(values) ? pairs.decode(message, payload) : null;
   }
 
   /**

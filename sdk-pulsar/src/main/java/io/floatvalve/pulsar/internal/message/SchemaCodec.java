@@ -17,7 +17,8 @@ public record SchemaCodec<T>(Schema<T> schema) implements Codec<T> {
         && pair.getKeyValueEncodingType() == KeyValueEncodingType.SEPARATED) {
       throw new IllegalArgumentException(
           "key-value schemas with the encoding SEPARATED are not supported: use INLINE, or use a"
-              + " schema for the value only and set the key with Message.Builder.key");
+              + " schema for the value only and set the key with Message.Builder.key. A consumer"
+              + " can use Schema.AUTO_CONSUME()");
     }
     if (isUndefined(schema) && !EncodedSchema.isAutoConsume(schema)) {
       throw new IllegalArgumentException(
@@ -45,16 +46,21 @@ public record SchemaCodec<T>(Schema<T> schema) implements Codec<T> {
     return schema.decode(unshared(message.payload()));
   }
 
-  /** Decodes a payload with the publisher's version of the schema. A tombstone is null. */
+  /**
+   * Decodes a payload with the publisher's version of the schema. A tombstone is null, or a key
+   * without a value.
+   */
   @SuppressWarnings({
     "unchecked",
     "NullAway"
   }) // the schema decodes values of type T, which may be null
   public T decode(Message received, org.apache.pulsar.client.api.Message<?> message) {
-    if (received.isTombstone()) {
-      return null;
-    }
     EncodedSchema written = (EncodedSchema) message.getReaderSchema().orElseThrow();
+    Object pair =
+        written.decodeSeparated(message, received.isTombstone() ? null : received.payload());
+    if (pair != null || received.isTombstone()) {
+      return (T) pair;
+    }
     return (T) written.decodeValue(unshared(received.payload()), message.getSchemaVersion());
   }
 
