@@ -337,4 +337,25 @@ final class PatternConsumerTest {
       assertThat(log.text()).doesNotContain("the pattern '" + prefix);
     }
   }
+
+  @Test
+  void addedPartition_isFoundByTheNextSearch() throws Exception {
+    node.rest().createPartitionedTopic(eu, 1);
+    send(node, eu, 0, 1);
+    messaging
+        .consumer(Pattern.compile(prefix + "orders.*"), Codec.text())
+        .subscription("s")
+        .start(this::record);
+    awaitHandled(eu + ":0:1");
+
+    node.rest().updatePartitions(eu, 2);
+    send(node, eu + "-partition-1", 1, 2);
+
+    for (int search = 0; search < 3; search++) {
+      String later = us + search; // only a search finds it
+      send(node, later, 2, 3);
+      eventually().until(() -> handled.contains(later + ":2:1"));
+    }
+    assertThat(handled).contains(eu + ":1:1");
+  }
 }

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +31,7 @@ final class PatternSearch {
   // The broker's responses about the retry topics of deleted topics. A later search acts on them.
   private final Map<String, CompletableFuture<Boolean>> mustBeRead = new HashMap<>();
   private final Map<String, CompletableFuture<Boolean>> drained = new HashMap<>();
-  private @Nullable CompletableFuture<Set<String>> listing;
+  private @Nullable CompletableFuture<Map<String, Integer>> listing;
   private long listedNanos;
   private volatile @Nullable Throwable failure;
 
@@ -48,7 +49,7 @@ final class PatternSearch {
   /** Gives the subscription its first topics. */
   CompletableFuture<Void> open() {
     listing = subscription.listNamespace();
-    return listing.thenAccept(this::chooseTopics);
+    return listing.thenAccept(listed -> chooseTopics(listed.keySet()));
   }
 
   private void chooseTopics(Set<String> listed) {
@@ -65,7 +66,7 @@ final class PatternSearch {
 
   /** Starts a search if one is due, or applies its result. Does not wait. */
   void check(long now) {
-    CompletableFuture<Set<String>> result = listing;
+    CompletableFuture<Map<String, Integer>> result = listing;
     if (result == null && now - listedNanos >= subscription.patternSearchInterval().toNanos()) {
       listing = subscription.listNamespace();
     } else if (result != null && result.isDone()) {
@@ -73,7 +74,10 @@ final class PatternSearch {
       listedNanos = now;
       failure = result.handle((all, e) -> e == null ? null : Failures.cause(e)).join();
       if (failure == null) {
-        follow(result.join());
+        Map<String, Integer> listed = result.join();
+        follow(listed.keySet());
+        Stream.concat(sources.all(), failureTopics.retryTopics().stream())
+            .forEach(each -> each.expectPartitions(listed.getOrDefault(each.name(), 0)));
       }
     }
   }
@@ -87,8 +91,8 @@ final class PatternSearch {
     failureTopics.readNewPolicies();
     Set<String> needed =
         sources
-            .names()
-            .map(each -> TopicNames.retryTopic(each, subscription.name()))
+            .all()
+            .map(each -> TopicNames.retryTopic(each.name(), subscription.name()))
             .collect(Collectors.toSet());
     drained.keySet().removeAll(needed);
     mustBeRead.keySet().retainAll(listed);

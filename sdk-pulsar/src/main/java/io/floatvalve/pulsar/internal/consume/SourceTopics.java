@@ -59,8 +59,8 @@ final class SourceTopics {
     }
   }
 
-  Stream<String> names() {
-    return topics.stream().map(SubscribedTopic::name);
+  Stream<SubscribedTopic> all() {
+    return topics.stream();
   }
 
   /** The result completes when the first partition is subscribed, or when all have failed. */

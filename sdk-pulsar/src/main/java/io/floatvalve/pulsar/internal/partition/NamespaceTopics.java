@@ -3,7 +3,9 @@ package io.floatvalve.pulsar.internal.partition;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.client.TopicNames;
 import java.lang.reflect.Field;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,11 +26,15 @@ import org.slf4j.LoggerFactory;
 public final class NamespaceTopics {
   private static final Logger LOG = LoggerFactory.getLogger(NamespaceTopics.class);
 
-  private final Map<String, CompletableFuture<Set<String>>> running = new ConcurrentHashMap<>();
+  private final Map<String, CompletableFuture<Map<String, Integer>>> running =
+      new ConcurrentHashMap<>();
   private final Set<String> denied = ConcurrentHashMap.newKeySet();
 
-  /** Lists the full names of the persistent topics. Concurrent calls share one request. */
-  CompletableFuture<Set<String>> list(PulsarClient client, String namespace) {
+  /**
+   * Lists the full names of the persistent topics, each with the number of its partitions, or with
+   * 1. Concurrent calls share one request.
+   */
+  CompletableFuture<Map<String, Integer>> list(PulsarClient client, String namespace) {
     var listing =
         running.compute(
             namespace,
@@ -48,10 +54,12 @@ public final class NamespaceTopics {
     String namespace = topic.replaceAll("^.*://|/[^/]*$", "");
     return denied.contains(namespace)
         ? CompletableFuture.completedFuture(false)
-        : list(client, namespace).handle((all, failure) -> failure == null && !all.contains(topic));
+        : list(client, namespace)
+            .handle((all, failure) -> failure == null && !all.containsKey(topic));
   }
 
-  private static CompletableFuture<Set<String>> request(PulsarClient client, String namespace) {
+  private static CompletableFuture<Map<String, Integer>> request(
+      PulsarClient client, String namespace) {
     try {
       Class<?> name = Class.forName("org.apache.pulsar.common.naming.NamespaceName");
       Class<?> mode =
@@ -62,16 +70,25 @@ public final class NamespaceTopics {
           Class.forName("org.apache.pulsar.client.impl.LookupService")
               .getMethod("getTopicsUnderNamespace", name, mode, String.class, String.class)
               .invoke(lookup, parsed, mode.getField("PERSISTENT").get(null), null, null);
-      return ((CompletableFuture<?>) result).thenApply(NamespaceTopics::names);
+      return ((CompletableFuture<?>) result).thenApply(NamespaceTopics::partitionCounts);
     } catch (ReflectiveOperationException e) {
       return CompletableFuture.failedFuture(
           Objects.requireNonNullElse(e.getCause(), unsupported(e)));
     }
   }
 
-  private static Set<String> names(Object result) {
+  private static Map<String, Integer> partitionCounts(Object result) {
+    Map<String, Integer> counts = new HashMap<>();
+    names(result, "getTopics").forEach(topic -> counts.put(topic, 0));
+    for (String each : names(result, "getNonPartitionedOrPartitionTopics")) {
+      counts.computeIfPresent(TopicNames.withoutPartition(each), (topic, count) -> count + 1);
+    }
+    return counts;
+  }
+
+  private static Set<String> names(Object result, String getter) {
     try {
-      List<?> topics = (List<?>) result.getClass().getMethod("getTopics").invoke(result);
+      List<?> topics = (List<?>) result.getClass().getMethod(getter).invoke(result);
       return topics.stream().map(String::valueOf).collect(Collectors.toSet());
     } catch (ReflectiveOperationException e) {
       throw unsupported(e);

@@ -190,6 +190,13 @@ public final class SubscribedTopic {
     }
   }
 
+  /** Starts an attempt if a search has found more partitions. Called by the thread that checks. */
+  public void expectPartitions(int count) {
+    if (count > partitionNames.size() && attempt.isDone() && isSubscribed()) {
+      var unused = open();
+    }
+  }
+
   private long pauseBeforeAttempt(long now) {
     if (!isSubscribed()) {
       return pauseNanos;

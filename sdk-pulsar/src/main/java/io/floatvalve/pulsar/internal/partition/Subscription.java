@@ -18,8 +18,8 @@ import io.floatvalve.pulsar.internal.permits.ReceiveQueue;
 import io.floatvalve.pulsar.internal.permits.ResizableReceiveQueue;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -274,8 +274,8 @@ public final class Subscription {
     return settings.history();
   }
 
-  /** Lists all topics in the namespace of the pattern. */
-  public CompletableFuture<Set<String>> listNamespace() {
+  /** Lists all topics in the namespace of the pattern, with their numbers of partitions. */
+  public CompletableFuture<Map<String, Integer>> listNamespace() {
     return namespaces.list(client, Objects.requireNonNull(pattern()).namespace());
   }
 
