@@ -18,15 +18,24 @@ public record Logs(Path folder) {
 
   /** Returns an interval with pairs of a latency in milliseconds and its count. */
   public static String line(String tag, double start, double length, double... millisAndCounts) {
-    Histogram values = new Histogram(1000, 2000, 3);
-    values.setAutoResize(true);
+    Histogram values = histogram(3);
     for (int i = 0; i < millisAndCounts.length; i += 2) {
       values.recordValueWithCount((long) (millisAndCounts[i] * 1e6), (long) millisAndCounts[i + 1]);
     }
+    return line(tag, start, length, values);
+  }
+
+  static String line(String tag, double start, double length, Histogram values) {
     values.setTag(tag);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     new HistogramLogWriter(bytes).outputIntervalHistogram(start, start + length, values);
     return bytes.toString(StandardCharsets.UTF_8);
+  }
+
+  static Histogram histogram(int digits) {
+    Histogram values = new Histogram(1000, 2000, digits);
+    values.setAutoResize(true);
+    return values;
   }
 
   public String file(String name, CharSequence text) throws IOException {

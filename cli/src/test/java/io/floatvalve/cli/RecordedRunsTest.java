@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -26,12 +25,20 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class RecordedRunsTest {
   private static final Map<String, String> CAUSES =
       Map.of(
-          "The handler of billing became slower", "handler",
-          "The handler of billing failed", "failures",
-          "More messages arrived", "traffic",
-          "The broker or the network", "broker",
-          "was probably paused", "pause",
-          "was probably restarted", "restart");
+          "the handler became slower",
+          "handler",
+          "the handler failed",
+          "failures",
+          "no queue was bound",
+          "binding",
+          "more messages arrived",
+          "traffic",
+          "the broker or the network",
+          "broker",
+          "was probably paused",
+          "pause",
+          "was probably restarted",
+          "restart");
 
   private final Logs logs;
 
@@ -56,21 +63,26 @@ final class RecordedRunsTest {
 
   @ParameterizedTest
   @MethodSource("folders")
-  void report_namesTheInjectedCauseFirst_andNoOther(Path folder) throws IOException {
+  void report_listsTheInjectedIncident_andNoOther(Path folder) throws IOException {
     Properties truth = truth(folder.getParent());
     String cause = truth.getProperty("cause");
     String output = logs.output(folder.toString());
 
     if (cause.equals("none")) {
-      assertThat(causes(output)).as(output).isEmpty();
-      assertThat(output).doesNotContain("There was a stall", "It was slow");
+      assertThat(output).contains("No incident").doesNotContain(", but", "What to try");
       return;
     }
-    String first = output.lines().filter(line -> line.endsWith(".")).findFirst().orElseThrow();
-    assertThat(causes(first)).as(output).containsExactly(cause);
+    List<ListedIncident> incidents = ListedIncident.in(output);
+    assertThat(incidents).as(output).hasSize(1);
     assertThat(causes(output)).as(output).containsExactly(cause);
-    Instant start = Instant.parse(first.replaceFirst(".*?between (\\S+) (\\S+) .*", "$1T$2Z"));
-    assertThat(start.getEpochSecond())
+    if (truth.containsKey("instance")) {
+      assertThat(incidents.get(0).where())
+          .containsOnlyOnce("(pid ")
+          .contains("(pid " + truth.getProperty("instance") + ")");
+    } else if (!cause.equals("pause")) {
+      assertThat(incidents.get(0).where()).doesNotContain(", in ");
+    }
+    assertThat(incidents.get(0).start())
         .as(output)
         .isCloseTo(Long.parseLong(truth.getProperty("from")), within(15L));
   }
@@ -84,7 +96,7 @@ final class RecordedRunsTest {
 
     assertThat(causes(output))
         .as(output)
-        .isEqualTo(cause.matches("none|broker") ? List.of() : List.of(cause));
+        .isEqualTo(cause.matches("none|broker|binding") ? List.of() : List.of(cause));
   }
 
   /** In trouble of the broker, messages wait in the send queue, which only publish includes. */

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -18,9 +19,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The sentences, the values under the pointer and the CSV of {@code floatvalve report}. */
+/** The incidents, the values under the pointer and the CSV of {@code floatvalve report}. */
 @Tag("slow")
 final class ReportOutputTest {
+  private static final String BROKER = "the broker or the network was slow or unavailable";
+  private static final String HANDLER = "the handler became slower";
+
   private final Path csv;
   private final Logs logs;
 
@@ -36,12 +40,12 @@ final class ReportOutputTest {
 
     assertThat(output)
         .contains(
-            "Most of it is a wait for the broker, in the stage send queue",
-            "the slowest confirms for orders took about 5,0",
-            "The broker or the network stalled between 2023-11-14 22:04:54 and 22:05:10 UTC",
+            "1. 2023-11-14 22:04:54 UTC, for 15 s: orders",
+            "the slowest confirms took about 5 s; messages waited up to 5 s",
+            BROKER,
             "What to try: Look at the broker")
         .doesNotContain("rate limit");
-    assertThat(logs.page()).containsSubsequence("The broker or the network stalled", "<table>");
+    assertThat(logs.page()).containsSubsequence(BROKER, "<table>");
   }
 
   @Test
@@ -49,19 +53,18 @@ final class ReportOutputTest {
     String output =
         logs.output(tenMinutes(i -> i / 4 == 5 ? publisher(i, 5000, 1500) : publisher(i, 1, 2)));
 
-    assertThat(firstSentence(output))
-        .startsWith("The broker or the network stalled")
-        .contains("the slowest confirms for orders took about 1,50");
+    assertThat(causes(output)).containsExactly(BROKER);
+    assertThat(output).contains("the slowest confirms took about 1.5 s");
   }
 
   @Test
   void rateLimit_isNotAttributedToAStallAtAnotherTime() throws IOException {
-    String output = logs.output(tenMinutes(i -> publisher(i, 400, i == 30 ? 900 : 2)));
+    String output =
+        logs.output(tenMinutes(i -> publisher(i, i / 4 == 3 ? 8000 : 1, i == 30 ? 4500 : 2)));
 
     assertThat(output)
-        .contains(
-            "Most of it is in the stage send queue", "a rate limit", "No recorded message stalled")
-        .doesNotContain("wait for the broker");
+        .contains("the stage send queue was slow", "a rate limit")
+        .doesNotContain(BROKER);
   }
 
   @Test
@@ -69,9 +72,7 @@ final class ReportOutputTest {
     assertThat(
             logs.output(
                 tenMinutes(i -> i >= 27 && i < 30 ? "" : publisher(i, i == 30 ? 30_000 : 1, 2))))
-        .contains(
-            "The broker or the network stalled",
-            "No message of orders was confirmed from 2023-11-14 22:04:30 to 22:05:00 UTC");
+        .contains(BROKER, "nothing was confirmed for 30 s");
   }
 
   @Test
@@ -79,14 +80,14 @@ final class ReportOutputTest {
     assertThat(
             logs.output(
                 tenMinutes(i -> i >= 27 && i < 30 ? "" : publisher(i, i == 30 ? 10_000 : 1, 2))))
-        .contains("mostly in the stage send queue", "a rate limit")
-        .doesNotContain("The broker or the network stalled");
+        .contains("the stage send queue was slow", "a rate limit")
+        .doesNotContain(BROKER);
   }
 
   @Test
   void consumerThatIsStillStuck_isNamed() throws IOException {
     assertThat(logs.output(tenMinutes(i -> publisher(i, 1, 2) + (i < 48 ? consumer(i, 2, 1) : ""))))
-        .contains("billing (end to end) has no latencies from 2023-11-14 22:08:00 to 22:10:00 UTC");
+        .contains("no latencies of billing from 2023-11-14 22:08:00 to 22:10:00 UTC");
   }
 
   @Test
@@ -100,11 +101,11 @@ final class ReportOutputTest {
 
     assertThat(output)
         .contains(
-            "Most of it is a wait for the handler, in the stage transit",
-            "a call took about 200 ms on average, instead of 1.00 ms",
-            "because messages waited for that handler",
+            "1 incident",
+            HANDLER,
+            "a call took 200 ms on average, instead of 1.00 ms; messages waited up to 24 s",
             "raise concurrency")
-        .doesNotContain("Look at the broker", "The broker or the network stalled");
+        .doesNotContain("Look at the broker", BROKER);
   }
 
   /** The backlog grows for 40 seconds, and its last messages wait until the handler is quick. */
@@ -115,12 +116,12 @@ final class ReportOutputTest {
     return consumer(interval, transit, slow ? 400 : 5);
   }
 
-  private static String firstSentence(String output) {
-    return output.lines().filter(line -> line.endsWith(".")).findFirst().orElseThrow();
+  private static List<String> causes(String output) {
+    return ListedIncident.in(output).stream().map(ListedIncident::cause).toList();
   }
 
   @Test
-  void slowerHandler_isTheFirstSentenceAndTheFirstChart() throws IOException {
+  void slowerHandler_isListed_andMarkedOnEveryTimeAxis() throws IOException {
     String output =
         logs.output(
             tenMinutes(
@@ -129,29 +130,76 @@ final class ReportOutputTest {
                         + consumer(i, 2, 1).replace("billing", "audit")
                         + incident(i)));
 
-    assertThat(firstSentence(output))
-        .isEqualTo(
-            "The handler of billing became slower between 2023-11-14 22:03:20 and 22:04:00 UTC: a"
-                + " call took about 400 ms on average, instead of 5.00 ms.");
-    assertThat(output).doesNotContain("mostly in the stage transit", "Look at the broker");
-    assertThat(logs.page().split("<figcaption>", 3)[1]).startsWith("billing: handler<");
+    assertThat(ListedIncident.in(output))
+        .containsExactly(
+            new ListedIncident(
+                START + 200,
+                "40 s",
+                "billing",
+                "a call took 400 ms on average, instead of 5.00 ms; messages waited up to 37 s",
+                HANDLER));
+    assertThat(output).doesNotContain("Look at the broker");
+    List<String> figures = List.of(logs.page().split("<figcaption>", -1));
+    assertThat(figures.get(1))
+        .startsWith("Messages per second<")
+        .contains("published: 10.0 messages/s\nhandled: 20.0 messages/s\nfailed: 0 messages/s");
+    assertThat(figures)
+        .filteredOn(each -> each.contains(">UTC<"))
+        .hasSize(15)
+        .allMatch(each -> each.contains("class=\"band\""));
   }
 
   @Test
-  void slowerHandlerWithoutABacklog_isTheFirstSentence() throws IOException {
-    assertThat(firstSentence(logs.output(tenMinutes(i -> consumer(i, 2, i / 4 == 5 ? 400 : 5)))))
-        .startsWith("The handler of billing became slower");
+  void returnedMessages_areListed_withoutAdviceAboutTheHandler() throws IOException {
+    IntFunction<String> returned =
+        i ->
+            line("orders.unconfirmed_messages", START + 10.0 * i, 10, 2, 100)
+                + line("orders.returned_messages", START + 10.0 * i, 10, 2, 100);
+
+    String output =
+        logs.output(
+            tenMinutes(
+                i -> i / 6 == 5 ? returned.apply(i) : publisher(i, 1, 2) + consumer(i, 2, 200)));
+
+    assertThat(ListedIncident.in(output))
+        .containsExactly(
+            new ListedIncident(
+                START + 300,
+                "60 s",
+                "orders",
+                "600 of 600 messages were returned",
+                "no queue was bound for the messages"));
+    assertThat(output).containsOnlyOnce("What to try").contains("bindings");
   }
 
   @Test
-  void worseStallOfTheBroker_comesBeforeASlowerHandler() throws IOException {
+  void nameOfAProcess_staysText() throws IOException {
+    String slow =
+        IntStream.range(0, 60).mapToObj(ReportOutputTest::incident).collect(Collectors.joining());
+
+    String output =
+        logs.output(
+            tenMinutes(i -> consumer(i, 2, 5)),
+            logs.file("b.hlog", "#[Process: <img src=x>\033c]\n" + slow));
+
+    assertThat(output).contains("in <img src=x>\\u001bc");
+    assertThat(logs.page()).contains("&lt;img src=x&gt;").doesNotContain("<img");
+  }
+
+  @Test
+  void slowerHandlerWithoutABacklog_isListed() throws IOException {
+    assertThat(causes(logs.output(tenMinutes(i -> consumer(i, 2, i / 4 == 5 ? 400 : 5)))))
+        .containsExactly(HANDLER);
+  }
+
+  @Test
+  void incidents_areInTheOrderOfTime_andTheVerdictHasTheLongest() throws IOException {
     String output =
         logs.output(
             tenMinutes(i -> incident(i) + (i == 50 ? publisher(i, 9e4, 9e4) : publisher(i, 1, 2))));
 
-    assertThat(firstSentence(output)).startsWith("The broker or the network stalled");
-    assertThat(output).contains("The handler of billing became slower");
-    assertThat(logs.page().split("<figcaption>", 3)[1]).startsWith("orders: publish<");
+    assertThat(causes(output)).containsExactly(HANDLER, BROKER);
+    assertThat(output).contains("2 incidents in 10 min. The longest affected orders for 1.7 min");
   }
 
   @Test
@@ -163,8 +211,8 @@ final class ReportOutputTest {
                     incident(i)
                         + line("orders.confirm", START + 10.0 * i, 10, i / 4 == 5 ? 395 : 2, 100)));
 
-    assertThat(firstSentence(output)).startsWith("The broker or the network became slower");
-    assertThat(output).doesNotContain("billing became slower", "concurrency");
+    assertThat(causes(output)).containsExactly(BROKER);
+    assertThat(output).doesNotContain("concurrency");
   }
 
   @Test
@@ -172,7 +220,7 @@ final class ReportOutputTest {
     String output =
         logs.output(tenMinutes(i -> incident(i) + publisher(i, 1, i / 4 == 5 ? 395 : 2)));
 
-    assertThat(firstSentence(output)).startsWith("The handler of billing became slower");
+    assertThat(causes(output)).containsExactly(HANDLER);
   }
 
   @Test
@@ -183,17 +231,16 @@ final class ReportOutputTest {
             logs.output(
                 tenMinutes(
                     i -> publisher(i, 1, 60) + consumer(i, 2, 1) + (i == 30 ? retries : ""))))
-        .contains("billing (prefetch) reached 60,0", "Look for retries")
-        .doesNotContain("No recorded message stalled", "disk");
+        .contains("the stage prefetch was slow; messages waited up to 60 s", "Look for retries")
+        .doesNotContain("No incident", "disk");
   }
 
   @ParameterizedTest
-  @CsvSource({"0, 2000, false", "0, 9000, true", "5, 2000, true"})
-  void onlyAShortWaitAtTheStart_isNoStall(int interval, int millis, boolean isStall)
-      throws IOException {
+  @CsvSource({"0, 2000, false", "0, 9000, true", "5, 2000, false", "5, 6000, true"})
+  void shortWait_isNoIncident(int interval, int millis, boolean isStall) throws IOException {
     String output = logs.output(tenMinutes(i -> consumer(i, i == interval ? millis : 2, 1)));
 
-    assertThat(output.contains("There was a stall")).as(output).isEqualTo(isStall);
+    assertThat(output.contains("1 incident")).as(output).isEqualTo(isStall);
   }
 
   @Test
@@ -204,11 +251,11 @@ final class ReportOutputTest {
                 .map(tag -> line("billing." + tag, START + 10.0 * i, 10, 1, 2))
                 .collect(Collectors.joining());
 
-    assertThat(
-            firstSentence(
-                logs.output(tenMinutes(i -> i < 50 ? consumer(i, 2, 1) : probes.apply(i)))))
-        .startsWith(
-            "The handler of billing failed between 2023-11-14 22:08:20 and 22:10:00 UTC: 20 calls");
+    assertThat(logs.output(tenMinutes(i -> i < 50 ? consumer(i, 2, 1) : probes.apply(i))))
+        .contains(
+            "1. 2023-11-14 22:08:20 UTC, for 1.7 min: billing",
+            "20 calls reported an outage",
+            "the handler failed");
   }
 
   @Test
@@ -243,30 +290,30 @@ final class ReportOutputTest {
   @Test
   void timeWithinAnIncident_isCalledSlow() throws IOException {
     assertThat(logs.output(tenMinutes(i -> consumer(i, 9000, 200))))
-        .contains("It was slow for most of this time", "If concurrency allows no more");
+        .contains("messages of billing waited long for most of this time, up to 9 s");
   }
 
   @Test
   void healthyTime_getsNoAdvice() throws IOException {
     assertThat(logs.output(tenMinutes(i -> publisher(i, 1, 2) + consumer(i, 2, 1))))
-        .contains("No recorded message stalled")
+        .contains("No incident")
         .doesNotContain("What to try");
   }
 
   @Test
   void backlogWithAnIdleHandler_isNotAttributedToIt() throws IOException {
     assertThat(logs.output(tenMinutes(i -> consumer(i, i == 30 ? 9000 : 2, 1))))
-        .contains("mostly in the stage transit", "a consumer that was paused")
+        .contains("the stage transit was slow", "a consumer that was paused")
         .doesNotContain("concurrency", "calls of the handler");
   }
 
   @Test
-  void stallsOfAHandler_areNamedAndCounted() throws IOException {
+  void eachSlowTimeOfAHandler_isListed() throws IOException {
     assertThat(logs.output(tenMinutes(i -> consumer(i, 2, i % 20 == 10 ? 100.0 * (i + 10) : 1))))
         .contains(
-            "Most of it is in the stage handler",
-            "There was a stall between 2023-11-14 22:08:13 and 22:08:30 UTC",
-            "Of 2 other stalls, the worst was between 2023-11-14 22:04:55 and 22:05:10 UTC",
+            "3 incidents",
+            "2. 2023-11-14 22:04:56 UTC",
+            "3. 2023-11-14 22:08:15 UTC",
             "Look at what the handler waits for");
   }
 
@@ -274,11 +321,11 @@ final class ReportOutputTest {
   void stallInAWeek_isFoundWithinMinutes() throws IOException {
     StringBuilder text = new StringBuilder();
     for (int hour = 7 * 24; hour >= 0; hour--) {
-      text.append(line("a.handler", START + 3600.0 * hour, 10, hour == 100 ? 3000 : 1, 1));
+      text.append(line("a.transit", START + 3600.0 * hour, 10, hour == 100 ? 30_000 : 1, 1));
     }
 
     assertThat(logs.output(logs.file("a.hlog", text)))
-        .contains("stall between 2023-11-19 01:59:24 and 02:01:36 UTC");
+        .contains("1. 2023-11-19 01:58:57 UTC", "times can be off by 2.1 min");
   }
 
   @Test
@@ -291,8 +338,7 @@ final class ReportOutputTest {
                         + line("planned.end_to_end", START + 10.0 * i, 10, 800, 100)));
 
     assertThat(output).containsSubsequence("planned: end to end", "consumer: end to end");
-    assertThat(logs.page())
-        .containsSubsequence("planned send time is 800 ms", "<h2>planned", "<h2>consumer");
+    assertThat(logs.page()).containsSubsequence("<h2>planned", "<b>800 ms", "<h2>consumer");
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.floatvalve.internal.health.LastSeconds;
 import io.floatvalve.internal.health.StallDetector;
 import io.floatvalve.internal.health.Timing;
 import io.floatvalve.internal.latency.LatencySnapshot;
+import io.floatvalve.internal.latency.LatencyView;
 import io.floatvalve.internal.spi.ReceiveLink.Observation;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -119,8 +120,10 @@ final class ConsumerHistory {
     return samples.twoSecondsAgo(now).status;
   }
 
+  /** Failed calls end early, so they do not show how long a call usually takes. */
   Timing earlierHandling(long now) {
-    return Timing.of(samples.twoSecondsAgo(now).latencies, "started-handled");
+    return Timing.without(
+        samples.twoSecondsAgo(now).latencies, "started-handled", LatencyView.FAILED);
   }
 
   Recent recent(long now, LatencySnapshot all) {

@@ -21,7 +21,7 @@ import java.util.Optional;
  * they are not started, are slow, are all busy, or are held back by the memory limit.
  */
 final class HandlerRules {
-  private static final Duration SLOW_HANDLING = Duration.ofMillis(250);
+  private static final Duration LONG_HANDLING = Duration.ofMillis(250);
   private static final Duration MIN_SLOWER_HANDLING = Duration.ofMillis(5);
   private static final double BUSY_SHARE = 0.9;
   private static final double ALWAYS_BUSY_SHARE = 0.98;
@@ -147,7 +147,11 @@ final class HandlerRules {
                     ConsumerRules.perSecond(s.recently(ConsumerStatus::settled), recent.length()))
                 + " messages per second, and more messages wait",
             List.of(
-                "a message takes " + time(recent.handling().p50()) + " (median)",
+                "a message takes "
+                    + time(
+                        (recent.handling().count() > 0 ? recent.handling() : s.handlingBefore())
+                            .p50())
+                    + " (median)",
                 s.status().allWaiting()
                     + " messages wait in memory, for "
                     + time(recent.waited().p50())
@@ -177,8 +181,11 @@ final class HandlerRules {
 
   private static boolean isSlow(ConsumerSnapshot s) {
     boolean none =
-        s.recent().handling().count() == 0 && s.hasLasted(s.since().settled(), MIN_SILENCE);
-    return none || isSlower(s) || recentHandling(s).p50().compareTo(SLOW_HANDLING) >= 0;
+        s.recent().handling().count() == 0
+            && s.hasLasted(s.since().settled(), MIN_SILENCE)
+            && s.since().settled().compareTo(s.handlingBefore().p50().multipliedBy(SLOWER_FACTOR))
+                >= 0;
+    return none || isSlower(s);
   }
 
   /**
@@ -191,9 +198,13 @@ final class HandlerRules {
 
   private static boolean isSlower(ConsumerSnapshot s) {
     Timing now = recentHandling(s);
-    return s.handlingBefore().count() >= MIN_EARLIER_SAMPLES
+    Timing before = s.handlingBefore();
+    // The median of a few calls can be high by chance, if earlier calls were as much below it.
+    long spread = before.p50().toNanos() / Math.max(1, before.min().toNanos());
+    long factor = now.count() >= 5 ? SLOWER_FACTOR : Math.max(SLOWER_FACTOR, Math.min(5, spread));
+    return before.count() >= (now.p50().compareTo(LONG_HANDLING) >= 0 ? 10 : MIN_EARLIER_SAMPLES)
         && now.count() > 0
         && now.p50().compareTo(MIN_SLOWER_HANDLING) >= 0
-        && now.p50().compareTo(s.handlingBefore().p50().multipliedBy(SLOWER_FACTOR)) >= 0;
+        && now.p50().compareTo(s.handlingBefore().p50().multipliedBy(factor)) >= 0;
   }
 }

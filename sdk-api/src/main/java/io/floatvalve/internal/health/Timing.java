@@ -4,6 +4,7 @@ import io.floatvalve.internal.latency.LatencySnapshot;
 import java.time.Duration;
 import java.util.Optional;
 import org.HdrHistogram.Histogram;
+import org.HdrHistogram.HistogramIterationValue;
 
 /**
  * The percentiles of one latency, such as the confirm time, as the health rules use them. All are
@@ -19,7 +20,33 @@ public record Timing(long count, Duration min, Duration p50, Duration p99, Durat
     if (found.isEmpty() || found.get().count() == 0) {
       return NONE;
     }
-    Histogram recorded = found.get().histogram();
+    return of(found.get().histogram());
+  }
+
+  /** Returns the percentiles of those samples of a stage that are not also in another one. */
+  public static Timing without(LatencySnapshot latencies, String stage, String subset) {
+    Optional<LatencySnapshot.Stage> all = latencies.stage(stage);
+    Optional<LatencySnapshot.Stage> some = latencies.stage(subset);
+    if (all.isEmpty() || some.isEmpty()) {
+      return of(latencies, stage);
+    }
+    Histogram whole = all.get().histogram();
+    Histogram leftOut = some.get().histogram();
+    Histogram rest = new Histogram(whole);
+    // The two are not read at the same instant, so Histogram.subtract could throw.
+    for (HistogramIterationValue each : whole.recordedValues()) {
+      long value = each.getValueIteratedTo();
+      long count =
+          each.getCountAtValueIteratedTo()
+              - (value > leftOut.getMaxValue() ? 0 : leftOut.getCountAtValue(value));
+      if (count > 0) {
+        rest.recordValueWithCount(value, count);
+      }
+    }
+    return of(rest);
+  }
+
+  private static Timing of(Histogram recorded) {
     return new Timing(
         recorded.getTotalCount(),
         Duration.ofNanos(recorded.getValueAtPercentile(0)),

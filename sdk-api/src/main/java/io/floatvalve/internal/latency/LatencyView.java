@@ -23,6 +23,12 @@ public record LatencyView(LatencySnapshot snapshot, Map<Latency.Stage, String> n
   /** The messages in {@code END_TO_END} that were retried. Only logs have this series. */
   public static final String RETRIED = "retried_messages";
 
+  /** The time until each outcome other than {@code Confirmed}. Only logs have this series. */
+  public static final String UNCONFIRMED = "unconfirmed_messages";
+
+  /** Those of the unconfirmed messages that were returned. Only logs have this series. */
+  public static final String RETURNED = "returned_messages";
+
   private static final Map<Latency.Stage, String> CONSUMER_STAGES =
       new EnumMap<>(
           Map.of(

@@ -5,7 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.floatvalve.Latency;
 import io.floatvalve.internal.latency.LatencyView;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
@@ -19,6 +22,9 @@ public final class LogLines {
   /** The log format shows the highest value of each line in milliseconds. */
   private static final double NANOS_PER_MILLI = 1e6;
 
+  private static final String PROCESS =
+      hostName().replaceAll("[^\\w.-]", "_") + " (pid " + ProcessHandle.current().pid() + ")";
+
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private final HistogramLogWriter writer =
       new HistogramLogWriter(new PrintStream(bytes, true, UTF_8));
@@ -28,13 +34,24 @@ public final class LogLines {
     LogLines lines = new LogLines();
     lines.writer.outputLogFormatVersion();
     lines.writer.outputStartTime(startMillis);
+    lines.writer.outputComment("[Process: " + PROCESS + "]");
     lines.writer.outputLegend();
     return lines.toBytes();
   }
 
+  /** Does not ask a name server, which can take long. */
+  private static String hostName() {
+    try {
+      return Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).get(0);
+    } catch (IOException | RuntimeException e) {
+      return System.getenv()
+          .getOrDefault("HOSTNAME", System.getenv().getOrDefault("COMPUTERNAME", "localhost"));
+    }
+  }
+
   /**
-   * Adds a line with the tag {@code NAME.STAGE} for each stage that has latencies, and for failed
-   * calls and retried messages.
+   * Adds a line with the tag {@code NAME.STAGE} for each stage that has latencies, and for the
+   * series about failures.
    *
    * @param name must contain no commas and no white space
    */
@@ -47,7 +64,13 @@ public final class LogLines {
           endMillis);
     }
     if (interval instanceof LatencyView view) {
-      for (String series : List.of(LatencyView.FAILED, LatencyView.OUTAGE, LatencyView.RETRIED)) {
+      for (String series :
+          List.of(
+              LatencyView.FAILED,
+              LatencyView.OUTAGE,
+              LatencyView.RETRIED,
+              LatencyView.UNCONFIRMED,
+              LatencyView.RETURNED)) {
         view.snapshot()
             .stage(series)
             .ifPresent(each -> add(name + "." + series, each.histogram(), startMillis, endMillis));

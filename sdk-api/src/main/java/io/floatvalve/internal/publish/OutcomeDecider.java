@@ -120,6 +120,10 @@ final class OutcomeDecider {
     outcomes.count(all);
     if (all.kind() == Kind.CONFIRMED) {
       engine.latencies().recordPublishTime(now - pending.intendedNanos);
+    } else {
+      engine
+          .latencies()
+          .recordUnconfirmed(now - pending.intendedNanos, all.kind() == Kind.RETURNED);
     }
     if (pending.hidden) {
       pending.completeWithOutcome();

@@ -2,6 +2,7 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.internal.latency.LatencyRecorder;
 import io.floatvalve.internal.latency.LatencySnapshot;
+import io.floatvalve.internal.latency.LatencyView;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 
@@ -16,12 +17,16 @@ final class PublishLatency {
   private final LatencyRecorder queuedSent;
   private final LatencyRecorder sentConfirmed;
   private final LatencyRecorder dueConfirmed;
+  private final LatencyRecorder unconfirmed;
+  private final LatencyRecorder returned;
 
   PublishLatency(ReentrantLock lock) {
     this.lock = lock;
     queuedSent = new LatencyRecorder("queued-sent", lock);
     sentConfirmed = new LatencyRecorder("sent-confirmed", lock);
     dueConfirmed = new LatencyRecorder("due-confirmed", lock);
+    unconfirmed = new LatencyRecorder(LatencyView.UNCONFIRMED, lock);
+    returned = new LatencyRecorder(LatencyView.RETURNED, lock);
   }
 
   /** Records how long a message was in the send queue. */
@@ -42,8 +47,18 @@ final class PublishLatency {
     dueConfirmed.record(nanos);
   }
 
+  /** Records the time until another outcome, so that a report can show these messages. */
+  void recordUnconfirmed(long nanos, boolean wasReturned) {
+    assert lock.isHeldByCurrentThread();
+    unconfirmed.record(Math.max(0, nanos));
+    if (wasReturned) {
+      returned.record(Math.max(0, nanos));
+    }
+  }
+
   LatencySnapshot snapshot() {
     assert !lock.isHeldByCurrentThread();
-    return LatencyRecorder.snapshot(List.of(queuedSent, sentConfirmed, dueConfirmed));
+    return LatencyRecorder.snapshot(
+        List.of(queuedSent, sentConfirmed, dueConfirmed, unconfirmed, returned));
   }
 }

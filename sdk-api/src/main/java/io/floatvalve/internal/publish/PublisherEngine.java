@@ -241,6 +241,7 @@ public final class PublisherEngine implements AutoCloseable {
     } else {
       pending.setOutcome(notSent);
       outcomes.count(notSent);
+      latencies().recordUnconfirmed(System.nanoTime() - pending.intendedNanos, false);
     }
     return notSent == null;
   }

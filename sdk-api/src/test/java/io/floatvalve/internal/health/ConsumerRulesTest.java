@@ -83,11 +83,21 @@ final class ConsumerRulesTest {
             },
             "handler-slow"),
         situation(
-            "handlers take 249 ms, as before",
+            "handlers take 400 ms, as before",
             consumer -> {
               consumer.overloaded(THREE_SECONDS);
-              consumer.handling = timing(60, 249);
-              consumer.earlierHandling = timing(10_000, 249);
+              consumer.handling = timing(60, 400);
+              consumer.earlierHandling = timing(10_000, 400);
+            },
+            "handlers-busy"),
+        situation(
+            "none of the usual long jobs has ended in the last seconds",
+            consumer -> {
+              consumer.overloaded(THREE_SECONDS);
+              consumer.handling = Timing.NONE;
+              consumer.earlierHandling = timing(100, 20_000);
+              consumer.messages = 0;
+              consumer.settled = THREE_SECONDS;
             },
             "handlers-busy"),
         situation(

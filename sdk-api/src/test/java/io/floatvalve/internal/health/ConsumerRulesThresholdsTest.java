@@ -153,7 +153,7 @@ final class ConsumerRulesThresholdsTest {
         .satisfies(slow -> assertThat(slow.what()).startsWith("handlers are slow"));
     assertThat(
             first(
-                "handler-slow",
+                "handlers-busy",
                 consumer -> {
                   consumer.overloaded(THREE_SECONDS);
                   consumer.earlierHandling = timing(10_000, 250);

@@ -72,12 +72,6 @@ public final class Html {
         : seconds <= 3 * 3600 ? TimeUnit.MINUTES : TimeUnit.HOURS;
   }
 
-  public static String duration(double seconds) {
-    TimeUnit unit = unitFor(seconds);
-    return String.format(
-        Locale.ROOT, "%,.1f %s", seconds / unit.toSeconds(1), unit.name().toLowerCase(Locale.ROOT));
-  }
-
   private static String withoutZeros(String number) {
     return number.replaceAll("0+$", "").replaceAll("\\.$", "");
   }

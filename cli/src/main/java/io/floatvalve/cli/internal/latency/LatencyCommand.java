@@ -239,7 +239,7 @@ public final class LatencyCommand implements Callable<Integer> {
             Html.millis(latency.millisAt(100))));
     result.notes().forEach(note -> print("  " + note));
     if (!result.keptUp()) {
-      Summary.of(result.recording()).sentences().forEach(line -> print("  " + line));
+      Summary.of(result.recording()).lines().forEach(line -> print("  " + line));
     }
   }
 

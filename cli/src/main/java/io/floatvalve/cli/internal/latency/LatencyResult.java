@@ -1,6 +1,7 @@
 package io.floatvalve.cli.internal.latency;
 
 import io.floatvalve.Event;
+import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.Series;
@@ -62,7 +63,7 @@ record LatencyResult(
   List<String> notes() {
     List<String> notes = new ArrayList<>();
     if (stalled()) {
-      notes.add("No message was handled for " + Html.duration(counts.pauseSeconds()) + ".");
+      notes.add("No message was handled for " + Durations.ofSeconds(counts.pauseSeconds()) + ".");
     }
     if (!reachedRate(0)) {
       notes.add(

@@ -9,7 +9,6 @@ import io.floatvalve.cli.internal.page.StageTable;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.Summary;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -20,7 +19,7 @@ record RatesPage(List<LatencyResult> results) {
   private static final String PLANNED_RATE = "planned messages per second";
 
   void addTo(Page page) {
-    page.summary(summary());
+    addSummary(page);
     page.addHtml(table());
     if (results.size() > 1) {
       page.addCharts(List.of(latencyByRate(), spectrum()));
@@ -29,12 +28,11 @@ record RatesPage(List<LatencyResult> results) {
   }
 
   /** Describes the first rate that did not keep up, or else the highest. */
-  private List<String> summary() {
+  private void addSummary(Page page) {
     LatencyResult result = firstThatFellBehind().orElse(results.get(results.size() - 1));
-    List<String> sentences = new ArrayList<>(Summary.of(result.recording()).sentences());
-    sentences.set(
-        0, "At " + Html.count(result.rate()) + "/s: " + result.verdict() + ". " + sentences.get(0));
-    return sentences;
+    page.summary(
+        "At " + Html.count(result.rate()) + "/s: " + result.verdict() + ". ",
+        Summary.of(result.recording()));
   }
 
   private Optional<LatencyResult> firstThatFellBehind() {
@@ -45,7 +43,7 @@ record RatesPage(List<LatencyResult> results) {
     StringBuilder html =
         new StringBuilder(
             """
-        <figure><figcaption>From the planned send time to the handler, in ms</figcaption>
+        <figure><figcaption>From the planned send time to the handler</figcaption>
         <table><tr><th>planned/s<th class="extra">handled/s""");
     html.append(StageTable.HEADINGS).append("<th>result</tr>\n");
     for (LatencyResult result : results) {
@@ -63,7 +61,7 @@ record RatesPage(List<LatencyResult> results) {
   }
 
   private String latencyByRate() {
-    Chart chart = new Chart("Latency by rate", PLANNED_RATE, "ms", Scale.LINEAR, Scale.LOG);
+    Chart chart = new Chart("Latency by rate", PLANNED_RATE, "", Scale.LINEAR, Scale.LOG);
     drawByRate(chart.line("max", 1, false), 100);
     drawByRate(chart.line("p99", 0, false), 99);
     drawByRate(chart.line("p50", 2, false), 50);
@@ -108,7 +106,7 @@ record RatesPage(List<LatencyResult> results) {
     StageTable table = new StageTable();
     stages.forEach(name -> table.add(name.shortLabel(), recording.get(name), false));
     page.addHtml(table.toHtml());
-    Charts charts = new Charts(recording, new Recording());
+    Charts charts = new Charts(recording, new Recording(), Summary.of(recording).rows());
     page.addCharts(
         List.of(
             charts.spectrum(stages),

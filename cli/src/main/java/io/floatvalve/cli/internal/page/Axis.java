@@ -1,5 +1,6 @@
 package io.floatvalve.cli.internal.page;
 
+import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
 import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
@@ -16,6 +17,7 @@ public record Axis(Scale scale, double min, double max) {
   public enum Scale {
     /** A linear axis that starts at 0. */
     LINEAR,
+    /** A logarithmic axis for milliseconds. */
     LOG,
     /** An axis for percentiles. The distance from 90 to 99 is the same as from 99 to 99.9. */
     NINES,
@@ -63,17 +65,25 @@ public record Axis(Scale scale, double min, double max) {
       double value =
           switch (scale) {
             case LINEAR, CLOCK -> i * step;
-            case LOG -> Math.pow(10, i * step);
+            case LOG -> roundDuration(Math.pow(10, i * step));
             case NINES -> 100 - 100 * Math.pow(10, -i * step);
           };
-      ticks.put(value, label(value, step));
+      if (scale != Scale.LOG || scale.position(value) >= min - 1e-6) {
+        ticks.put(value, label(value, step));
+      }
     }
     return ticks;
   }
 
+  /** Replaces 100 s by a minute, and 10,000 s by an hour. */
+  private static double roundDuration(double millis) {
+    return millis < 1e5 ? millis : millis / 100 * (millis < 1e7 ? 60 : 36);
+  }
+
   private String label(double value, double step) {
     return switch (scale) {
-      case LINEAR, LOG -> Html.axisNumber(value);
+      case LINEAR -> Html.axisNumber(value);
+      case LOG -> Durations.ofRoundMillis(value);
       case NINES -> Html.percentile(value);
       case CLOCK -> Html.time(step < 60 ? "HH:mm:ss" : value % DAY == 0 ? "MMM d" : "HH:mm", value);
     };

@@ -1,5 +1,6 @@
 package io.floatvalve.cli.internal.page;
 
+import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.page.Axis.Scale;
 import java.util.ArrayList;
@@ -21,12 +22,15 @@ public final class Chart {
 
   private record Readout(double reach, String heading) {}
 
+  private record Band(double from, double to, String label) {}
+
   private final String title;
   private final String xUnit;
   private final String yUnit;
   private final Scale xScale;
   private final Scale yScale;
   private final List<Line> lines = new ArrayList<>();
+  private final List<Band> bands = new ArrayList<>();
   private final Map<Double, String> marks = new TreeMap<>();
   private final Map<Double, Readout> readouts = new TreeMap<>();
   private final DoubleSummaryStatistics xValues = new DoubleSummaryStatistics();
@@ -49,6 +53,11 @@ public final class Chart {
   /** Adds a vertical line with a label. */
   public void mark(double x, String label) {
     marks.put(x, label);
+  }
+
+  /** Shades a part of the horizontal axis. Bands must be added from left to right. */
+  void band(double from, double to, String label) {
+    bands.add(new Band(from, to, label));
   }
 
   /** Shows a heading, and each line's nearest value within {@code reach}, under the pointer. */
@@ -99,6 +108,11 @@ public final class Chart {
    * style sheet shows only the drawing that fits the page.
    */
   public String toHtml() {
+    return toHtml(false);
+  }
+
+  /** Like {@link #toHtml()}, for a figure that may take the whole width of the page. */
+  String toHtml(boolean wholeWidth) {
     if (yValues.getCount() == 0) {
       return "";
     }
@@ -111,7 +125,9 @@ public final class Chart {
               line.style, line.name));
     }
     return html
-        + "</ul>\n<div class=\"plot\">"
+        + (wholeWidth
+            ? "</ul>\n<div class=\"plot whole\">" + new Drawing("widest", 1090, 260).svg()
+            : "</ul>\n<div class=\"plot\">")
         + new Drawing("wide", 520, 260).svg()
         + new Drawing("narrow", 340, 230).svg()
         + readoutsHtml()
@@ -148,14 +164,15 @@ public final class Chart {
     for (Line line : lines) {
       line.nearest(x, reach)
           .ifPresent(
-              point ->
-                  values.append(Html.format("\n%s: %s %s", line.name, number(point.y()), yUnit)));
+              point -> values.append(Html.format("\n%s: %s", line.name, withUnit(point.y()))));
     }
     return values.toString();
   }
 
-  private static String number(double value) {
-    return value == 0 ? "0" : Html.millis(value);
+  private String withUnit(double value) {
+    return yScale == Scale.LOG
+        ? Durations.ofMillis(value)
+        : (value == 0 ? "0" : Html.millis(value)) + " " + yUnit;
   }
 
   /** Draws the chart in one size. */
@@ -184,6 +201,7 @@ public final class Chart {
     }
 
     private String svg() {
+      drawBands();
       drawGrid();
       marks.forEach(
           (at, label) -> {
@@ -192,6 +210,22 @@ public final class Chart {
           });
       lines.forEach(this::drawLine);
       return svg + "</svg>\n";
+    }
+
+    private void drawBands() {
+      double labelled = 0;
+      for (Band band : bands) {
+        double left = x(band.from);
+        double width = Math.max(2, Math.min(right, x(band.to)) - left);
+        svg.append(
+            Html.format(
+                "<rect class=\"band\" x=\"%.1f\" y=\"%.0f\" width=\"%.1f\" height=\"%.0f\"/>",
+                left, TOP, width, bottom - TOP));
+        if (left + width / 2 - labelled >= 16) {
+          labelled = left + width / 2;
+          text("middle bad", labelled, TOP - 3, band.label);
+        }
+      }
     }
 
     private void drawLine(Line line) {
@@ -225,7 +259,7 @@ public final class Chart {
               });
       rule("axis", LEFT, bottom, right, bottom);
       text("middle", (LEFT + right) / 2, bottom + 34, xUnit);
-      text("start", 0, 14, yUnit);
+      text("start", 0, 12, yUnit);
     }
 
     private void rule(String style, double x1, double y1, double x2, double y2) {

@@ -6,6 +6,8 @@ import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.Series;
 import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.Span;
+import io.floatvalve.cli.internal.series.Summary;
+import io.floatvalve.cli.internal.series.Throughput;
 import java.util.List;
 import java.util.Locale;
 import java.util.NavigableSet;
@@ -14,7 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** The charts of a run. The baseline, which may be empty, is drawn with dashed lines. */
-public record Charts(Recording run, Recording baseline) {
+public record Charts(Recording run, Recording baseline, List<Summary.Row> incidents) {
+  private static final int RATE_POINTS = 480;
   private static final int SPECTRUM_POINTS = 150;
   private static final int MAX_NINES = 6;
 
@@ -23,7 +26,7 @@ public record Charts(Recording run, Recording baseline) {
       List.of(25.0, 50.0, 75.0, 90.0, 95.0, 99.0, 99.5, 99.9, 99.95, 99.99, 99.999, 99.9999);
 
   public static Chart emptySpectrum() {
-    Chart chart = new Chart("Latency by percentile", "percentile", "ms", Scale.NINES, Scale.LOG);
+    Chart chart = new Chart("Latency by percentile", "percentile", "", Scale.NINES, Scale.LOG);
     READOUTS.forEach(percentile -> chart.readout(percentile, 0, Html.percentile(percentile)));
     return chart;
   }
@@ -51,11 +54,7 @@ public record Charts(Recording run, Recording baseline) {
   }
 
   public String overTime(SeriesName name) {
-    return overTime(name, "Latency over time: " + name.shortLabel());
-  }
-
-  public String overTime(SeriesName name, String title) {
-    Chart chart = timeChart(title, "ms", Scale.LOG);
+    Chart chart = timeChart("Latency over time: " + name.shortLabel(), "", Scale.LOG);
     for (Recording each : with(name)) {
       Chart.Line max = line(chart, each, "max", 1);
       Chart.Line p99 = line(chart, each, "p99", 0);
@@ -73,6 +72,31 @@ public record Charts(Recording run, Recording baseline) {
       }
     }
     return chart.toHtml();
+  }
+
+  /** Draws the rates of all publishers and consumers together. */
+  public String rates() {
+    Chart chart = timeChart("Messages per second", "messages/s", Scale.LINEAR);
+    for (Recording each : List.of(run, baseline)) {
+      Stream.of(Throughput.values())
+          .filter(rate -> rate.isIn(each))
+          .forEach(rate -> draw(chart, each, rate));
+    }
+    return chart.toHtml(true);
+  }
+
+  private void draw(Chart chart, Recording of, Throughput rate) {
+    Chart.Line line = line(chart, of, rate.label(), rate.colour());
+    int points = (int) Math.max(1, Math.min(RATE_POINTS, of.span().seconds()));
+    double width = of.span().seconds() / points;
+    for (int i = 0; i < points; i++) {
+      Span period = new Span(of.span().start() + i * width, of.span().start() + (i + 1) * width);
+      double x = x(of, period.start() + width / 2);
+      line.add(x, rate.perSecond(of, period));
+      if (of == run) {
+        chart.readout(x, x - x(of, period.start()), period.describeAsPartOf(of.span()));
+      }
+    }
   }
 
   public String throughput(SeriesName name) {
@@ -116,6 +140,10 @@ public record Charts(Recording run, Recording baseline) {
                 title, timeUnit().name().toLowerCase(Locale.ROOT), unit, Scale.LINEAR, scale);
     chart.include(x(run, run.span().start()));
     chart.include(x(run, run.span().end()));
+    for (int i = 0; i < incidents.size(); i++) {
+      Span span = incidents.get(i).span();
+      chart.band(x(run, span.start()), x(run, span.end()), Integer.toString(i + 1));
+    }
     return chart;
   }
 

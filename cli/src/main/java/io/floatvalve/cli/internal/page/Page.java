@@ -1,6 +1,7 @@
 package io.floatvalve.cli.internal.page;
 
 import io.floatvalve.cli.internal.common.Html;
+import io.floatvalve.cli.internal.series.Summary;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -32,10 +33,15 @@ public final class Page {
         Html.format("</style>\n<title>%s</title>\n</head>\n<body>\n<h1>%s</h1>\n", title, title));
   }
 
-  /** Adds the sentences that a reader should see first. */
-  public void summary(List<String> paragraphs) {
-    html.append("<section class=\"summary\">\n");
-    paragraphs.forEach(text -> html.append(Html.format("<p>%s</p>\n", text)));
+  /**
+   * Adds what a reader should see first: the verdict after a prefix, the incidents, and the notes.
+   */
+  public void summary(String prefix, Summary summary) {
+    html.append(
+        Html.format(
+            "<section class=\"summary\">\n<p><b>%s%s</b></p>\n", prefix, summary.verdict()));
+    html.append(SummaryTables.incidents(summary.rows()));
+    summary.notes().forEach(text -> paragraph("soft", text));
     html.append("</section>\n");
   }
 

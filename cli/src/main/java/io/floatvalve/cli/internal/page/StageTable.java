@@ -1,5 +1,6 @@
 package io.floatvalve.cli.internal.page;
 
+import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.page.Axis.Scale;
 import io.floatvalve.cli.internal.series.Series;
@@ -28,7 +29,10 @@ public final class StageTable {
   public static String cells(Series series) {
     return Html.format(
         "<td>%s<td class=\"extra\">%s<td>%s<td class=\"extra\">%s<td>%s",
-        Stream.of(50.0, 90.0, 99.0, 99.9, 100.0).map(series::millisAt).map(Html::millis).toArray());
+        Stream.of(50.0, 90.0, 99.0, 99.9, 100.0)
+            .map(series::millisAt)
+            .map(Durations::ofMillis)
+            .toArray());
   }
 
   public String toHtml() {
@@ -36,7 +40,7 @@ public final class StageTable {
     StringBuilder html =
         new StringBuilder(
             """
-        <figure><figcaption>Stages, in ms</figcaption>
+        <figure><figcaption>Stages</figcaption>
         <p class="legend extra">A bar reaches from p50 to p99, and its line to the maximum.</p>
         <table><tr><th>stage<th class="extra">messages""");
     html.append(HEADINGS).append("<th class=\"range extra\"><div>");

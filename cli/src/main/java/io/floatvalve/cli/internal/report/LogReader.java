@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.DataFormatException;
 import org.HdrHistogram.DoubleHistogram;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogReader {
   private static final int DOUBLE_HISTOGRAM_COOKIE = 0x0c72124f;
+  private static final Pattern PROCESS = Pattern.compile("#\\[Process: (.{1,200})]");
   private static final Pattern PERCENTILES =
       Pattern.compile("\"?Value\\W+Percentile\\W+TotalCount");
 
@@ -35,6 +37,7 @@ final class LogReader {
   private final IntervalTimes times;
   private BiPredicate<String, Span> selection = (tag, span) -> true;
   private LongConsumer progress = bytes -> {};
+  private Consumer<String> process = name -> {};
   private boolean isLog;
 
   LogReader(Path file, double nanosPerValue, Consumer<String> warnings) {
@@ -53,6 +56,12 @@ final class LogReader {
   /** Reports the number of bytes of each read from the file. */
   LogReader onProgress(LongConsumer progress) {
     this.progress = progress;
+    return this;
+  }
+
+  /** Reports the name of the process that has written the log, if it has one. */
+  LogReader onProcess(Consumer<String> process) {
+    this.process = process;
     return this;
   }
 
@@ -89,6 +98,10 @@ final class LogReader {
     if (line.isEmpty()
         || line.startsWith("#")
         || line.startsWith("StartTimestamp", line.startsWith("\"") ? 1 : 0)) {
+      Matcher name = PROCESS.matcher(line);
+      if (name.matches()) {
+        process.accept(name.group(1));
+      }
       isLog |= times.readHeader(line);
       return null;
     }

@@ -1,5 +1,6 @@
 package io.floatvalve.cli.internal.report;
 
+import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.common.Progress;
 import io.floatvalve.cli.internal.common.Terminal;
@@ -116,12 +117,11 @@ public final class ReportCommand implements Callable<Integer> {
       page.paragraph("soft", "Baseline: " + describe(baselineLogs, baseline));
     }
     warnings.forEach(warning -> page.paragraph("bad", warning));
-    page.summary(summary.sentences());
-    new ReportPage(run, baseline, summary.incident()).addTo(page);
+    new ReportPage(run, baseline, summary).addTo(page);
     page.write(
         out, "Each percentile comes from a sum of histograms. No percentiles were averaged.");
     writeCsv(run, baseline);
-    printSummary(run, summary.sentences(), command.commandLine().getOut());
+    printSummary(run, summary.lines(), command.commandLine().getOut());
     return 0;
   }
 
@@ -159,7 +159,7 @@ public final class ReportCommand implements Callable<Integer> {
     Span span = recording.span();
     return logs.names()
         + " · "
-        + Html.duration(span.seconds())
+        + Durations.ofSeconds(span.seconds())
         + (span.hasDates() ? " from " + Html.date(span.start()) : "");
   }
 

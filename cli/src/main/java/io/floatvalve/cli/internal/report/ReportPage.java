@@ -1,11 +1,14 @@
 package io.floatvalve.cli.internal.report;
 
+import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.page.Charts;
 import io.floatvalve.cli.internal.page.Page;
 import io.floatvalve.cli.internal.page.StageTable;
+import io.floatvalve.cli.internal.page.SummaryTables;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.SeriesName;
+import io.floatvalve.cli.internal.series.Summary;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,14 +20,12 @@ import java.util.stream.Collectors;
  * The page of {@code floatvalve report}.
  *
  * @param baseline empty if nothing is compared
- * @param incident the series whose charts come before all others
  */
-record ReportPage(Recording run, Recording baseline, List<SeriesName> incident) {
+record ReportPage(Recording run, Recording baseline, Summary summary) {
   void addTo(Page page) {
-    if (!incident.isEmpty()) {
-      Charts charts = new Charts(run, baseline);
-      page.addCharts(incident.stream().map(name -> charts.overTime(name, name.label())).toList());
-    }
+    page.summary("", summary);
+    page.addHtml(new Charts(run, baseline, summary.rows()).rates());
+    page.addHtml(SummaryTables.instances(summary.instances()));
     Set<SeriesName> names = new TreeSet<>(run.names());
     names.addAll(baseline.names());
     page.addHtml(table(names));
@@ -55,11 +56,11 @@ record ReportPage(Recording run, Recording baseline, List<SeriesName> incident) 
     if (run.has(whole)) {
       page.addHtml(tiles(whole));
     }
-    Charts charts = new Charts(run, baseline);
+    Charts charts = new Charts(run, baseline, summary.rows());
     List<SeriesName> wholeStages = stages.stream().filter(name -> !name.isSubset()).toList();
-    List<String> figures =
-        new ArrayList<>(List.of(charts.spectrum(wholeStages.isEmpty() ? stages : wholeStages)));
-    stages.forEach(stage -> figures.add(charts.overTime(stage)));
+    List<SeriesName> drawn = wholeStages.isEmpty() ? stages : wholeStages;
+    List<String> figures = new ArrayList<>(List.of(charts.spectrum(drawn)));
+    drawn.forEach(stage -> figures.add(charts.overTime(stage)));
     figures.add(charts.throughput(whole));
     page.addCharts(figures);
   }
@@ -71,15 +72,15 @@ record ReportPage(Recording run, Recording baseline, List<SeriesName> incident) 
       double before = baseline.has(name) ? baseline.get(name).millisAt(percentile) : 0;
       html.append(
           Html.format(
-              "<li>%s, %s<b>%s ms</b>",
+              "<li>%s, %s<b>%s</b>",
               name.shortLabel(),
               percentile == 100 ? "max" : Html.percentile(percentile),
-              Html.millis(millis)));
+              Durations.ofMillis(millis)));
       if (before > 0) {
         html.append(
             Html.format(
-                "%+,d %% from %s ms",
-                Math.round(100 * (millis / before - 1)), Html.millis(before)));
+                "%+,d %% from %s",
+                Math.round(100 * (millis / before - 1)), Durations.ofMillis(before)));
       }
       html.append("</li>\n");
     }

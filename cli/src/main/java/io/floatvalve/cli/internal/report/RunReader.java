@@ -60,7 +60,7 @@ final class RunReader {
 
   private void read(Path log, Unit unit) throws IOException {
     atFirstInterval = true;
-    LogHistory history = recording.newLog();
+    LogHistory history = recording.newLog(log);
     try {
       new LogReader(log, unit.nanos(), warnings)
           .select(
@@ -69,7 +69,8 @@ final class RunReader {
                 return selects(tag, span);
               })
           .onProgress(this::count)
-          .read(interval -> add(log, interval));
+          .onProcess(history::setProcess)
+          .read(interval -> add(log, history, interval));
     } catch (NoSuchFileException e) {
       // A running application deletes its oldest logs.
       warnings.accept(log + " was deleted before it was read.");
@@ -84,7 +85,7 @@ final class RunReader {
     return window.overlaps(span);
   }
 
-  private void add(Path log, Interval interval) {
+  private void add(Path log, LogHistory history, Interval interval) {
     if (atFirstInterval && interval.values().getTotalCount() > 0) {
       atFirstInterval = false;
       int values = interval.values().hashCode();
@@ -96,7 +97,7 @@ final class RunReader {
                 .formatted(log, same));
       }
     }
-    recording.add(interval);
+    recording.add(interval, history);
   }
 
   private void count(long added) {

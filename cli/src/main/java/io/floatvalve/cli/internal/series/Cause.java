@@ -1,124 +1,143 @@
 package io.floatvalve.cli.internal.series;
 
 import io.floatvalve.Latency.Stage;
-import io.floatvalve.cli.internal.common.Html;
+import io.floatvalve.cli.internal.common.Durations;
+import io.floatvalve.cli.internal.series.Incident.Kind;
 import io.floatvalve.cli.internal.series.Timeline.Step;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.ToDoubleFunction;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
- * The report's explanation of why messages were slow in a stage, with advice for the operator. In
- * the send queue, in transit and in the prefetch, a message only waits for something else. So this
- * class looks for another stage that was slow at the same time.
+ * Explains a {@link Stall}. In the send queue, in transit and in the prefetch, a message only waits
+ * for something else. So this class looks for what else was wrong at the same time.
  *
- * <p>For example, if messages waited 2 s in the send queue while confirms took at least 1 s, the
- * advice is to look at the broker.
+ * <p>For example, if messages waited 8 s in the send queue while confirms took at least 4 s, the
+ * cause is the broker or the network.
  *
- * @param evidence a space and a sentence about that stage; empty if there is none
- * @param advice empty for the tags of other tools
- * @param incident what messages waited for, if the logs show it
+ * @param slow the steps with at least half of the longest wait
  */
-record Cause(String evidence, String advice, @Nullable Incident incident) {
+record Cause(Recording run, Stall stall, SeriesName stage, List<Step> slow) {
   /** Below this, not even a single handler is the limit. A log does not state the concurrency. */
   private static final double BUSY_HANDLERS = 0.7;
 
-  static final String BROKER =
-      "Look at the broker's disk, load, alarms and quotas, and at the network. A pause of the publisher's"
-          + " process looks the same.";
-  private static final String OUTAGE =
-      "Look for a broker that was down or frozen, and for a lost or blocked connection.";
   private static final String CONSUMER =
-      "a consumer that was paused, rate-limited, backing off or disconnected";
-  static final String HANDLER =
-      "Look at what the handler waits for, such as a database or another service.";
-
+      "a consumer that was paused, rate-limited, backing off or disconnected.";
   private static final String BUSY =
       "If concurrency allows no more messages at once, they waited for the handler: raise concurrency, or make the handler faster. Otherwise, look for a slow broker or network, or "
-          + CONSUMER
-          + ".";
+          + CONSUMER;
 
-  Cause(String evidence, String advice) {
-    this(evidence, advice, null);
+  /** Returns one of the known incidents, or a new one. */
+  static Incident of(Recording run, List<Incident> known, Stall stall) {
+    SeriesName stage = mainPart(run, stall);
+    List<Step> slow =
+        run.timeline(stage).steps(stall.span()).stream()
+            .filter(step -> step.maxMillis() >= stall.maxMillis() / 2)
+            .toList();
+    Cause cause = new Cause(run, stall, stage, slow);
+    return known.stream()
+        .filter(cause::isExplainedBy)
+        .findFirst()
+        .orElseGet(cause::fromOtherStages)
+        .withWait(stall.stage(), stall.maxMillis());
   }
 
-  Cause(Incident incident) {
-    this("", incident.kind().advice, incident);
+  private static SeriesName mainPart(Recording run, Stall stall) {
+    ToDoubleFunction<SeriesName> millis = name -> run.timeline(name).maxMillis(stall.span());
+    Stream<SeriesName> parts = Stream.empty();
+    if (stall.stage().equals(SeriesName.PLANNED)) {
+      parts =
+          Stream.of("publisher.send_queue", "consumer.transit", "consumer.prefetch")
+              .map(SeriesName::of);
+    } else if (stall.stage().is(Stage.PUBLISH)) {
+      parts = Stream.of(Stage.SEND_QUEUE, Stage.CONFIRM).map(stall.stage()::with);
+    }
+    return parts
+        .max(Comparator.comparingDouble(millis))
+        .filter(part -> millis.applyAsDouble(part) >= stall.maxMillis() / 2)
+        .orElse(stall.stage());
   }
 
-  boolean isBusyHandler() {
-    return advice.equals(BUSY);
+  private boolean isExplainedBy(Incident incident) {
+    if (!incident.span().overlaps(stall.span())) {
+      return false;
+    }
+    return switch (incident.kind()) {
+      case PAUSE, RESTART ->
+          incident.owner().hasSameOwner(stage)
+              && incident.explains(slow)
+              && stall.maxMillis() >= 1e3 * incident.span().seconds() / 2;
+      case FAILURES, HANDLER ->
+          incident.owner().hasSameOwner(stage)
+              && (incident.explains(slow) || incident.covers(stall.span()));
+      case BROKER ->
+          !stage.isOfPublisher() && incident.explains(slow) && handlerWaitedFor(incident);
+      default -> false;
+    };
   }
 
-  boolean isBroker() {
-    return advice.equals(BROKER) || advice.equals(OUTAGE);
+  private boolean handlerWaitedFor(Incident confirms) {
+    SeriesName handler = stage.with(Stage.HANDLER);
+    Slowdown calls = Slowdown.of(run.timeline(handler), confirms.span());
+    return calls.isClear(handler) && calls.waitsForConfirms(run::timeline, run.names());
   }
 
-  /** Explains the steps in which a stage, or a sum of stages, was slow. */
-  static Cause of(Recording run, List<Incident> incidents, SeriesName stage, List<Step> slow) {
+  private Incident fromOtherStages() {
     if (stage.stage().isEmpty()) {
-      return new Cause("", "");
-    }
-    for (Incident each : incidents) {
-      // Slow confirms explain other waits only by the stricter rules below.
-      boolean applies =
-          each.kind() == Incident.Kind.CONFIRMS
-              ? !stage.isOfPublisher()
-                  && Slowdown.followsConfirms(run, stage.with(Stage.HANDLER), each.span())
-              : each.series().source().equals(stage.source())
-                  && each.series().isOfPublisher() == stage.isOfPublisher();
-      if (applies && each.explains(slow)) {
-        return new Cause(each);
-      }
-    }
-    if (stage.is(Stage.CONFIRM)) {
-      return new Cause("", BROKER);
-    }
-    if (stage.is(Stage.HANDLER)) {
-      return new Cause("", HANDLER);
+      return unknown("");
     }
     if (stage.is(Stage.PREFETCH)) {
-      return handlers(run, stage, slow)
-          .orElse(new Cause("", "Look for retries, too little concurrency, or " + CONSUMER + "."));
+      return handlers().orElse(unknown("Look for retries, too little concurrency, or " + CONSUMER));
     }
-    if (stage.is(Stage.SEND_QUEUE) || stage.is(Stage.PUBLISH)) {
-      return confirms(run, stage.with(Stage.CONFIRM), slow, Cause::delayedTheQueue)
-          .or(() -> missingConfirms(run, stage.with(Stage.CONFIRM), slow))
+    if (stage.isOfPublisher()) {
+      SeriesName confirm = stage.with(Stage.CONFIRM);
+      boolean isBurst = run.timeline(confirm).isBurst(stall.span());
+      return confirms(confirm, isBurst ? Cause::wasAsSlow : Cause::delayedTheQueue)
+          .or(() -> isBurst ? Optional.empty() : missingConfirms(confirm))
           .orElse(
-              new Cause(
-                  "",
-                  "Look at what kept messages from being sent: a rate limit, a lost or blocked"
-                      + " connection, or a broker that confirms fewer than you publish."));
+              unknown(
+                  "Look at what kept messages from being sent: a rate limit, a lost or blocked connection, or a broker that confirms fewer than you publish."));
     }
-    return anyConfirms(run, slow)
-        .or(() -> anyOutage(run, slow))
-        .or(() -> handlers(run, stage, slow))
-        .orElse(
-            new Cause(
-                "", "Look for a slow broker or network, clocks that differ, or " + CONSUMER + "."));
+    return anyConfirms()
+        .or(this::anyOutage)
+        .or(this::handlers)
+        .orElse(unknown("Look for a slow broker or network, clocks that differ, or " + CONSUMER));
   }
 
-  private static Optional<Cause> anyConfirms(Recording run, List<Step> slow) {
+  private Incident incident(Kind kind, String measured) {
+    return new Incident(kind, stage, stall.span(), measured);
+  }
+
+  private Incident unknown(String advice) {
+    return incident(
+            Kind.UNKNOWN,
+            stage.stage().isEmpty() ? "" : "the stage " + stage.shortLabel() + " was slow")
+        .advising(advice);
+  }
+
+  private Optional<Incident> anyConfirms() {
     return run.names().stream()
         .filter(name -> name.is(Stage.CONFIRM))
-        .flatMap(name -> confirms(run, name, slow, Cause::wasAsSlow).stream())
+        .flatMap(name -> confirms(name, Cause::wasAsSlow).stream())
         .findFirst();
   }
 
   /** A time without confirms is an outage only if the publisher had messages that waited. */
-  private static Optional<Cause> anyOutage(Recording run, List<Step> slow) {
+  private Optional<Incident> anyOutage() {
     return run.names().stream()
-        .filter(name -> name.is(Stage.PUBLISH) && waitedToo(run.timeline(name), slow))
-        .flatMap(name -> missingConfirms(run, name.with(Stage.CONFIRM), slow).stream())
+        .filter(name -> name.is(Stage.PUBLISH) && waitedToo(run.timeline(name)))
+        .filter(name -> !run.timeline(name).isBurst(stall.span()))
+        .flatMap(name -> missingConfirms(name.with(Stage.CONFIRM)).stream())
         .findFirst();
   }
 
   /** A publisher can reconnect after the consumer, and then logs its wait later. */
-  private static boolean waitedToo(Timeline other, List<Step> slow) {
-    return other.steps().stream()
+  private boolean waitedToo(Timeline other) {
+    return other.steps(stall.span().widenedBy(stall.span().seconds() + 60)).stream()
         .anyMatch(
             wait ->
                 slow.stream()
@@ -128,52 +147,49 @@ record Cause(String evidence, String advice, @Nullable Incident incident) {
                                 && step.waitedMostlyIn(wait.wholeWait())));
   }
 
-  private static Optional<Cause> confirms(
-      Recording run,
-      SeriesName confirm,
-      List<Step> slow,
-      BiPredicate<Timeline, List<Step>> explains) {
-    if (!run.has(confirm) || !explains.test(run.get(confirm).timeline(), slow)) {
-      return Optional.empty();
-    }
-    String time = usualMax(run.get(confirm).timeline(), slow);
-    String evidence =
-        " Meanwhile, the slowest confirms for %s took about %s.".formatted(confirm.source(), time);
-    return Optional.of(new Cause(evidence, BROKER));
+  private Optional<Incident> confirms(
+      SeriesName confirm, BiPredicate<Timeline, List<Step>> explains) {
+    Timeline confirms = run.timeline(confirm);
+    return explains.test(confirms, slow)
+        ? Optional.of(
+            incident(Kind.BROKER, "the slowest confirms took about " + usualMax(confirms)))
+        : Optional.empty();
   }
 
   /** A confirm that comes after its timeout, or never, leaves no latency. */
-  private static Optional<Cause> missingConfirms(
-      Recording run, SeriesName confirm, List<Step> slow) {
-    if (!run.has(confirm) || slow.isEmpty()) {
-      return Optional.empty();
-    }
+  private Optional<Incident> missingConfirms(SeriesName confirm) {
     // It must be all steps: the first one of a burst also follows a time without confirms.
-    return run.get(confirm).timeline().gaps(run.span().end()).stream()
-        .filter(gap -> slow.stream().allMatch(step -> step.waitedMostlyIn(gap)))
+    return run.timeline(confirm).gaps(run.span().end()).stream()
+        .filter(gap -> !slow.isEmpty() && slow.stream().allMatch(step -> step.waitedMostlyIn(gap)))
         .findFirst()
-        .map(gap -> " No message of " + confirm.source() + " was confirmed from " + gap.describe())
-        .map(evidence -> new Cause(evidence + ".", OUTAGE));
+        .map(
+            gap ->
+                incident(
+                        Kind.BROKER,
+                        "nothing was confirmed for " + Durations.ofSeconds(gap.seconds()))
+                    .advising(
+                        "Look for a broker that was down or frozen, and for a lost or blocked connection."));
   }
 
-  private static Optional<Cause> handlers(Recording run, SeriesName stage, List<Step> slow) {
-    Timeline calls = run.timeline(stage.with(Stage.HANDLER));
-    String evidence =
-        " Meanwhile, the slowest calls of the handler took about " + usualMax(calls, slow);
-    if (wasAsSlow(calls, slow)) {
-      return Optional.of(new Cause(evidence + ".", HANDLER));
+  private Optional<Incident> handlers() {
+    SeriesName handler = stage.with(Stage.HANDLER);
+    Timeline calls = run.timeline(handler);
+    if (wasAsSlow(calls, slow)
+        && calls.maxMillis(stall.span()) >= 3 * calls.usualMaxApartFrom(stall.span())) {
+      return Optional.of(incident(Kind.HANDLER, "the slowest calls took about " + usualMax(calls)));
     }
     double running =
         slow.stream()
             .mapToDouble(step -> calls.messagesInStage(step.wholeWait()))
             .average()
             .orElse(0);
-    if (running < BUSY_HANDLERS) {
+    if (running < BUSY_HANDLERS || stall.isStandstill(calls)) {
       return Optional.empty();
     }
-    evidence +=
-        String.format(Locale.ROOT, ", and it worked on about %,.1f messages at once.", running);
-    return Optional.of(new Cause(evidence, BUSY));
+    String busy =
+        String.format(Locale.ROOT, "about %,.1f messages were in handlers at once", running);
+    return Traffic.during(run, handler, stall.span())
+        .or(() -> Optional.of(incident(Kind.UNKNOWN, busy).advising(BUSY)));
   }
 
   /** Returns whether another stage was at least half as slow in most of the steps. */
@@ -194,8 +210,8 @@ record Cause(String evidence, String advice, @Nullable Incident incident) {
   }
 
   /** Returns the median of the maxima, so that one peak does not stand for a whole day. */
-  private static String usualMax(Timeline other, List<Step> slow) {
+  private String usualMax(Timeline other) {
     double millis = Timeline.quantile(slow, step -> other.maxMillis(step.wholeWait()), 0.5);
-    return Html.millis(millis) + " ms";
+    return Durations.ofMillis(millis);
   }
 }

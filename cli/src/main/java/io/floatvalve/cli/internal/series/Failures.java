@@ -1,81 +1,150 @@
 package io.floatvalve.cli.internal.series;
 
-import io.floatvalve.Latency.Stage;
 import io.floatvalve.cli.internal.common.Html;
+import io.floatvalve.cli.internal.series.Incident.Kind;
 import io.floatvalve.cli.internal.series.SeriesName.Subset;
+import io.floatvalve.cli.internal.series.Timeline.Step;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
- * Finds the times in which a handler failed. A few bad messages are normal, so a tenth of the calls
- * must fail. A consumer that backs off makes hardly any calls, so three outage failures suffice.
+ * Finds the times in which calls failed, or messages were not confirmed. A few bad messages are
+ * normal, so a tenth must fail. A consumer that backs off makes hardly any calls, and each
+ * unconfirmed message may be lost, so fewer of these suffice.
  */
-final class Failures {
+record Failures(Timelines logs, Instances instances, SeriesName work) {
   private static final double MIN_SHARE = 0.1;
-  private static final int MIN_FAILURES = 20;
-  private static final int MIN_OUTAGE_FAILURES = 3;
+  private static final double MIN_UNCONFIRMED_SHARE = 0.01;
+  private static final double MAX_USUAL_SHARE = 0.3;
+  private static final double MAX_BREAK_SECONDS = 45;
+  private static final int MIN_FAILED_CALLS = 20;
+  private static final int MIN_GRAVE_FAILURES = 5;
+  private static final int MIN_BEHIND_A_STALL = 3;
 
-  private Failures() {}
+  static boolean areMany(Timelines logs, SeriesName work, Span time) {
+    double failed = logs.timeline(work.failures()).count(time);
+    return failed > 0 && failed >= minShare(work) * logs.attempts(work, time);
+  }
 
-  static List<Incident> findIn(Recording run, SeriesName handler) {
-    Timeline calls = run.timeline(handler);
-    Timeline failed = run.timeline(handler.with(Subset.FAILED_CALLS));
-    Timeline outage = run.timeline(handler.with(Subset.OUTAGE_FAILURES));
-    List<Incident> found = new ArrayList<>();
-    for (Span time : calls.timesOf(step -> outage.count(step.span()) > 0)) {
-      long count = Math.round(outage.count(time));
-      if (count >= MIN_OUTAGE_FAILURES) {
-        found.add(
-            describe(
-                handler,
-                time,
-                Html.count(count)
-                    + " calls reported an outage (backOffOn), so the consumer backed off"));
+  private static double minShare(SeriesName work) {
+    return work.isOfPublisher() ? MIN_UNCONFIRMED_SHARE : MIN_SHARE;
+  }
+
+  List<Incident> find() {
+    Timeline failed = logs.timeline(work.failures());
+    Timeline grave = work.isOfPublisher() ? failed : outage();
+    double usual = usualShare(failed);
+    double limit =
+        minShare(work) + (usual < MAX_USUAL_SHARE && !work.isOfPublisher() ? 2 * usual : 0);
+    return timesOf(failed, time -> failed.count(time) >= limit * logs.attempts(work, time)).stream()
+        .filter(
+            time ->
+                logs.attempts(work, time) > 0
+                    && failed.count(time) >= limit * logs.attempts(work, time))
+        .filter(
+            time ->
+                Math.round(failed.count(time)) >= MIN_FAILED_CALLS
+                    || Math.round(grave.count(time)) >= MIN_GRAVE_FAILURES)
+        .map(time -> work.isOfPublisher() ? ofPublisher(time) : ofHandler(time))
+        .toList();
+  }
+
+  /** Returns outages whose few calls can be lost among those that caught up afterwards. */
+  List<Incident> possibleOutages() {
+    Timeline outage = outage();
+    double usual = usualShare(outage);
+    return timesOf(
+            outage,
+            time ->
+                usual == 0
+                    || outage.count(time)
+                        > MIN_BEHIND_A_STALL + 4 * usual * logs.attempts(work, time))
+        .stream()
+        .filter(time -> Math.round(outage.count(time)) >= MIN_BEHIND_A_STALL)
+        .map(this::ofHandler)
+        .toList();
+  }
+
+  private Timeline outage() {
+    return work.isOfPublisher() ? Timeline.EMPTY : logs.timeline(work.with(Subset.OUTAGE_FAILURES));
+  }
+
+  /** Returns a middle one of twenty parts of the time, because a step can have too few calls. */
+  private double usualShare(Timeline failed) {
+    List<Step> steps = failed == Timeline.EMPTY ? List.of() : logs.timeline(work).steps();
+    int length = 1 + steps.size() / 20;
+    List<Step> parts = new ArrayList<>();
+    for (int i = 0; i + length <= steps.size(); i += length) {
+      parts.add(new Step(steps.get(i).span().including(steps.get(i + length - 1).span()), 0));
+    }
+    return Timeline.quantile(
+        parts, part -> failed.count(part.span()) / logs.attempts(work, part.span()), 0.4);
+  }
+
+  /** Joins the steps that meet a condition, unless others lie between them for some time. */
+  private List<Span> timesOf(Timeline failed, Predicate<Span> condition) {
+    Timeline all = logs.timeline(work);
+    List<Span> times = new ArrayList<>();
+    for (Step step : failed.steps()) {
+      if (condition.test(step.span())) {
+        int last = times.size() - 1;
+        boolean continues =
+            last >= 0
+                && all.steps(
+                            new Span(
+                                /* start= */ times.get(last).end(), /* end= */ step.span().start()))
+                        .size()
+                    <= Math.max(3, MAX_BREAK_SECONDS / all.stepSeconds());
+        times.add(continues ? times.remove(last).including(step.span()) : step.span());
       }
     }
-    for (Span time :
-        calls.timesOf(step -> failed.count(step.span()) >= MIN_SHARE * calls.count(step.span()))) {
-      long count = Math.round(failed.count(time));
-      long all = Math.round(calls.count(time));
-      if (count >= Math.max(MIN_FAILURES, MIN_SHARE * all)
-          && found.stream().noneMatch(each -> each.covers(time))) {
-        found.add(
-            describe(
-                handler,
-                time,
-                Html.count(count) + " of " + Html.count(all) + " calls did not succeed"));
-      }
+    return times;
+  }
+
+  private Incident ofHandler(Span time) {
+    double inOutage = outage().count(time);
+    boolean backedOff = 2 * inOutage >= logs.timeline(work.failures()).count(time);
+    String measured =
+        backedOff
+            ? Html.count(Math.round(inOutage))
+                + " calls reported an outage (backOffOn), so the consumer backed off"
+            : share(work.failures(), time) + " calls failed";
+    return new Incident(Kind.FAILURES, work, time, measured).in(affected(time));
+  }
+
+  private Incident ofPublisher(Span time) {
+    SeriesName returned = work.with(Subset.RETURNED_MESSAGES);
+    Totals failed = logs.timeline(work.failures()).totals(time);
+    if (2 * logs.timeline(returned).count(time) >= failed.count()) {
+      return new Incident(
+              Kind.RETURNED, returned, time, share(returned, time) + " messages were returned")
+          .in(affected(time));
     }
-    return found;
+    String measured =
+        Html.count(Math.round(failed.count()))
+            + " messages of "
+            + work.source()
+            + " were not confirmed";
+    return new Incident(
+            Kind.UNKNOWN, work.failures(), new Step(time, failed.max()).wholeWait(), measured)
+        .advising(
+            "Look in the application's log for the outcomes of the unconfirmed messages, which say why.")
+        .in(affected(time));
   }
 
-  /** Counts the failed calls and the retried messages of the whole run. */
-  static String describeAll(Recording run, SeriesName failed) {
-    String text =
-        "In all, %s of the calls of %s failed."
-            .formatted(Html.count(run.get(failed).count()), failed.source());
-    SeriesName retried = failed.with(Subset.RETRIED_MESSAGES);
-    return !run.has(retried)
-        ? text
-        : text
-            + " Retries delayed %s of its messages, which took up to %s ms."
-                .formatted(
-                    Html.count(run.get(retried).count()),
-                    Html.millis(run.get(retried).millisAt(100)));
+  private String share(SeriesName failed, Span time) {
+    long count = Math.round(logs.timeline(failed).count(time));
+    return Html.count(count)
+        + " of "
+        + Html.count(Math.max(count, Math.round(logs.attempts(work, time))));
   }
 
-  /** Returns whether enough messages were retried, and slowly enough, to account for the p99. */
-  static boolean retriesDecideP99(Recording run, SeriesName sum) {
-    SeriesName retried = sum.with(Subset.RETRIED_MESSAGES);
-    return sum.is(Stage.END_TO_END)
-        && run.has(retried)
-        && 100 * run.get(retried).count() >= run.get(sum).count()
-        && run.get(retried).millisAt(99) >= run.get(sum).millisAt(99);
-  }
-
-  private static Incident describe(SeriesName handler, Span time, String how) {
-    String text =
-        "The handler of %s failed %s: %s.".formatted(handler.source(), time.between(), how);
-    return new Incident(Incident.Kind.FAILURES, handler.with(Subset.FAILED_CALLS), time, text);
+  private List<String> affected(Span time) {
+    double worst =
+        instances.during(work, time).stream().mapToDouble(Instances.Row::failed).max().orElse(0);
+    Predicate<Instances.Row> healthy =
+        row -> row.failedShare() < MIN_SHARE / 3 && row.failed() < worst / 3;
+    return instances.affected(work, time, healthy.negate(), healthy);
   }
 }

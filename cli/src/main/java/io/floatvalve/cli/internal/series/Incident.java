@@ -1,64 +1,118 @@
 package io.floatvalve.cli.internal.series;
 
-import io.floatvalve.Latency.Stage;
+import io.floatvalve.cli.internal.series.SeriesName.Subset;
 import io.floatvalve.cli.internal.series.Timeline.Step;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
- * A change that the logs show directly, and that can explain why messages waited.
+ * A time in which something was wrong.
  *
- * @param series the series whose chart shows it
+ * @param series those of the publishers and consumers that were affected; the first one shows it
+ *     best
+ * @param instances empty unless the logs show that only these were affected
+ * @param waitMillis the longest wait of a message, or 0 if none has waited unusually long
  */
-record Incident(Kind kind, SeriesName series, Span span, String sentence) {
+record Incident(
+    Kind kind,
+    List<SeriesName> series,
+    List<String> instances,
+    Span span,
+    List<String> measured,
+    double waitMillis,
+    String advice) {
   /** Each kind can look like those after it. For example, calls that time out are also slow. */
   enum Kind {
     PAUSE(
-        "that process",
+        "the process was probably paused",
         "Look for long garbage collections, swapping, or a frozen container or virtual machine."),
     RESTART(
-        "that process",
+        "the process was probably restarted",
         "Look at why the process ended. A second instance can take over during a restart."),
+    RETURNED(
+        "no queue was bound for the messages",
+        "Check the exchange's bindings and the routing key, and publish the returned messages again."),
     FAILURES(
-        "that handler",
+        "the handler failed",
         "Look for the handler's exceptions in the application's log, and at what it calls, such as a database."),
-    HANDLER("that handler", Cause.HANDLER + " If it must be that slow, raise concurrency."),
-    CONFIRMS("the broker or the network", Cause.BROKER),
-    TRAFFIC("that handler", "Raise concurrency or the consumer's rate limit, or add instances.");
+    HANDLER(
+        "the handler became slower",
+        "Look at what the handler waits for, such as a database or another service. If it must be that slow, raise concurrency."),
+    BROKER(
+        "the broker or the network was slow or unavailable",
+        "Look at the broker's disk, load, alarms and quotas, and at the network. A pause of the publisher's process looks the same."),
+    TRAFFIC(
+        "more messages arrived than the consumer could handle",
+        "Raise concurrency or the consumer's rate limit, or add instances."),
+    UNKNOWN("the logs do not show it", "");
 
-    final String waitedFor;
+    final String cause;
     final String advice;
 
-    Kind(String waitedFor, String advice) {
-      this.waitedFor = waitedFor;
+    Kind(String cause, String advice) {
+      this.cause = cause;
       this.advice = advice;
     }
   }
 
-  /** Returns the incidents of a run, in the order of their kinds. */
-  static List<Incident> findIn(Recording run) {
-    List<Incident> found = new ArrayList<>();
-    for (SeriesName name : run.names()) {
-      if (name.is(Stage.HANDLER) || name.is(Stage.CONFIRM)) {
-        List<Incident> own = new ArrayList<>(LogHistory.interruptions(run, name));
-        if (name.is(Stage.HANDLER)) {
-          own.addAll(Failures.findIn(run, name));
-        }
-        own.addAll(
-            Slowdown.findIn(run, name).stream()
-                .filter(slow -> own.stream().noneMatch(each -> each.covers(slow.span)))
-                .toList());
-        found.addAll(own);
-      }
-    }
-    found.sort(Comparator.comparing(Incident::kind));
-    return found;
+  Incident(Kind kind, SeriesName series, Span span, String measured) {
+    this(
+        kind,
+        List.of(series),
+        List.of(),
+        span,
+        measured.isEmpty() ? List.of() : List.of(measured),
+        0,
+        kind.advice);
   }
 
-  /** A pause or a restart is worth a sentence only if messages have waited for it. */
-  boolean isInterruption() {
-    return kind == Kind.PAUSE || kind == Kind.RESTART;
+  SeriesName owner() {
+    return series.get(0);
+  }
+
+  Incident in(List<String> affected) {
+    return new Incident(kind, series, affected, span, measured, waitMillis, advice);
+  }
+
+  Incident advising(String text) {
+    return new Incident(kind, series, instances, span, measured, waitMillis, text);
+  }
+
+  Incident withWait(SeriesName stage, double millis) {
+    return new Incident(
+        kind,
+        union(series, List.of(stage)),
+        instances,
+        span,
+        measured,
+        Math.max(waitMillis, millis),
+        advice);
+  }
+
+  /** Adds another sign of the same trouble. A consequence does not make it last longer. */
+  Incident with(Incident other) {
+    boolean same = kind == other.kind;
+    Incident main =
+        same && owner().equals(other.owner()) && other.span.seconds() > span.seconds()
+            ? other
+            : this;
+    boolean onlySome =
+        !instances.isEmpty() && (!same || !other.instances.isEmpty() || !other.owner().isWork());
+    boolean isNews =
+        measured.isEmpty()
+            || (other.owner().is(Subset.UNCONFIRMED_MESSAGES) && !series.contains(other.owner()));
+    return new Incident(
+        kind,
+        union(series, other.series),
+        onlySome ? union(instances, other.instances) : List.of(),
+        same ? span.including(other.span) : span,
+        isNews ? union(measured, other.measured) : main.measured,
+        Math.max(waitMillis, other.waitMillis),
+        advice);
+  }
+
+  private static <T> List<T> union(List<T> first, List<T> second) {
+    return Stream.concat(first.stream(), second.stream()).distinct().toList();
   }
 
   boolean covers(Span time) {

@@ -1,11 +1,15 @@
 package io.floatvalve.cli.internal.series;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All latencies of one run, from any number of logs, as one {@link Series} for each tag. The
@@ -18,18 +22,30 @@ public final class Recording {
   /** Limits the memory, and the size of the page. */
   private static final int MAX_PERIODS_OF_ALL = 4800;
 
-  private static final Timeline EMPTY = new Timeline(false);
+  /** Limits the timelines of the single logs to 32 MiB. */
+  private static final int MAX_STEPS_OF_LOGS = 1 << 21;
+
+  private static final int MIN_STEPS_OF_A_LOG = 8;
 
   private final NavigableMap<SeriesName, Series> series = new TreeMap<>();
   private final List<LogHistory> logs = new ArrayList<>();
   private Span span = Span.NEVER;
 
+  private final Map<String, SeriesName> namesByTag = new HashMap<>();
+  private int timelinesOfLogs;
+  private int stepsOfALog = Timeline.MAX_STEPS;
+
   public void add(Interval interval) {
+    add(interval, null);
+  }
+
+  /** Also keeps what is needed to compare the process of this log with the others. */
+  public void add(Interval interval, @Nullable LogHistory log) {
     span = span.including(interval.span());
     if (interval.values().getTotalCount() == 0) {
       return;
     }
-    SeriesName name = SeriesName.of(interval.tag());
+    SeriesName name = namesByTag.computeIfAbsent(interval.tag(), SeriesName::of);
     if (!has(name)) {
       // Subsets count separately, so that failures cannot make a log too large to report.
       if (names().stream().filter(each -> each.isSubset() == name.isSubset()).count()
@@ -41,12 +57,20 @@ public final class Recording {
       int periods = Math.min(MAX_PERIODS, MAX_PERIODS_OF_ALL / series.size());
       series.values().forEach(each -> each.limitPeriods(periods));
     }
-    get(name).add(interval);
+    Totals totals = Totals.of(interval, name.isWork());
+    get(name).add(interval, totals);
+    if (log != null && log.add(name, interval.span(), totals, stepsOfALog)) {
+      timelinesOfLogs++;
+      if (timelinesOfLogs > MAX_STEPS_OF_LOGS / stepsOfALog && stepsOfALog > MIN_STEPS_OF_A_LOG) {
+        stepsOfALog /= 2;
+        logs.forEach(each -> each.limitSteps(stepsOfALog));
+      }
+    }
   }
 
   /** Returns the history to which the reader of another file adds its intervals. */
-  public LogHistory newLog() {
-    LogHistory log = new LogHistory();
+  public LogHistory newLog(Path file) {
+    LogHistory log = new LogHistory(file);
     logs.add(log);
     return log;
   }
@@ -57,7 +81,7 @@ public final class Recording {
 
   /** Returns an empty timeline if there is no such series. */
   Timeline timeline(SeriesName name) {
-    return has(name) ? get(name).timeline() : EMPTY;
+    return has(name) ? get(name).timeline() : Timeline.EMPTY;
   }
 
   public Set<SeriesName> names() {

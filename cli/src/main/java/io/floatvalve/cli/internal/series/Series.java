@@ -1,6 +1,5 @@
 package io.floatvalve.cli.internal.series;
 
-import io.floatvalve.Latency.Stage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -46,8 +45,7 @@ public final class Series {
     total.setAutoResize(true);
     current = total.copy();
     current.setAutoResize(true);
-    SeriesName name = SeriesName.of(first.tag());
-    timeline = new Timeline(name.is(Stage.HANDLER) || name.is(Stage.CONFIRM) || name.isSubset());
+    timeline = new Timeline(SeriesName.of(first.tag()).isWork(), Timeline.MAX_STEPS);
   }
 
   /** Joins periods, now and later, so that there are about this many at most. */
@@ -58,7 +56,7 @@ public final class Series {
     }
   }
 
-  void add(Interval interval) {
+  void add(Interval interval, Totals totals) {
     if (interval.nanosPerValue() != nanosPerValue) {
       throw new IllegalArgumentException(
           "the tag '%s' has histograms of both integers and doubles. Report them separately"
@@ -75,7 +73,7 @@ public final class Series {
     current.add(interval.values());
     period(index).cover(added);
     spreadCount(added, interval.values().getTotalCount());
-    timeline.add(interval);
+    timeline.add(added, totals);
   }
 
   /** The intervals of several processes begin at different times, so they overlap periods. */

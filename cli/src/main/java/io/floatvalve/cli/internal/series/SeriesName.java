@@ -8,11 +8,13 @@ import java.util.stream.Stream;
 
 /** A tag, split into a publisher or consumer and a stage. Tags of other tools have no stage. */
 public record SeriesName(String source, String stage) implements Comparable<SeriesName> {
-  /** These repeat some of the values of the handler, or of the end-to-end latency. */
+  /** The series about failures, which only logs have. */
   enum Subset {
     FAILED_CALLS,
     OUTAGE_FAILURES,
-    RETRIED_MESSAGES
+    RETRIED_MESSAGES,
+    UNCONFIRMED_MESSAGES,
+    RETURNED_MESSAGES
   }
 
   /** Each sum precedes its parts. */
@@ -27,7 +29,9 @@ public record SeriesName(String source, String stage) implements Comparable<Seri
           "handler",
           "retried_messages",
           "failed_calls",
-          "outage_failures");
+          "outage_failures",
+          "unconfirmed_messages",
+          "returned_messages");
 
   /** The time from the planned send time of a message until the call of its handler. */
   public static final SeriesName PLANNED = new SeriesName("planned", "end_to_end");
@@ -55,7 +59,25 @@ public record SeriesName(String source, String stage) implements Comparable<Seri
   }
 
   boolean isOfPublisher() {
-    return is(Stage.PUBLISH) || is(Stage.SEND_QUEUE) || is(Stage.CONFIRM);
+    return is(Stage.PUBLISH)
+        || is(Stage.SEND_QUEUE)
+        || is(Stage.CONFIRM)
+        || is(Subset.UNCONFIRMED_MESSAGES)
+        || is(Subset.RETURNED_MESSAGES);
+  }
+
+  /** Returns whether the stage is work, a call or a confirm, and not a wait for other messages. */
+  boolean isWork() {
+    return is(Stage.HANDLER) || is(Stage.CONFIRM);
+  }
+
+  /** Returns the failed calls of this consumer, or the unconfirmed messages of this publisher. */
+  SeriesName failures() {
+    return with(isOfPublisher() ? Subset.UNCONFIRMED_MESSAGES : Subset.FAILED_CALLS);
+  }
+
+  boolean hasSameOwner(SeriesName other) {
+    return source.equals(other.source) && isOfPublisher() == other.isOfPublisher();
   }
 
   public boolean isSubset() {
@@ -63,7 +85,7 @@ public record SeriesName(String source, String stage) implements Comparable<Seri
   }
 
   boolean is(Enum<?> other) {
-    return equals(with(other));
+    return stage.equalsIgnoreCase(other.name());
   }
 
   /** Returns the position of the stage in tables. A stage has the same colour in all charts. */

@@ -1,91 +1,233 @@
 package io.floatvalve.cli.internal.series;
 
 import io.floatvalve.Latency.Stage;
-import io.floatvalve.cli.internal.common.Html;
+import io.floatvalve.cli.internal.common.Durations;
+import io.floatvalve.cli.internal.series.Incident.Kind;
+import io.floatvalve.cli.internal.series.Timeline.Step;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A time in which the calls of a handler, or confirms, took longer than before. It compares the
- * mean duration, because that determines the throughput. A single slow call is a {@link Stall}.
+ * mean duration, because that determines the throughput. Times with many failures are left out,
+ * because a failed call ends early.
  *
- * <p>The rise must be six standard errors, so that uneven calls are no incident. If calls took 50
- * ms with a deviation of 60 ms, the mean of 100 calls must exceed 50 + 6 × 60 / √100 = 86 ms.
+ * <p>The rise must be six standard errors, so that uneven calls are no incident. If many calls took
+ * 50 ms with a deviation of 60 ms, the mean of 100 calls must exceed 50 + 6 × 60 / √100 = 86 ms.
+ * And half of the steps must be slow, and the added time must be three times the longest call, so
+ * that a few long jobs are none either.
  */
-record Slowdown(Timeline calls, Span span) {
+record Slowdown(Span span, Totals during, Totals usual) {
   private static final double MIN_HANDLER_MILLIS = 50;
   private static final double MIN_CONFIRM_MILLIS = 200;
-  private static final double CONFIRM_FACTOR = 3;
   private static final double STANDARD_ERRORS = 6;
+  private static final double LONGEST_CALLS = 3;
+  private static final double SEVERE_FACTOR = 5;
+  private static final int USUAL_STEPS = 60;
+  private static final int USUAL_CALLS = 300;
 
-  static List<Incident> findIn(Recording run, SeriesName name) {
-    Timeline calls = run.timeline(name);
-    boolean isHandler = name.is(Stage.HANDLER);
-    // The lowest tenth is still usual if a report is cut closely around an incident.
-    double usual =
-        Timeline.quantile(
-            calls.steps(),
-            step -> calls.meanMillis(calls.before(step.span(), 5).including(step.span())),
-            0.1);
-    double limit = Math.max(isHandler ? MIN_HANDLER_MILLIS : MIN_CONFIRM_MILLIS, 1.4 * usual);
-    return calls.timesOf(step -> calls.meanMillis(step.span()) >= limit).stream()
-        .map(time -> new Slowdown(calls, time))
-        .filter(
-            each ->
-                each.isClear()
-                    && (isHandler ? !each.waitsForConfirms(run) : each.factor() >= CONFIRM_FACTOR))
-        .map(each -> each.describe(name))
+  private record Sample(Span span, Totals totals) {}
+
+  static List<Slowdown> findIn(Timelines logs, SeriesName work) {
+    Timeline calls = logs.timeline(work);
+    List<Sample> samples =
+        calls.steps().stream()
+            .map(Step::span)
+            .filter(time -> work.isOfPublisher() || !Failures.areMany(logs, work, time))
+            .map(time -> new Sample(time, calls.totals(time)))
+            .toList();
+    double least = work.isOfPublisher() ? MIN_CONFIRM_MILLIS : MIN_HANDLER_MILLIS;
+    List<Slowdown> sudden = sudden(samples, least, calls, work);
+    Stream<Slowdown> severe =
+        severe(samples, least, calls, work).stream()
+            .filter(
+                each ->
+                    sudden.stream()
+                        .noneMatch(
+                            other ->
+                                other.span.sharedSeconds(each.span)
+                                    > Math.max(other.span.seconds(), each.span.seconds()) / 10));
+    return Stream.concat(sudden.stream(), severe)
+        .filter(each -> !each.belongsToABurst(calls))
         .toList();
   }
 
-  /** Returns whether a handler was clearly slower in this time, and confirms account for it. */
-  static boolean followsConfirms(Recording run, SeriesName handler, Span time) {
-    Slowdown slowdown = new Slowdown(run.timeline(handler), time);
-    return slowdown.isClear() && slowdown.waitsForConfirms(run);
+  /**
+   * In a burst, batches are larger, confirms wait for each other, and the long calls end together.
+   */
+  private boolean belongsToABurst(Timeline calls) {
+    boolean lasts = span.seconds() >= Math.max(45, 5 * during.max() / 1e3);
+    return !(lasts && factor() >= SEVERE_FACTOR)
+        && calls.isBurst(new Step(span, during.max()).wholeWait());
   }
 
-  private Span before() {
-    return calls.before(span, 60);
+  /** Compares with a quick part of the whole log, to find a gradual rise or a slow beginning. */
+  private static List<Slowdown> severe(
+      List<Sample> samples, double least, Timeline calls, SeriesName work) {
+    List<Totals> parts = new ArrayList<>();
+    Totals part = Totals.NONE;
+    for (Sample each : samples) {
+      part = part.plus(each.totals);
+      if (part.count() >= USUAL_CALLS) {
+        parts.add(part);
+        part = Totals.NONE;
+      }
+    }
+    parts.sort(Comparator.comparingDouble(Totals::mean));
+    List<Slowdown> found = new ArrayList<>();
+    for (int next = 0; next < samples.size() && !parts.isEmpty(); ) {
+      Totals usual = parts.get(parts.size() / 10);
+      double limit = Math.max(least, SEVERE_FACTOR * usual.mean());
+      List<Sample> slow = above(0.6 * limit, samples.subList(next, samples.size()));
+      Slowdown candidate = of(slow, usual);
+      boolean isWarmUp = candidate.span.end() < calls.span().start() + 120;
+      if (!isWarmUp && candidate.isClear(work) && candidate.typicalMillis(calls) >= limit) {
+        found.add(candidate);
+      }
+      next += Math.max(1, slow.size());
+    }
+    return found;
   }
 
-  private double factor() {
-    return calls.meanMillis(span) / calls.meanMillis(before());
+  /** Goes through the steps, and compares each with the healthy ones before it. */
+  private static List<Slowdown> sudden(
+      List<Sample> samples, double least, Timeline calls, SeriesName work) {
+    List<Slowdown> found = new ArrayList<>();
+    Totals usual = Totals.NONE;
+    for (int next = 0; next < samples.size(); ) {
+      double limit = Math.max(least, 1.4 * usual.mean());
+      // The first calls to end are the short ones, so a baseline needs the time of many calls.
+      boolean hasBaseline =
+          usual.count() >= 10 && 1e3 * next * calls.stepSeconds() >= 20 * usual.mean();
+      List<Sample> slow =
+          hasBaseline ? above(limit, samples.subList(next, samples.size())) : List.of();
+      Slowdown candidate = of(withoutMildEnds(slow, usual), usual);
+      int end = next + Math.max(1, slow.size());
+      if (candidate.isClear(work) && candidate.typicalMillis(calls) >= 1.5 * usual.mean()) {
+        found.add(candidate);
+      } else {
+        for (Sample each : samples.subList(next, end)) {
+          usual =
+              usual
+                  .times(usual.count() > USUAL_CALLS ? 1 - 1.0 / USUAL_STEPS : 1)
+                  .plus(each.totals);
+        }
+      }
+      next = end;
+    }
+    return found;
+  }
+
+  /** Returns the first samples, up to the one at which their time above the limit is highest. */
+  private static List<Sample> above(double limit, List<Sample> samples) {
+    double excess = 0;
+    double highest = 0;
+    double callsSince = 0;
+    int end = 0;
+    for (int i = 0; i < samples.size() && excess >= 0 && (i - end <= 3 || callsSince < 100); i++) {
+      Totals totals = samples.get(i).totals;
+      excess += totals.sum() - limit * totals.count();
+      callsSince += totals.count();
+      if (excess > highest) {
+        highest = excess;
+        end = i + 1;
+        callsSince = 0;
+      }
+    }
+    return samples.subList(0, end);
+  }
+
+  /** Chance makes some steps next to an incident a little slow, which would blur its time. */
+  private static List<Sample> withoutMildEnds(List<Sample> slow, Totals usual) {
+    double limit =
+        Math.min(3 * usual.mean(), Math.sqrt(usual.mean() * of(slow, usual).during.mean()));
+    int[] clear =
+        IntStream.range(0, slow.size()).filter(i -> slow.get(i).totals.mean() >= limit).toArray();
+    return clear.length == 0 ? List.of() : slow.subList(clear[0], clear[clear.length - 1] + 1);
+  }
+
+  private static Slowdown of(List<Sample> samples, Totals usual) {
+    Span span = Span.NEVER;
+    Totals during = Totals.NONE;
+    for (Sample each : samples) {
+      span = span.including(each.span);
+      during = during.plus(each.totals);
+    }
+    return new Slowdown(span, during, usual);
+  }
+
+  /** Compares a time with the steps just before it. */
+  static Slowdown of(Timeline calls, Span time) {
+    return new Slowdown(time, calls.totals(time), calls.totals(calls.before(time, USUAL_STEPS)));
+  }
+
+  /** The mean of all calls would be lowered by the many that catch up in the last step. */
+  private double typicalMillis(Timeline calls) {
+    return Timeline.quantile(calls.steps(span), step -> calls.meanMillis(step.span()), 0.5);
+  }
+
+  double factor() {
+    return during.mean() / usual.mean();
   }
 
   private double riseMillis() {
-    return calls.meanMillis(span) - calls.meanMillis(before());
+    return during.mean() - usual.mean();
   }
 
-  /** The first few calls after a restart are slow in every application. */
-  private boolean isClear() {
-    double count = calls.count(span);
-    double factor = factor();
+  boolean isClear(SeriesName work) {
+    double count = during.count();
+    // A short baseline can lack the rare long calls, and so have too low a deviation.
+    double deviation =
+        Math.max(
+            usual.deviation(), usual.count() < USUAL_CALLS ? during.deviation() / factor() : 0);
+    double error =
+        Math.hypot(usual.deviation() / Math.sqrt(count), deviation / Math.sqrt(usual.count()));
     return span.seconds() >= 5
-        && ((count >= 20 && factor >= 5) || (count >= 50 && factor >= 1.5))
-        && riseMillis() >= STANDARD_ERRORS * calls.deviationMillis(before()) / Math.sqrt(count);
+        && ((count >= 5 && factor() >= 50 && during.mean() >= 2_000)
+            || (count >= 20 && factor() >= SEVERE_FACTOR)
+            || (count >= 50 && factor() >= (work.isOfPublisher() ? 3 : 1.5)))
+        && riseMillis() >= STANDARD_ERRORS * error
+        && riseMillis() * count >= LONGEST_CALLS * during.max();
   }
 
   /** A handler that publishes is as slow as the broker's confirms. */
-  private boolean waitsForConfirms(Recording run) {
-    return run.names().stream()
+  boolean waitsForConfirms(Timelines logs, Set<SeriesName> names) {
+    return names.stream()
         .filter(name -> name.is(Stage.CONFIRM))
-        .anyMatch(name -> new Slowdown(run.timeline(name), span).riseMillis() >= riseMillis() / 2);
+        .anyMatch(name -> of(logs.timeline(name), span).riseMillis() >= riseMillis() / 2);
   }
 
-  private Incident describe(SeriesName name) {
-    boolean isHandler = name.is(Stage.HANDLER);
-    String what =
-        isHandler
-            ? "The handler of %s became slower %s: a call".formatted(name.source(), span.between())
-            : "The broker or the network became slower %s: a confirm for %s"
-                .formatted(span.between(), name.source());
-    double millis =
-        Timeline.quantile(calls.steps(span), step -> calls.meanMillis(step.span()), 0.5);
-    double usual =
-        Timeline.quantile(calls.steps(before()), step -> calls.meanMillis(step.span()), 0.5);
-    String text =
-        "%s took about %s ms on average, instead of %s ms."
-            .formatted(what, Html.millis(millis), Html.millis(usual));
+  Incident describe(SeriesName work, Timeline calls, Instances instances) {
+    double limit = usual.mean() * Math.max(1.5, Math.sqrt(factor()));
+    List<String> affected =
+        instances.affected(
+            work,
+            span,
+            row -> row.meanMillis() >= limit,
+            row -> row.meanMillis() < 1.25 * usual.mean());
+    double mean =
+        instances.during(work, span).stream()
+            .filter(row -> affected.contains(row.instance()))
+            .mapToDouble(Instances.Row::meanMillis)
+            .average()
+            .orElse(typicalMillis(calls));
+    String measured =
+        "a %s took %s on average, instead of %s"
+            .formatted(
+                work.isOfPublisher() ? "confirm" : "call",
+                Durations.ofMillis(mean),
+                Durations.ofMillis(usual.mean()));
+    // A call is logged at its end. This is the length of the calls that took most of the time.
+    Span whole =
+        new Span(span.start() - Math.floor(during.squares() / during.sum() / 1e3), span.end());
+    String longest =
+        during.max() > 10 * mean ? ", and up to " + Durations.ofMillis(during.max()) : "";
     return new Incident(
-        isHandler ? Incident.Kind.HANDLER : Incident.Kind.CONFIRMS, name, span, text);
+            work.isOfPublisher() ? Kind.BROKER : Kind.HANDLER, work, whole, measured + longest)
+        .in(affected);
   }
 }

@@ -16,6 +16,14 @@ public record Span(double start, double end) {
     return start < other.end && other.start < end;
   }
 
+  Span within(Span other) {
+    return new Span(Math.max(start, other.start), Math.min(end, other.end));
+  }
+
+  Span widenedBy(double seconds) {
+    return new Span(start - seconds, end + seconds);
+  }
+
   double sharedSeconds(Span other) {
     return Math.max(0, Math.min(end, other.end) - Math.max(start, other.start));
   }
@@ -31,31 +39,27 @@ public record Span(double start, double end) {
 
   /** Returns a text such as {@code 2026-03-01 10:05:00 to 10:05:10 UTC}. */
   public String describe() {
-    return describe(" to ", true);
+    return describe(true);
   }
 
-  /** Returns a text such as {@code between 2026-03-01 10:05:00 and 10:05:10 UTC}. */
-  String between() {
-    return "between " + describe(" and ", true);
+  String describeStart() {
+    return hasDates() ? Html.date(start) : "second " + Html.count((long) Math.max(0, start));
   }
 
   /** Describes a period of a run to the nearest second, without the day if the run has only one. */
   public String describeAsPartOf(Span run) {
     Span rounded = seconds() < 0.9 ? this : new Span(Math.rint(start), Math.rint(end));
-    return rounded.describe(" to ", !day(run.start).equals(day(run.end - 1)));
+    return rounded.describe(!day(run.start).equals(day(run.end - 1)));
   }
 
-  private String describe(String separator, boolean withDay) {
+  private String describe(boolean withDay) {
     double last = Math.ceil(end);
     if (!hasDates()) {
-      return "second "
-          + Html.count((long) Math.max(0, start))
-          + separator
-          + Html.count((long) last);
+      return "second " + Html.count((long) Math.max(0, start)) + " to " + Html.count((long) last);
     }
     return (withDay ? day(start) : "")
         + Html.time("HH:mm:ss", start)
-        + separator
+        + " to "
         + (withDay && !day(start).equals(day(last)) ? day(last) : "")
         + Html.time("HH:mm:ss 'UTC'", last);
   }

@@ -1,33 +1,73 @@
 package io.floatvalve.cli.internal.series;
 
+import io.floatvalve.Latency.Stage;
 import io.floatvalve.cli.internal.series.Timeline.Step;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 
 /**
- * A time in which the slowest messages took at least a second, and ten times as long as usual.
+ * A time in which messages waited at least a second, and ten times as long as usual. A long call or
+ * the delay of a retry is no such wait.
  *
+ * @param stage the one in which they waited longest
  * @param span contains the whole wait of these messages
  */
-public record Stall(Span span, double maxMillis) {
+public record Stall(SeriesName stage, Span span, double maxMillis) {
   public static final double MIN_MILLIS = 1000;
 
-  static List<Stall> findIn(List<Step> steps) {
-    double least = Math.max(MIN_MILLIS, Timeline.unusualMillis(steps));
+  /**
+   * Returns the series in which messages wait. The planned time of a load test contains all others.
+   */
+  static List<SeriesName> stagesIn(Recording run) {
+    if (run.has(SeriesName.PLANNED)) {
+      return List.of(SeriesName.PLANNED);
+    }
+    return run.names().stream()
+        .filter(
+            name ->
+                name.stage().isEmpty()
+                    || name.is(Stage.TRANSIT)
+                    || name.is(Stage.PREFETCH)
+                    || name.is(Stage.PUBLISH)
+                    || (name.is(Stage.END_TO_END) && !run.has(name.with(Stage.TRANSIT)))
+                    || (name.isOfPublisher()
+                        && !name.isSubset()
+                        && !run.has(name.with(Stage.PUBLISH))))
+        .toList();
+  }
+
+  /** Returns the stalls of one publisher or consumer, which has these stages. */
+  static List<Stall> findIn(Recording run, List<SeriesName> stages) {
+    List<Stall> waits = new ArrayList<>();
+    for (SeriesName stage : stages) {
+      List<Step> steps = run.timeline(stage).steps();
+      double unusual = stage.equals(SeriesName.PLANNED) ? 0 : Timeline.unusualMillis(steps);
+      steps.stream()
+          .filter(step -> step.maxMillis() >= Math.max(MIN_MILLIS, unusual))
+          .forEach(step -> waits.add(new Stall(stage, step.wholeWait(), step.maxMillis())));
+    }
+    waits.sort(Comparator.comparingDouble(each -> each.span.start()));
     List<Stall> stalls = new ArrayList<>();
-    for (Step step : steps) {
-      if (step.maxMillis() >= least) {
-        Stall stall = new Stall(step.wholeWait(), step.maxMillis());
-        while (!stalls.isEmpty() && stalls.get(stalls.size() - 1).span.overlaps(stall.span)) {
-          stall = stall.join(stalls.remove(stalls.size() - 1));
-        }
-        stalls.add(stall);
-      }
+    for (Stall each : waits) {
+      int last = stalls.size() - 1;
+      stalls.add(
+          last >= 0 && stalls.get(last).span.overlaps(each.span)
+              ? stalls.remove(last).join(each)
+              : each);
     }
     return stalls;
   }
 
+  /** Returns whether no call ran for half of the wait. The edges of a stall are uncertain. */
+  boolean isStandstill(Timeline calls) {
+    double least = Math.max(maxMillis / 2, calls.maxMillis(span)) / 1e3;
+    Span certain = span.widenedBy(-15 - calls.stepSeconds());
+    return calls.gaps(span.end()).stream().anyMatch(gap -> gap.sharedSeconds(certain) > least);
+  }
+
   private Stall join(Stall other) {
-    return new Stall(span.including(other.span), Math.max(maxMillis, other.maxMillis));
+    Stall worse = maxMillis >= other.maxMillis ? this : other;
+    return new Stall(worse.stage, span.including(other.span), worse.maxMillis);
   }
 }

@@ -1,396 +1,214 @@
 package io.floatvalve.cli.internal.series;
 
-import io.floatvalve.Latency.Stage;
+import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
+import io.floatvalve.cli.internal.series.Incident.Kind;
 import io.floatvalve.cli.internal.series.SeriesName.Subset;
 import io.floatvalve.cli.internal.series.Timeline.Step;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
-import java.util.function.Predicate;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Writes the diagnosis at the top of a latency report: when there was a stall or an {@link
- * Incident}, which stage has most of the p99, and what to try.
- *
- * <p>A <em>sum</em> is a series that covers several stages, which are its <em>parts</em>. For
- * example, the publish latency is the sum of the send queue and the confirm. A part is named as the
- * slow one if it has at least half of the sum.
- */
+/** The texts at the top of a latency report, which the terminal also prints. */
 public final class Summary {
-  private static final double MIN_GAP_SECONDS = 30;
-  private static final double MIN_ADVISED_MILLIS = 50;
-  private static final double MAX_WARM_UP_MILLIS = 3000;
+  private static final int MAX_ROWS = 50;
 
-  private record StallOf(SeriesName name, Stall stall) {}
+  /** An incident. {@code instances} is empty unless only some were affected. */
+  public record Row(
+      Span span,
+      String when,
+      String length,
+      String names,
+      String instances,
+      String measured,
+      String cause) {}
+
+  /** An instance, and the number of incidents that name it. */
+  public record Compared(Instances.Row row, long incidents, boolean standsOut) {}
 
   private final Recording run;
   private final List<Incident> incidents;
-  private final List<String> sentences = new ArrayList<>();
-  private final Set<SeriesName> incident = new LinkedHashSet<>();
-  private final Set<String> advice = new LinkedHashSet<>();
+  private final List<Incident> listed;
+  private final List<List<Compared>> instances = new ArrayList<>();
+  private final List<String> notes = new ArrayList<>();
 
   private Summary(Recording run) {
     this.run = run;
-    incidents = Incident.findIn(run);
+    Instances all = new Instances(run.logs());
+    Incidents found = new Incidents(run, all);
+    incidents = found.list();
+    listed =
+        incidents.stream()
+            .sorted(Comparator.comparingDouble((Incident each) -> each.span().seconds()).reversed())
+            .limit(MAX_ROWS)
+            .sorted(Comparator.comparingDouble(each -> each.span().start()))
+            .toList();
+    if (listed.size() < incidents.size()) {
+      notes.add("Only the " + MAX_ROWS + " longest incidents are listed.");
+    }
+    Incidents.worksIn(run).forEach(work -> compare(all.during(work, run.span())));
+    Stream.of(
+            Notes.failures(run),
+            Notes.unmeasured(run),
+            Notes.oddInstances(oddWithoutIncident()),
+            Notes.gaps(run, incidents),
+            Notes.usualWaits(found.usualWaits()),
+            Notes.accuracy(run, incidents))
+        .forEach(each -> each.forEach(notes::add));
   }
 
   public static Summary of(Recording run) {
-    Summary summary = new Summary(run);
-    summary.write();
-    return summary;
+    return new Summary(run);
   }
 
-  public List<String> sentences() {
-    return List.copyOf(sentences);
-  }
-
-  /** Returns the series that show a stall or an incident, in the order of the sentences. */
-  public List<SeriesName> incident() {
-    return List.copyOf(incident);
-  }
-
-  private void write() {
-    List<SeriesName> sums =
-        sums().stream().sorted(Comparator.comparingDouble(this::p99).reversed()).toList();
-    List<StallOf> stalls = stalls(sums);
-    addIncidents(stalls);
-    addRetries();
-    Set<String> kinds = new HashSet<>();
-    for (SeriesName sum : sums) {
-      if (kinds.add(kind(sum))) {
-        sentences.add(describeP99(sum, sums));
-      }
-    }
-    if (stalls.isEmpty()) {
-      String text = (incident.isEmpty() ? describeSlowest(sums) : "") + describeGap(sums);
-      if (!text.isEmpty()) {
-        sentences.add(text.strip());
-      }
-    }
-    if (!advice.isEmpty()) {
-      sentences.add("What to try: " + String.join(" ", advice));
+  private void compare(List<Instances.Row> rows) {
+    if (rows.size() > 1) {
+      List<Instances.Row> odd = Instances.odd(rows);
+      instances.add(
+          rows.stream()
+              .map(
+                  row -> {
+                    long named =
+                        incidents.stream()
+                            .filter(
+                                each ->
+                                    each.owner().hasSameOwner(row.work())
+                                        && each.instances().contains(row.instance()))
+                            .count();
+                    return new Compared(row, named, named > 0 || odd.contains(row));
+                  })
+              .toList());
     }
   }
 
-  /**
-   * Describes the worst stall, and the worst incident apart from its cause; the worse one first.
-   */
-  private void addIncidents(List<StallOf> stalls) {
-    Stream<Incident> others = incidents.stream().filter(each -> !each.isInterruption());
-    Comparator<Incident> byHarm =
-        Comparator.comparingDouble(each -> worstMillis(each) * each.span().seconds());
-    if (stalls.isEmpty()) {
-      others.max(byHarm).ifPresent(this::add);
-      return;
-    }
-    Stall worst = stalls.get(0).stall();
-    Cause cause = cause(stalls.get(0));
-    Optional<Incident> other =
-        others
-            .filter(each -> !each.equals(cause.incident()))
-            .filter(
-                each ->
-                    each.kind() != Incident.Kind.CONFIRMS
-                        || !cause.isBroker()
-                        || !each.span().overlaps(worst.span()))
-            .max(byHarm);
-    Predicate<Incident> leads =
-        each ->
-            worstMillis(each) > worst.maxMillis()
-                && !(cause.incident() != null && each.span().overlaps(worst.span()));
-    other.filter(leads).ifPresent(this::add);
-    addStalls(stalls, cause);
-    other.filter(leads.negate()).ifPresent(this::add);
-  }
-
-  /** Returns the highest latency of an incident, including the retries that it has caused. */
-  private double worstMillis(Incident of) {
-    return timeline(of.series().with(Subset.RETRIED_MESSAGES)).steps().stream()
-        .filter(step -> of.kind() == Incident.Kind.FAILURES && step.wholeWait().overlaps(of.span()))
-        .mapToDouble(Step::maxMillis)
-        .reduce(
-            Math.max(
-                timeline(of.series()).maxMillis(of.span()),
-                timeline(of.series().with(Stage.END_TO_END)).maxMillis(of.span())),
-            Math::max);
-  }
-
-  private void add(Incident found) {
-    if (run.has(found.series())) {
-      incident.add(found.series());
-    }
-    if (found.kind() == Incident.Kind.FAILURES && run.has(found.series().with(Stage.END_TO_END))) {
-      incident.add(found.series().with(Stage.END_TO_END));
-    }
-    sentences.add(found.sentence() + addAdvice(new Cause(found)));
-  }
-
-  /** Describes the consumer with the most failed calls. */
-  private void addRetries() {
-    run.names().stream()
-        .filter(name -> name.is(Subset.FAILED_CALLS))
-        .max(Comparator.comparingLong(name -> run.get(name).count()))
-        .ifPresent(failed -> sentences.add(Failures.describeAll(run, failed)));
-  }
-
-  /** Returns the series that are no part of another. The planned time contains all others. */
-  private List<SeriesName> sums() {
-    if (run.has(SeriesName.PLANNED)) {
-      return List.of(SeriesName.PLANNED);
-    }
-    Set<SeriesName> parts =
-        run.names().stream().flatMap(name -> parts(name).stream()).collect(Collectors.toSet());
-    boolean onlySubsets = run.names().stream().allMatch(SeriesName::isSubset);
-    return run.names().stream()
-        .filter(name -> !parts.contains(name) && (onlySubsets || !name.isSubset()))
+  private List<Instances.Row> oddWithoutIncident() {
+    return instances.stream()
+        .flatMap(List::stream)
+        .filter(each -> each.standsOut && each.incidents == 0)
+        .map(Compared::row)
         .toList();
   }
 
-  private List<SeriesName> parts(SeriesName sum) {
-    Stream<SeriesName> parts = Stream.empty();
-    if (sum.equals(SeriesName.PLANNED)) {
-      parts =
-          Stream.of("publisher.send_queue", "consumer.transit", "consumer.prefetch")
-              .map(SeriesName::of);
-    } else if (sum.is(Stage.PUBLISH)) {
-      parts = Stream.of(Stage.SEND_QUEUE, Stage.CONFIRM).map(sum::with);
-    } else if (sum.is(Stage.END_TO_END)) {
-      parts = Stream.of(Stage.TRANSIT, Stage.PREFETCH, Stage.HANDLER).map(sum::with);
+  public String verdict() {
+    String time = Durations.ofSeconds(run.span().seconds());
+    if (incidents.isEmpty()) {
+      return "No incident in " + time + reservation() + ".";
     }
-    // A stage that is slower than its sum has messages that the sum lacks. Earlier releases logged
-    // the delay of a retry in that way.
-    double limit = Math.max(Stall.MIN_MILLIS, 2 * run.get(sum).millisAt(100));
-    return parts.filter(run::has).filter(part -> run.get(part).millisAt(100) <= limit).toList();
+    Incident longest =
+        incidents.stream()
+            .max(Comparator.comparingDouble(each -> each.span().seconds()))
+            .orElseThrow();
+    return (incidents.size() == 1
+            ? "1 incident in " + time + ". It"
+            : Html.count(incidents.size()) + " incidents in " + time + ". The longest")
+        + " affected "
+        + names(longest)
+        + " for "
+        + Durations.ofSeconds(longest.span().seconds())
+        + (longest.kind() == Kind.UNKNOWN ? "." : ": " + longest.kind().cause + ".");
   }
 
-  private static String kind(SeriesName name) {
-    if (name.stage().isEmpty()) {
-      return "tags";
-    }
-    return name.isOfPublisher() ? "publishers" : "consumers";
-  }
-
-  private String describeP99(SeriesName sum, List<SeriesName> sums) {
-    boolean hasOthers =
-        sums.stream()
-            .anyMatch(
-                other -> kind(other).equals(kind(sum)) && !other.source().equals(sum.source()));
-    String rank = hasOthers ? ", the highest of all " + kind(sum) : "";
-    String text = "The p99 of %s is %s%s.".formatted(subject(sum), millis(p99(sum)), rank);
-    Optional<SeriesName> part = mainPart(sum, this::p99);
-    if (part.isEmpty() && Failures.retriesDecideP99(run, sum)) {
-      return text + " Most of it is the wait for retries.";
-    }
-    SeriesName slow = part.orElse(sum);
-    // A step's maximum is a float, and can be a little lower than the same value in the total.
-    double least = 0.99 * p99(slow);
-    Cause cause = cause(slow, step -> step.maxMillis() >= least);
-    if (part.isPresent()) {
-      String wait =
-          (cause.isBroker() ? " a wait for the broker," : "")
-              + (waitsForHandler(slow, cause) ? " a wait for the handler," : "");
-      text +=
-          " Most of it is%s in the stage %s (p99 %s)."
-              .formatted(wait, slow.shortLabel(), millis(p99(slow)));
-    } else if (!parts(sum).isEmpty()) {
-      text += " No stage has half of it.";
-    }
-    // Advice for a p99 would distract from an incident, or from a higher p99.
-    return incident.isEmpty() && sum.equals(sums.get(0)) && p99(sum) >= MIN_ADVISED_MILLIS
-        ? text + addAdvice(cause)
-        : text;
-  }
-
-  private static boolean waitsForHandler(SeriesName stage, Cause cause) {
-    return cause.incident() != null
-        && !cause.incident().isInterruption()
-        && !cause.isBroker()
-        && !stage.is(Stage.HANDLER);
-  }
-
-  /** Returns the stalls, the worst first. */
-  private List<StallOf> stalls(List<SeriesName> sums) {
-    return sums.stream()
-        .flatMap(
+  /** Trouble that lasts through the whole log has no healthy time from which it could stand out. */
+  private String reservation() {
+    return Stall.stagesIn(run).stream()
+        .filter(
             name ->
-                Stall.findIn(withoutRetries(name)).stream().map(stall -> new StallOf(name, stall)))
-        .filter(each -> !isWarmUp(each))
-        .sorted(Comparator.comparingDouble((StallOf each) -> each.stall().maxMillis()).reversed())
+                Timeline.most(
+                    run.timeline(name).steps(),
+                    step -> step.maxMillis() >= Incidents.MIN_WAIT_MILLIS))
+        .max(Comparator.comparingDouble(name -> run.get(name).millisAt(100)))
+        .map(
+            name ->
+                ", but messages of %s waited long for most of this time, up to %s"
+                    .formatted(name.source(), Durations.ofMillis(run.get(name).millisAt(100))))
+        .or(() -> Notes.silenceAtTheEnd(run).map(text -> ", but " + text))
+        .orElseGet(() -> oddWithoutIncident().isEmpty() ? "" : ", but the instances differ");
+  }
+
+  public List<Row> rows() {
+    return listed.stream()
+        .map(
+            each ->
+                new Row(
+                    each.span(),
+                    each.span().describeStart(),
+                    Durations.ofSeconds(each.span().seconds()),
+                    names(each),
+                    Notes.list(each.instances()),
+                    measured(each),
+                    each.kind().cause))
         .toList();
   }
 
-  /**
-   * The delay of a retry is no stall. Where it is the maximum, the slowest stage counts instead.
-   */
-  private List<Step> withoutRetries(SeriesName sum) {
-    Timeline retried = timeline(sum.with(Subset.RETRIED_MESSAGES));
-    if (!sum.is(Stage.END_TO_END) || retried.steps().isEmpty()) {
-      return timeline(sum).steps();
+  private static String names(Incident incident) {
+    return Notes.list(
+        incident.series().stream()
+            .map(name -> name.equals(SeriesName.PLANNED) ? "the load test" : name.source())
+            .distinct()
+            .toList());
+  }
+
+  private String measured(Incident incident) {
+    List<String> parts = new ArrayList<>(incident.measured());
+    double retries = retryMillis(incident);
+    if (incident.waitMillis() > 0) {
+      parts.add(
+          (incident.owner().stage().isEmpty() ? "the latency reached " : "messages waited up to ")
+              + Durations.ofMillis(incident.waitMillis()));
     }
-    List<Timeline> parts = parts(sum).stream().map(this::timeline).toList();
-    List<Step> steps = new ArrayList<>();
-    for (Step step : timeline(sum).steps()) {
-      double stage =
-          parts.stream().mapToDouble(part -> part.maxMillis(step.span())).max().orElse(0);
-      // The two series are not read at the same instant, so a retry can be in the interval before.
-      int earlier = stage < step.maxMillis() / 3 ? 60 : 0;
-      Span near = timeline(sum).before(step.span(), earlier).including(step.span());
-      boolean isRetry = retried.maxMillis(near) >= step.maxMillis();
-      steps.add(isRetry ? new Step(step.span(), Math.min(stage, step.maxMillis())) : step);
+    if (retries > incident.waitMillis()) {
+      parts.add("retried messages took up to " + Durations.ofMillis(retries));
     }
-    return steps;
-  }
-
-  /** A JVM that has just started is slow for a moment. A load test leaves that time out itself. */
-  private boolean isWarmUp(StallOf of) {
-    Span stall = of.stall().span();
-    return of.stall().maxMillis() < MAX_WARM_UP_MILLIS
-        && (of.name().is(Stage.END_TO_END) || of.name().is(Stage.PUBLISH))
-        && !of.name().equals(SeriesName.PLANNED)
-        && run.logs().stream().anyMatch(log -> log.beginsWith(of.name(), stall));
-  }
-
-  private Optional<SeriesName> mainPart(StallOf of) {
-    return mainPart(
-        of.name(),
-        name ->
-            name.equals(of.name())
-                ? of.stall().maxMillis()
-                : timeline(name).maxMillis(of.stall().span()));
-  }
-
-  private Cause cause(StallOf of) {
-    Stall stall = of.stall();
-    Cause cause =
-        cause(
-            mainPart(of).orElse(of.name()),
-            step ->
-                step.span().overlaps(stall.span()) && step.maxMillis() >= stall.maxMillis() / 2);
-    return cause.isBusyHandler()
-        ? Traffic.during(run, of.name().with(Stage.HANDLER), stall.span())
-            .map(Cause::new)
-            .orElse(cause)
-        : cause;
-  }
-
-  private void addStalls(List<StallOf> stalls, Cause cause) {
-    SeriesName sum = stalls.get(0).name();
-    Stall worst = stalls.get(0).stall();
-    Optional<SeriesName> part = mainPart(stalls.get(0));
-    String what = "There was a stall";
-    String where = part.map(name -> ", mostly in the stage " + name.shortLabel()).orElse("");
-    if (cause.incident() != null) {
-      add(cause.incident());
-      where = ", because messages waited for " + cause.incident().kind().waitedFor;
-    } else if (cause.isBroker()) {
-      what = "The broker or the network stalled";
-      where = "";
+    if (Notes.lacksTransit(run, incident.owner())) {
+      parts.add("the wait at the broker is not measured");
     }
-    incident.add(sum);
-    String stall =
-        "%s %s: %s reached %s%s%s."
-            .formatted(
-                what,
-                worst.span().between(),
-                subject(sum),
-                millis(worst.maxMillis()),
-                timeline(sum).maxMillis(worst.span()) > worst.maxMillis() ? " without retries" : "",
-                where);
-    sentences.add(stall + addAdvice(cause) + describeOthers(stalls));
+    return String.join("; ", parts);
   }
 
-  /** Counts stalls of several series at the same time as one. */
-  private static String describeOthers(List<StallOf> worstFirst) {
-    List<Stall> distinct = new ArrayList<>();
-    for (StallOf each : worstFirst) {
-      if (distinct.stream().noneMatch(worse -> worse.span().overlaps(each.stall().span()))) {
-        distinct.add(each.stall());
-      }
+  private double retryMillis(Incident incident) {
+    return incident.kind() != Kind.FAILURES
+        ? 0
+        : run.timeline(incident.owner().with(Subset.RETRIED_MESSAGES)).steps().stream()
+            .filter(step -> step.wholeWait().overlaps(incident.span()))
+            .mapToDouble(Step::maxMillis)
+            .max()
+            .orElse(0);
+  }
+
+  /** Returns the instances of each publisher and consumer that has several. */
+  public List<List<Compared>> instances() {
+    return instances;
+  }
+
+  /** Returns the advice for the incidents, and what else the reader should know. */
+  public List<String> notes() {
+    Stream<String> advice =
+        listed.stream()
+            .map(Incident::advice)
+            .filter(text -> !text.isEmpty())
+            .distinct()
+            .map(text -> "What to try: " + text);
+    return Stream.concat(advice, notes.stream()).toList();
+  }
+
+  /** Returns all this for a terminal, in which a row of the table would be too wide. */
+  public List<String> lines() {
+    List<String> lines = new ArrayList<>(List.of(verdict()));
+    int number = 0;
+    for (Row row : rows()) {
+      lines.add(
+          "%d. %s, for %s: %s%s"
+              .formatted(
+                  ++number,
+                  row.when,
+                  row.length,
+                  row.names,
+                  row.instances.isEmpty() ? "" : ", in " + row.instances));
+      lines.add("   measured: " + row.measured);
+      lines.add("   cause: " + row.cause);
     }
-    if (distinct.size() == 1) {
-      return "";
-    }
-    return (distinct.size() == 2
-            ? " Another stall was "
-            : " Of " + Html.count(distinct.size() - 1) + " other stalls, the worst was ")
-        + distinct.get(1).span().between()
-        + " ("
-        + millis(distinct.get(1).maxMillis())
-        + ").";
-  }
-
-  private String describeSlowest(List<SeriesName> sums) {
-    double max = sums.stream().mapToDouble(name -> run.get(name).millisAt(100)).max().orElse(0);
-    if (max < Stall.MIN_MILLIS) {
-      return "No recorded message stalled: the slowest took " + millis(max) + ".";
-    }
-    List<List<Step>> steps = sums.stream().map(this::withoutRetries).toList();
-    if (steps.stream()
-        .anyMatch(each -> Timeline.most(each, step -> step.maxMillis() >= Stall.MIN_MILLIS))) {
-      return "It was slow for most of this time, and the slowest took "
-          + millis(max)
-          + ". A longer time may show when that began.";
-    }
-    return "Nothing stands out as an incident: the slowest message took " + millis(max) + ".";
-  }
-
-  /** Messages that are still stuck have no latency yet. They only leave an unusual gap. */
-  private String describeGap(List<SeriesName> sums) {
-    for (SeriesName sum : sums) {
-      List<Span> gaps =
-          timeline(sum).gaps(run.span().end()).stream()
-              .sorted(Comparator.comparingDouble(Span::seconds).reversed())
-              .toList();
-      double least = Math.max(MIN_GAP_SECONDS, gaps.size() > 1 ? 3 * gaps.get(1).seconds() : 0);
-      if (!gaps.isEmpty() && gaps.get(0).seconds() >= least) {
-        return " But %s has no latencies from %s: it had no messages, or they were stuck."
-            .formatted(subject(sum), gaps.get(0).describe());
-      }
-    }
-    return "";
-  }
-
-  /** Returns the slowest part of a sum, if it has half of it or more. */
-  private Optional<SeriesName> mainPart(SeriesName sum, ToDoubleFunction<SeriesName> millis) {
-    return parts(sum).stream()
-        .max(Comparator.comparingDouble(millis))
-        .filter(part -> millis.applyAsDouble(part) >= millis.applyAsDouble(sum) / 2);
-  }
-
-  private Cause cause(SeriesName stage, Predicate<Step> isSlow) {
-    return Cause.of(
-        run, incidents, stage, timeline(stage).steps().stream().filter(isSlow).toList());
-  }
-
-  /** Keeps the advice for the end, and returns the evidence unless the cause was already named. */
-  private String addAdvice(Cause cause) {
-    return !cause.advice().isEmpty() && advice.add(cause.advice()) ? cause.evidence() : "";
-  }
-
-  private static String subject(SeriesName name) {
-    if (name.equals(SeriesName.PLANNED)) {
-      return "the latency from the planned send time";
-    }
-    return name.stage().isEmpty() ? name.source() : name.source() + " (" + name.shortLabel() + ")";
-  }
-
-  private double p99(SeriesName name) {
-    return run.get(name).millisAt(99);
-  }
-
-  private Timeline timeline(SeriesName name) {
-    return run.timeline(name);
-  }
-
-  private static String millis(double millis) {
-    return Html.millis(millis) + " ms";
+    lines.addAll(notes());
+    return lines;
   }
 }

@@ -5,17 +5,16 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.LongStream;
-import org.HdrHistogram.HistogramIterationValue;
 
 /**
- * Keeps the highest latency of a series over time, so that the diagnosis can tell when it was slow.
- * For calls and confirms, it also keeps their number, their mean and their spread.
+ * Keeps the {@link Totals} of a series over time, so that the diagnosis can tell when it was slow.
  *
  * <p>Its steps are much shorter than the periods of the charts. A step is one second, and doubles
  * whenever the log would need more than 8,192 steps. So a log of one day has steps of 16 seconds.
  */
 final class Timeline {
-  private static final int MAX_STEPS = 8192;
+  static final int MAX_STEPS = 8192;
+  static final Timeline EMPTY = new Timeline(false, 1);
 
   record Step(Span span, double maxMillis) {
     /** A latency is recorded at its end, so the slowest message may have begun before the step. */
@@ -29,73 +28,72 @@ final class Timeline {
     }
   }
 
-  private final boolean countsMessages;
+  private final int fields; // of a step: the maximum, the count, and perhaps the two sums
 
-  // The arrays are rings, with the number of a step since the time 0 as its index.
-  private float[] maxMillis = new float[MAX_STEPS];
-  private float[] messages; // how many were in the stage at once
-  private float[] finished;
-  private float[] squares; // the sum of the squared milliseconds
+  // A ring, with the number of a step since the time 0 as its index.
+  private float[] values;
+  private int capacity;
   private double width = 1;
   private Span span = Span.NEVER;
 
-  /** Counts and means need a pass through each histogram, so they are optional. */
-  Timeline(boolean countsMessages) {
-    this.countsMessages = countsMessages;
-    messages = new float[countsMessages ? MAX_STEPS : 0];
-    finished = new float[messages.length];
-    squares = new float[messages.length];
+  Timeline(boolean withSums, int capacity) {
+    this.fields = withSums ? 4 : 2;
+    this.capacity = capacity;
+    values = new float[fields * capacity];
   }
 
-  void add(Interval interval) {
-    Span added = interval.span();
-    Span all = span.including(added);
-    while (last(all) - first(all) >= MAX_STEPS) {
-      joinSteps();
+  void add(Span interval, Totals totals) {
+    fit(span.including(interval), capacity);
+    for (long step = first(interval); step <= last(interval); step++) {
+      add(step, totals.times(interval.sharedSeconds(spanOf(step)) / interval.seconds()));
+    }
+  }
+
+  private void add(long step, Totals totals) {
+    int slot = slot(step);
+    values[slot] = Math.max(values[slot], (float) totals.max());
+    values[slot + 1] += (float) totals.count();
+    if (fields == 4) {
+      values[slot + 2] += (float) totals.sum();
+      values[slot + 3] += (float) totals.squares();
+    }
+  }
+
+  private Totals get(long step) {
+    int slot = slot(step);
+    return fields == 4
+        ? new Totals(values[slot + 1], values[slot + 2], values[slot + 3], values[slot])
+        : new Totals(values[slot + 1], 0, 0, values[slot]);
+  }
+
+  void limitSteps(int steps) {
+    fit(span, steps);
+  }
+
+  /** Joins steps until this time needs no more than this many. */
+  private void fit(Span all, int steps) {
+    if (steps != capacity || last(all) - first(all) >= steps) {
+      long first = first(span);
+      List<Totals> earlier = stepsOf(span).mapToObj(this::get).toList();
+      int doublings = 0;
+      for (; last(all) - first(all) >= steps; doublings++) {
+        width *= 2;
+      }
+      capacity = steps;
+      values = new float[fields * steps];
+      for (int i = 0; i < earlier.size(); i++) {
+        add((first + i) >> doublings, earlier.get(i));
+      }
     }
     span = all;
-    double millisPerValue = interval.nanosPerValue() / 1e6;
-    float max = (float) (interval.values().getMaxValue() * millisPerValue);
-    double secondsInStage = 0;
-    double squared = 0;
-    if (countsMessages) {
-      for (HistogramIterationValue each : interval.values().recordedValues()) {
-        double millis =
-            interval.values().medianEquivalentValue(each.getValueIteratedTo()) * millisPerValue;
-        secondsInStage += each.getCountAtValueIteratedTo() * millis / 1e3;
-        squared += each.getCountAtValueIteratedTo() * millis * millis;
-      }
-    }
-    for (long step = first(added); step <= last(added); step++) {
-      maxMillis[slot(step)] = Math.max(maxMillis[slot(step)], max);
-      if (countsMessages) {
-        double share = added.sharedSeconds(spanOf(step)) / added.seconds();
-        messages[slot(step)] += (float) (share * secondsInStage / width);
-        squares[slot(step)] += (float) (share * squared);
-        finished[slot(step)] += (float) (share * interval.values().getTotalCount());
-      }
-    }
   }
 
-  private void joinSteps() {
-    float[] joinedMax = new float[MAX_STEPS];
-    float[] joinedMessages = new float[messages.length];
-    float[] joinedSquares = new float[messages.length];
-    float[] joinedFinished = new float[messages.length];
-    for (long step : stepsOf(span).toArray()) {
-      int joined = slot(step >> 1);
-      joinedMax[joined] = Math.max(joinedMax[joined], maxMillis[slot(step)]);
-      if (countsMessages) {
-        joinedMessages[joined] += messages[slot(step)] / 2;
-        joinedSquares[joined] += squares[slot(step)];
-        joinedFinished[joined] += finished[slot(step)];
-      }
-    }
-    maxMillis = joinedMax;
-    messages = joinedMessages;
-    finished = joinedFinished;
-    squares = joinedSquares;
-    width *= 2;
+  Span span() {
+    return span;
+  }
+
+  double stepSeconds() {
+    return width;
   }
 
   /** Returns the steps that have latencies, in the order of time. */
@@ -107,6 +105,15 @@ final class Timeline {
   static double unusualMillis(List<Step> steps) {
     // The lower quartile is still usual if a report is cut closely around an incident.
     return 10 * quantile(steps, Step::maxMillis, 0.25);
+  }
+
+  /** Returns the maximum that a tenth of the steps reach, apart from those of this time. */
+  double usualMaxApartFrom(Span time) {
+    List<Step> near = steps(time.widenedBy(300 * width));
+    List<Step> others =
+        (near.size() < 100 ? steps() : near)
+            .stream().filter(step -> !step.span().overlaps(time)).toList();
+    return quantile(others, Step::maxMillis, 0.9);
   }
 
   /** Returns the value below which this share of the steps lies, or 0 if there are none. */
@@ -137,35 +144,46 @@ final class Timeline {
     return new Span(Math.max(span.start(), step * width), Math.min(span.end(), (step + 1) * width));
   }
 
+  /** A step that lies partly in this time counts with that part. */
+  Totals totals(Span during) {
+    Totals sum = Totals.NONE;
+    if (during.overlaps(span)) {
+      Span part = during.within(span);
+      for (long step = first(part); step <= last(part); step++) {
+        Span time = spanOf(step);
+        sum = sum.plus(get(step).times(part.sharedSeconds(time) / time.seconds()));
+      }
+    }
+    return sum;
+  }
+
   double maxMillis(Span during) {
-    return stepsOf(during).mapToDouble(step -> maxMillis[slot(step)]).max().orElse(0);
+    return totals(during).max();
   }
 
   /** Returns how many messages were in the stage at once in the busiest step (Little's law). */
   double messagesInStage(Span during) {
     return stepsOf(during)
-        .mapToDouble(step -> messages[slot(step)] * width / spanOf(step).seconds())
+        .mapToDouble(step -> get(step).sum() / 1e3 / spanOf(step).seconds())
         .max()
         .orElse(0);
   }
 
   /** Returns how many messages have finished the stage. */
   double count(Span during) {
-    return stepsOf(during).mapToDouble(step -> finished[slot(step)]).sum();
+    return totals(during).count();
   }
 
   /** Returns NaN for a time without latencies. */
   double meanMillis(Span during) {
-    return 1e3
-        * width
-        * stepsOf(during).mapToDouble(step -> messages[slot(step)]).sum()
-        / count(during);
+    return totals(during).mean();
   }
 
-  /** Returns the standard deviation of single latencies. */
-  double deviationMillis(Span during) {
-    double mean = stepsOf(during).mapToDouble(step -> squares[slot(step)]).sum() / count(during);
-    return Math.sqrt(Math.max(0, mean - Math.pow(meanMillis(during), 2)));
+  /** Returns whether messages finished at least twice as often in this time as before it. */
+  boolean isBurst(Span time) {
+    Span earlier = before(time, 60);
+    return earlier.seconds() > 0
+        && count(time) / time.seconds() >= 2 * count(earlier) / earlier.seconds();
   }
 
   /** Returns the time of up to this many steps that ends where {@code time} begins. */
@@ -173,26 +191,11 @@ final class Timeline {
     return new Span(Math.max(span.start(), (first(time) - steps) * width), first(time) * width);
   }
 
-  /** Returns the times in which steps meet a condition, except for at most three in a row. */
-  List<Span> timesOf(Predicate<Step> condition) {
-    List<Span> times = new ArrayList<>();
-    int others = MAX_STEPS;
-    for (Step step : steps()) {
-      if (condition.test(step)) {
-        times.add(others > 3 ? step.span() : times.remove(times.size() - 1).including(step.span()));
-        others = 0;
-      } else {
-        others++;
-      }
-    }
-    return times;
-  }
-
   /** Returns the steps with latencies that overlap this time. */
   List<Step> steps(Span during) {
     return stepsOf(during)
-        .filter(step -> maxMillis[slot(step)] > 0)
-        .mapToObj(step -> new Step(spanOf(step), maxMillis[slot(step)]))
+        .filter(step -> values[slot(step) + 1] > 0)
+        .mapToObj(step -> new Step(spanOf(step), values[slot(step)]))
         .toList();
   }
 
@@ -211,7 +214,7 @@ final class Timeline {
     return (long) Math.ceil(of.end() / width) - 1;
   }
 
-  private static int slot(long step) {
-    return Math.floorMod(step, MAX_STEPS);
+  private int slot(long step) {
+    return fields * Math.floorMod(step, capacity);
   }
 }

@@ -34,12 +34,8 @@ final class Traffic {
       return Optional.empty();
     }
     String text =
-        "More messages arrived than %s could handle %s: it handled about %s per second instead of %s, and its calls were as quick as before."
-            .formatted(
-                handler.source(),
-                backlog.between(),
-                Html.millis(rate(calls, backlog)),
-                Html.millis(usual));
+        "it handled about %s per second instead of %s, and its calls were as quick as before"
+            .formatted(Html.millis(rate(calls, backlog)), Html.millis(usual));
     return Optional.of(new Incident(Incident.Kind.TRAFFIC, handler, backlog, text));
   }
 

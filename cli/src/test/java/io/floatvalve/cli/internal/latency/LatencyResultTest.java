@@ -16,7 +16,7 @@ final class LatencyResultTest {
     LatencyResult result = tenSeconds(100, due -> due >= from && due < from + 2 ? from + 2 : due);
 
     assertThat(result.verdict()).isEqualTo("stalled");
-    assertThat(result.notes()).contains("No message was handled for 2.0 seconds.");
+    assertThat(result.notes()).contains("No message was handled for 2 s.");
   }
 
   @Test

@@ -18,18 +18,23 @@ import java.util.concurrent.ThreadLocalRandom;
  * The consuming service, in a process of its own that ends with its input. It prints an empty line
  * when it is ready, and then the number and the age of each message at the end of its last attempt.
  */
-record Billing(Scenario scenario) {
+record Billing(Scenario scenario, Shape shape, int instance) {
   private static final int ATTEMPTS_OF_BAD_MESSAGES = 3;
 
   /**
-   * The arguments are the scenario, the queue, the folder of the logs, the URL and the listener.
+   * The arguments are the scenario, the queue, the folder of the logs, the URL, the listener, the
+   * shape and the number of the instance.
    */
   public static void main(String[] args) throws IOException {
     try (LatencyLog fine = LatencyLog.open(Path.of(args[2], "1s"), Duration.ofSeconds(1));
         Messaging messaging = new Address(args[3], args[4].isEmpty() ? null : args[4]).connect()) {
       messaging.logLatencies(Path.of(args[2], "10s"));
       fine.add(
-          "billing", new Billing(Scenario.valueOf(args[0])).start(messaging, args[1])::latency);
+          "billing",
+          new Billing(Scenario.valueOf(args[0]), Shape.valueOf(args[5]), Integer.parseInt(args[6]))
+                  .start(messaging, args[1])
+              ::latency);
+      FindingsLog.start(messaging, Path.of(args[2], "findings-" + args[6] + ".txt"));
       System.out.println();
       System.in.readAllBytes();
     }
@@ -62,8 +67,10 @@ record Billing(Scenario scenario) {
       }
       throw new IllegalArgumentException("a bad message");
     }
-    boolean incident = Scenario.isIncident((Order.nowMicros() - first.startMicros()) / 1e3);
-    Thread.sleep(scenario.callMillis(incident, ThreadLocalRandom.current()));
+    boolean incident =
+        (instance == 0 || !scenario.affectsOneInstance())
+            && shape.isIncident((Order.nowMicros() - first.startMicros()) / 1e3);
+    Thread.sleep(scenario.callMillis(shape, incident, ThreadLocalRandom.current()));
     if (incident && scenario.failsInIncident(ThreadLocalRandom.current())) {
       throw new ConnectException("the database is down");
     }

@@ -8,17 +8,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /** Runs {@link Billing}, and collects the latencies that it prints. */
 final class BillingProcess implements AutoCloseable {
-  final Map<String, Long> microsByNumber = new ConcurrentHashMap<>();
+  private final Map<String, Long> microsByNumber;
 
   private final List<String> command = new ArrayList<>();
   private volatile Process process;
 
-  BillingProcess(String... arguments) throws IOException {
+  BillingProcess(Map<String, Long> microsByNumber, String... arguments) throws IOException {
+    this.microsByNumber = microsByNumber;
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
     command.addAll(List.of("-Xlog:disable", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off"));
@@ -43,6 +43,10 @@ final class BillingProcess implements AutoCloseable {
     if (space > 0) {
       microsByNumber.put(line.substring(0, space), Long.valueOf(line.substring(space + 1)));
     }
+  }
+
+  long pid() {
+    return process.pid();
   }
 
   void signal(String name) throws IOException, InterruptedException {

@@ -36,6 +36,9 @@ public final class IncidentsCommand implements Callable<Integer> {
   @Option(names = "--out", description = "The folder of the runs; by default target/incidents.")
   private Path out = Path.of("target/incidents");
 
+  @Option(names = "--fleet", description = "Runs three instances, with an incident of a minute.")
+  private boolean fleet;
+
   /** No process starts or stops while others are measured, unless that is its incident. */
   private Phaser together = new Phaser();
 
@@ -51,14 +54,23 @@ public final class IncidentsCommand implements Callable<Integer> {
       for (Broker.Kind kind : Broker.Kind.values()) {
         for (Scenario each : Scenario.values()) {
           String name = (kind + "-" + each).toLowerCase(Locale.ROOT).replace('_', '-');
-          if (filter.matcher(name).find() && !name.equals("rabbit-quota")) {
+          if (filter.matcher(name).find() && !name.matches("rabbit-quota|pulsar-missing-binding")) {
             if (Files.exists(out.resolve(name))) {
               System.err.println(
                   out.resolve(name) + " exists. Delete it, or choose another --out.");
               return 2;
             }
             Brokers brokers = each == Scenario.BROKER_RESTART ? restarted : shared;
-            runs.add(() -> record(() -> new Run(each, brokers.get(kind), out.resolve(name)), name));
+            runs.add(
+                () ->
+                    record(
+                        () ->
+                            new Run(
+                                each,
+                                fleet ? Shape.FLEET : Shape.SINGLE,
+                                brokers.get(kind),
+                                out.resolve(name)),
+                        name));
           }
         }
       }

@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks.incidents;
 
+import io.floatvalve.Codec;
 import io.floatvalve.LatencyLog;
 import io.floatvalve.Messaging;
 import io.floatvalve.PublishOutcome;
@@ -7,23 +8,29 @@ import io.floatvalve.Publisher;
 import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.broker.QueueSettings;
+import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.FaultProxy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Timer;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Publishes to one {@link Billing} at random times, and causes the incident of its scenario. */
+/**
+ * Publishes to the instances of {@link Billing} at random times, and causes the incident of its
+ * scenario.
+ */
 final class Run implements AutoCloseable {
-  private static final long LIMIT_MICROS = 240_000_000;
+  private static final long LIMIT_MICROS = 600_000_000;
 
   private final Scenario scenario;
   private final Broker broker;
@@ -33,12 +40,15 @@ final class Run implements AutoCloseable {
   private final Broker.Detour ofConsumer;
   private final Messaging messaging;
   private final Publisher<byte[]> publisher;
-  private final BillingProcess billing;
+  private final Shape shape;
+  private final List<BillingProcess> instances = new ArrayList<>();
+  private final Map<String, Long> handledMicros = new ConcurrentHashMap<>();
   private final Map<String, Long> confirmMicros = new ConcurrentHashMap<>();
   private long startMicros;
 
-  Run(Scenario scenario, Broker broker, Path folder) throws Exception {
+  Run(Scenario scenario, Shape shape, Broker broker, Path folder) throws Exception {
     this.scenario = scenario;
+    this.shape = shape;
     this.broker = broker;
     this.folder = folder;
     String name = scenario.name();
@@ -47,11 +57,25 @@ final class Run implements AutoCloseable {
     ofConsumer = broker.openDetour();
     setRoundTrip(scenario == Scenario.DISTANT_BROKER ? 100 : 0);
     messaging = ofPublisher.address().connect();
-    publisher = messaging.publisher(name).name("orders").open();
+    if (scenario == Scenario.MISSING_BINDING && messaging instanceof RabbitMessaging rabbit) {
+      rabbit.bind(name, "amq.direct", name);
+      publisher = rabbit.exchangePublisher("amq.direct", name, Codec.bytes()).name("orders").open();
+    } else {
+      publisher = messaging.publisher(name).name("orders").open();
+    }
     Address address = ofConsumer.address();
-    billing =
-        new BillingProcess(
-            name, name, folder.toString(), address.url(), Objects.toString(address.listener(), ""));
+    for (int i = 0; i < shape.instances; i++) {
+      instances.add(
+          new BillingProcess(
+              handledMicros,
+              name,
+              name,
+              folder.toString(),
+              address.url(),
+              Objects.toString(address.listener(), ""),
+              shape.name(),
+              Integer.toString(i)));
+    }
   }
 
   /** Writes the logs, and a file with the cause and the application's own measurements. */
@@ -59,13 +83,14 @@ final class Run implements AutoCloseable {
     messaging.logLatencies(folder.resolve("10s"));
     try (LatencyLog fine = LatencyLog.open(folder.resolve("1s"), Duration.ofSeconds(1))) {
       fine.add("orders", publisher::latency);
+      Timer findings = FindingsLog.start(messaging, folder.resolve("findings-publisher.txt"));
       startMicros = Order.nowMicros();
       FutureTask<Boolean> incident =
           new FutureTask<>(
               () -> {
-                sleepUntil(Scenario.FROM_MILLIS);
+                sleepUntil(shape.fromMillis);
                 setIncident(true);
-                sleepUntil(Scenario.TO_MILLIS);
+                sleepUntil(shape.toMillis);
                 setIncident(false);
                 return true;
               });
@@ -73,19 +98,22 @@ final class Run implements AutoCloseable {
       publish();
       incident.get();
       awaitHandled();
+      findings.cancel();
     }
     Files.writeString(
         folder.resolve("truth.properties"),
         "cause=%s\nfrom=%s\nto=%s\n"
-                .formatted(
-                    scenario.cause, secondOf(Scenario.FROM_MILLIS), secondOf(Scenario.TO_MILLIS))
+                .formatted(scenario.cause, secondOf(shape.fromMillis), secondOf(shape.toMillis))
+            + (scenario.affectsOneInstance() && shape == Shape.FLEET
+                ? "instance=" + instances.get(0).pid() + "\n"
+                : "")
             + percentiles("orders.publish", confirmMicros.values())
-            + percentiles("billing.end_to_end", billing.microsByNumber.values()));
+            + percentiles("billing.end_to_end", handledMicros.values()));
   }
 
   private void publish() throws InterruptedException {
     double millis = 0;
-    for (int number = 0; millis < Scenario.END_MILLIS; number++) {
+    for (int number = 0; millis < shape.endMillis; number++) {
       sleepUntil(millis);
       Order order = new Order(number, startMicros, Order.nowMicros());
       var unused =
@@ -100,7 +128,7 @@ final class Run implements AutoCloseable {
       millis +=
           1e3
               * ThreadLocalRandom.current().nextExponential()
-              / scenario.perSecond(Scenario.isIncident(millis));
+              / scenario.perSecond(shape.isIncident(millis));
     }
     publisher.flush(Duration.ofMinutes(1));
   }
@@ -112,18 +140,27 @@ final class Run implements AutoCloseable {
           ofPublisher
               .proxy()
               .delay(FaultProxy.Direction.FROM_BROKER, Duration.ofMillis(on ? 2_500 : 0));
+      case MISSING_BINDING -> {
+        if (on) {
+          ((RabbitMessaging) messaging).unbind(scenario.name(), "amq.direct", scenario.name());
+        } else {
+          ((RabbitMessaging) messaging).bind(scenario.name(), "amq.direct", scenario.name());
+        }
+      }
       case QUOTA -> queue.limitPublishRate(on ? 10 : 100_000);
-      case PAUSED_JVM -> billing.signal(on ? "STOP" : "CONT");
+      case PAUSED_JVM -> instances.get(0).signal(on ? "STOP" : "CONT");
       case BROKER_RESTART -> {
         if (on) {
           broker.restart(Duration.ofSeconds(3));
         }
       }
       case SERVICE_RESTART -> {
-        if (on) {
-          billing.stop();
-        } else {
-          billing.start();
+        for (BillingProcess each : instances) {
+          if (on) {
+            each.stop();
+          } else {
+            each.start();
+          }
         }
       }
       default -> {} // The handler and the rate follow the clock.
@@ -136,7 +173,7 @@ final class Run implements AutoCloseable {
   }
 
   private void awaitHandled() throws InterruptedException {
-    while (!billing.microsByNumber.keySet().containsAll(confirmMicros.keySet())) {
+    while (!handledMicros.keySet().containsAll(confirmMicros.keySet())) {
       if (Order.nowMicros() - startMicros > LIMIT_MICROS) {
         throw new IllegalStateException(folder + ": some messages were not handled");
       }
@@ -160,12 +197,14 @@ final class Run implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    try (billing;
-        messaging) {
-      billing.stop();
+    try (messaging) {
+      for (BillingProcess each : instances) {
+        each.stop();
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
+      instances.forEach(BillingProcess::close);
       ofPublisher.close().run();
       ofConsumer.close().run();
     }

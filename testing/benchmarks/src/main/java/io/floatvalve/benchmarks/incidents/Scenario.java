@@ -2,7 +2,7 @@ package io.floatvalve.benchmarks.incidents;
 
 import java.util.random.RandomGenerator;
 
-/** A service with four handlers, and what happens to it from second 27 to 43 of 75. */
+/** A service, and what happens to it in the middle of a run. */
 enum Scenario {
   STEADY("none", 20, 120),
   UNEVEN_CALLS("none", 20, 50),
@@ -17,6 +17,10 @@ enum Scenario {
   SLOWER_40("handler", 20, 10),
   HALF_SLOWER_3("handler", 20, 120),
   SOME_SLOWER_40("handler", 20, 50),
+  ONE_SLOWER_10("handler", 20, 50),
+  ONE_FAILS("failures", 20, 50),
+  ONE_OUTAGE("failures", 20, 50),
+  MISSING_BINDING("binding", 20, 50),
   ALL_FAIL("failures", 20, 50),
   SOME_FAIL("failures", 20, 50),
   OUTAGE("failures", 20, 10),
@@ -31,10 +35,6 @@ enum Scenario {
   PAUSED_JVM("pause", 20, 50),
   SERVICE_RESTART("restart", 20, 50);
 
-  static final int FROM_MILLIS = 27_000;
-  static final int TO_MILLIS = 43_000;
-  static final int END_MILLIS = 75_000;
-
   final String cause;
   private final double perSecond;
   private final double callMillis;
@@ -45,23 +45,25 @@ enum Scenario {
     this.callMillis = callMillis;
   }
 
-  static boolean isIncident(double millis) {
-    return millis >= FROM_MILLIS && millis < TO_MILLIS;
+  boolean affectsOneInstance() {
+    return this == ONE_SLOWER_10 || this == ONE_FAILS || this == ONE_OUTAGE || this == PAUSED_JVM;
   }
 
   double perSecond(boolean incident) {
     return incident && (this == TRAFFIC || this == BUSY_HOUR) ? 3 * perSecond : perSecond;
   }
 
-  long callMillis(boolean incident, RandomGenerator random) {
-    double spread = Math.exp(random.nextGaussian(0, this == UNEVEN_CALLS ? 0.9 : 0.15));
-    return Math.round(callMillis * spread * (incident ? factor(random.nextDouble()) : 1));
+  long callMillis(Shape shape, boolean incident, RandomGenerator random) {
+    double spread = Math.exp(random.nextGaussian(0, this == UNEVEN_CALLS ? 0.9 : shape.spread));
+    return Math.round(
+        shape.instances * callMillis * spread * (incident ? factor(random.nextDouble()) : 1));
   }
 
   private double factor(double chance) {
     return switch (this) {
       case SLOWER_2 -> 2;
       case SLOWER_3, SLOWER_3_NO_BACKLOG -> 3;
+      case ONE_SLOWER_10 -> 10;
       case SLOWER_40 -> 40;
       case HALF_SLOWER_3 -> chance < 0.5 ? 3 : 1;
       case SOME_SLOWER_40 -> chance < 0.05 ? 40 : 1;
@@ -76,6 +78,7 @@ enum Scenario {
 
   boolean backsOff() {
     return this == OUTAGE
+        || this == ONE_OUTAGE
         || this == OUTAGE_WITH_TIMEOUTS
         || this == ORDERED_OUTAGE
         || this == BATCH_OUTAGE;

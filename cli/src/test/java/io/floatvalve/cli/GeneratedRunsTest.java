@@ -1,0 +1,176 @@
+package io.floatvalve.cli;
+
+import static io.floatvalve.cli.GeneratedService.DAY;
+import static io.floatvalve.cli.Logs.START;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Reports on generated hours and days. {@code FLOATVALVE_DAYS=100-199} draws other healthy days.
+ */
+@Tag("slow")
+final class GeneratedRunsTest {
+  private final Logs logs;
+  private final GeneratedService service = new GeneratedService(1);
+
+  GeneratedRunsTest(@TempDir Path folder) {
+    logs = new Logs(folder);
+    service.seconds = 3_600;
+  }
+
+  static LongStream days() {
+    String[] ends = System.getenv().getOrDefault("FLOATVALVE_DAYS", "1-4").split("-", 2);
+    return LongStream.rangeClosed(Long.parseLong(ends[0]), Long.parseLong(ends[1]));
+  }
+
+  @ParameterizedTest
+  @MethodSource("days")
+  void healthyDay_hasNoIncident_andNoAdvice(long seed) throws IOException {
+    assertThat(logs.output(GeneratedService.healthyDay(seed).writeTo(logs.folder())))
+        .containsPattern("No incident in \\d+ h\\.")
+        .doesNotContain("What to try");
+  }
+
+  @Test
+  void recoveryFromFailures_isNoSlowdown() throws IOException {
+    service.failingShare = (instance, second) -> isIncident(second) ? 1 : 0;
+
+    ListedIncident incident = onlyIncident();
+
+    assertThat(incident.cause()).isEqualTo("the handler failed");
+    assertThat(incident.where()).isEqualTo("billing");
+    assertThat(incident.length()).matches("6\\d s");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void oneSlowInstanceOfTen_isNamed(boolean namesProcesses) throws IOException {
+    service.instances = 10;
+    service.namesProcesses = namesProcesses;
+    service.perSecond = second -> 20;
+    service.callMillis = (instance, second) -> instance == 7 && isIncident(second) ? 300 : 100;
+
+    ListedIncident incident = onlyIncident();
+
+    assertThat(incident.cause()).isEqualTo("the handler became slower");
+    assertThat(incident.where()).containsOnlyOnce("pod-").contains("pod-7");
+    assertThat(logs.page())
+        .containsOnlyOnce("<tr class=\"odd\">")
+        .containsPattern("\"odd\"><td>[^<]*pod-7");
+  }
+
+  @Test
+  void oneFailingInstance_isNamed() throws IOException {
+    service.failingShare = (instance, second) -> instance == 1 && isIncident(second) ? 1 : 0;
+
+    assertThat(onlyIncident().where()).isEqualTo("billing, in pod-1 (pid 1)");
+  }
+
+  @Test
+  void instanceThatIsAlwaysSlow_standsOut() throws IOException {
+    service.callMillis = (instance, second) -> instance == 2 ? 500 : 100;
+
+    assertThat(report())
+        .contains("but the instances differ", "The instance pod-2 (pid 1) stands out");
+  }
+
+  @Test
+  void messagesWithoutAPublishTime_haveNoKnownWait() throws IOException {
+    service.hasPublishTime = false;
+    service.callMillis = (instance, second) -> isIncident(second) ? 2_000 : 100;
+    service.perSecond = second -> 10;
+
+    assertThat(onlyIncident().measured()).contains("the wait at the broker is not measured");
+  }
+
+  @Test
+  void overloadAmongUsualBursts_isTheOnlyIncident() throws IOException {
+    service.callMillis = (instance, second) -> 400;
+    service.perSecond = second -> isIncident(second) ? 80 : second % 700 == 500 ? 400 : 5;
+
+    assertThat(onlyIncident().cause()).startsWith("more messages arrived");
+    assertThat(logs.page()).contains("Waits that recur");
+  }
+
+  @Test
+  void fiveSlowTimesInAWeek_areAllListed_inMinutes() throws IOException {
+    service.instances = 1;
+    service.seconds = 7 * DAY;
+    service.perSecond = second -> second % DAY < 7_200 ? 2 : 0.001;
+    service.callMillis =
+        (instance, second) ->
+            second > 2 * DAY && Math.abs(second % DAY - 3_900) < 300 ? 8_000 : 100;
+
+    List<ListedIncident> incidents = ListedIncident.in(report());
+
+    assertThat(incidents)
+        .hasSize(5)
+        .allSatisfy(
+            each -> {
+              assertThat((each.start() - START) % DAY).isCloseTo(3_600, within(128L));
+              assertThat(each.length()).endsWith(" min");
+              assertThat(each.measured()).containsPattern("messages waited up to [\\d.]+ min");
+            });
+    assertThat(logs.page()).doesNotContainPattern("\\d,\\d{3} ms|>\\d+k<");
+  }
+
+  @Test
+  void handlerThatSlowsDownUnderLoad_isListed() throws IOException {
+    service.handlers = 16;
+    service.perSecond = second -> second >= 2_300 && second < 2_900 ? 12 : 5;
+    service.callMillis = (instance, second) -> second >= 2_300 && second < 2_900 ? 2_500 : 100;
+
+    assertThat(onlyIncident().length()).isEqualTo("10 min");
+  }
+
+  @Test
+  void hangingCalls_countFromTheirStart() throws IOException {
+    service.spread = 0.02;
+    service.callMillis = (instance, second) -> isIncident(second) ? 120_000 : 100;
+
+    assertThat(onlyIncident().cause()).isEqualTo("the handler became slower");
+  }
+
+  @Test
+  void outageAmongSteadyFailures_isTheOnlyIncident() throws IOException {
+    service.perSecond = second -> 5;
+    service.failingShare = (instance, second) -> isIncident(second) ? 1 : 0.13;
+
+    assertThat(onlyIncident().cause()).isEqualTo("the handler failed");
+  }
+
+  @Test
+  void gradualRise_isListed() throws IOException {
+    service.seconds = 4 * 3_600;
+    service.callMillis = (instance, second) -> 100 * Math.pow(20, second / service.seconds);
+
+    assertThat(report()).contains("the handler became slower");
+  }
+
+  private static boolean isIncident(double second) {
+    return second >= 2_300 && second < 2_360;
+  }
+
+  private ListedIncident onlyIncident() throws IOException {
+    String output = report();
+    List<ListedIncident> incidents = ListedIncident.in(output);
+    assertThat(incidents).as(output).hasSize(1);
+    assertThat(incidents.get(0).start() - START).as(output).isCloseTo(2_300, within(15L));
+    return incidents.get(0);
+  }
+
+  private String report() throws IOException {
+    return logs.output(service.writeTo(logs.folder()));
+  }
+}
