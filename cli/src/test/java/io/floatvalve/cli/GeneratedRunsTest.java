@@ -36,6 +36,7 @@ final class GeneratedRunsTest {
 
   @ParameterizedTest
   @MethodSource("days")
+  @ValueSource(longs = 231) // several rare, long jobs fall into one minute
   void healthyDay_hasNoIncident_andNoAdvice(long seed) throws IOException {
     assertThat(logs.output(GeneratedService.healthyDay(seed).writeTo(logs.folder())))
         .containsPattern("No incident in \\d+ h\\.")

@@ -19,13 +19,15 @@ import java.util.stream.Stream;
  * <p>The rise must be six standard errors, so that uneven calls are no incident. If many calls took
  * 50 ms with a deviation of 60 ms, the mean of 100 calls must exceed 50 + 6 × 60 / √100 = 86 ms.
  * And half of the steps must be slow, and the added time must be three times the longest call, so
- * that a few long jobs are none either.
+ * that a few long jobs are none either. Unless all calls are far slower, it must also be spread
+ * over about six calls or more.
  */
 record Slowdown(Span span, Totals during, Totals usual) {
   private static final double MIN_HANDLER_MILLIS = 50;
   private static final double MIN_CONFIRM_MILLIS = 200;
   private static final double STANDARD_ERRORS = 6;
   private static final double LONGEST_CALLS = 3;
+  private static final double SLOW_CALLS = 6;
   private static final double SEVERE_FACTOR = 5;
   private static final int USUAL_STEPS = 60;
   private static final int USUAL_CALLS = 300;
@@ -186,10 +188,11 @@ record Slowdown(Span span, Totals during, Totals usual) {
             usual.deviation(), usual.count() < USUAL_CALLS ? during.deviation() / factor() : 0);
     double error =
         Math.hypot(usual.deviation() / Math.sqrt(count), deviation / Math.sqrt(usual.count()));
+    boolean isSpread = Math.pow(riseMillis() * count, 2) >= SLOW_CALLS * during.squares();
     return span.seconds() >= 5
         && ((count >= 5 && factor() >= 50 && during.mean() >= 2_000)
-            || (count >= 20 && factor() >= SEVERE_FACTOR)
-            || (count >= 50 && factor() >= (work.isOfPublisher() ? 3 : 1.5)))
+            || (isSpread && count >= 20 && factor() >= SEVERE_FACTOR)
+            || (isSpread && count >= 50 && factor() >= (work.isOfPublisher() ? 3 : 1.5)))
         && riseMillis() >= STANDARD_ERRORS * error
         && riseMillis() * count >= LONGEST_CALLS * during.max();
   }
