@@ -107,7 +107,7 @@ public final class BrokerFixture implements AutoCloseable {
         settings.andThen(client -> client.listenerName(PulsarNode.listenerName(proxy.port()))));
   }
 
-  /** Returns a builder whose {@code close()} does not wait for the threads of Pulsar's client. */
+  /** Returns a builder whose {@code close()} hardly waits for handlers or the broker. */
   static PulsarMessaging.Builder builder(String serviceUrl) {
     return new MessagingBuilder()
         .timeouts(Timeouts.DEFAULTS.withOpen(Duration.ofSeconds(30)))

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.pulsar.client.api.Authentication;
 import org.apache.pulsar.client.api.AuthenticationDataProvider;
@@ -76,8 +77,10 @@ public final class ClientSettings {
    * of their own.
    *
    * @param statistics whether its consumers count the messages that they could not read
+   * @param wrap returns what the client gets instead of the application's authentication plugin
    */
-  public PulsarClient newClient(boolean statistics) throws PulsarClientException {
+  PulsarClient newClient(boolean statistics, UnaryOperator<Authentication> wrap)
+      throws PulsarClientException {
     ClientBuilder b =
         PulsarClient.builder()
             .serviceUrl(serviceUrl)
@@ -90,9 +93,14 @@ public final class ClientSettings {
             .allowTlsInsecureConnection(false);
     NativeSettings.Values applied = custom.applyTo(b, this::setToken);
     setStatistics(b, statistics);
+    Authentication plugin =
+        applied.find("authentication") instanceof Authentication set ? set : null;
+    if (plugin != null) {
+      b.authentication(wrap.apply(plugin));
+    }
     try {
       PulsarClient client = b.memoryLimit(0, SizeUnit.BYTES).build();
-      startedPlugin = applied.find("authentication") instanceof Authentication set ? set : null;
+      startedPlugin = plugin;
       return client;
     } catch (IllegalStateException e) {
       // `build` fails, for example, if the process has no free file descriptors. A later attempt

@@ -9,6 +9,7 @@ import io.floatvalve.pulsar.internal.partition.Partitions;
 import io.floatvalve.pulsar.internal.partition.ReceivedMessage;
 import io.floatvalve.pulsar.internal.partition.SubscribedTopic;
 import io.floatvalve.pulsar.internal.partition.Subscription;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +63,7 @@ public final class FailureTopics {
   private volatile boolean deadLettersWereKept;
   private volatile @Nullable Throwable whyDeadLettersAreNotKept;
   private long refreshedNanos = System.nanoTime(); // used only by `refreshIfDue`
+  private volatile CompletableFuture<Void> firstAttempts = CompletableFuture.completedFuture(null);
   private volatile CompletableFuture<Void> keeping = CompletableFuture.completedFuture(null);
 
   public FailureTopics(
@@ -76,14 +78,27 @@ public final class FailureTopics {
   }
 
   /**
-   * Subscribes to the retry topics, and creates the subscription of the dead-letter topic. The
-   * result never fails: a failure becomes a finding, and {@link #refreshIfDue} tries again.
+   * Subscribes to the retry topics, and creates the subscription of the dead-letter topic. Does not
+   * wait. A failure becomes a finding, and {@link #refreshIfDue} tries again.
+   *
+   * @param patience after this time, {@link #whenOpened} no longer waits
    */
-  public CompletableFuture<Void> open() {
+  public void open(Duration patience) {
     keeping = keepDeadLetters();
-    return subscribe(
-        subscription.pattern() == null ? subscription.retryTopics() : List.of(),
-        SubscribedTopic::open);
+    List<String> topics = subscription.pattern() == null ? subscription.retryTopics() : List.of();
+    firstAttempts =
+        subscribe(topics, SubscribedTopic::open)
+            .copy()
+            .completeOnTimeout(null, patience.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /**
+   * A consumer that is closed directly after its start waits for this, so that its topics exist.
+   */
+  public CompletableFuture<Void> whenOpened(Duration timeout) {
+    return timeout.isZero()
+        ? CompletableFuture.completedFuture(null)
+        : firstAttempts.copy().completeOnTimeout(null, timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** Subscribes to those of these retry topics that are new. Does not wait. */
