@@ -8,6 +8,7 @@ import io.floatvalve.benchmarks.flow.FlowCommand;
 import io.floatvalve.benchmarks.idle.IdleCommand;
 import io.floatvalve.benchmarks.incidents.IncidentsCommand;
 import io.floatvalve.benchmarks.quota.QuotaCommand;
+import io.floatvalve.benchmarks.start.StartCommand;
 import io.floatvalve.benchmarks.trouble.TroubleCommand;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
@@ -31,6 +32,7 @@ import picocli.CommandLine.Option;
       FlowCommand.class,
       FleetCommand.class,
       QuotaCommand.class,
+      StartCommand.class,
       TroubleCommand.class,
       IdleCommand.class
     },

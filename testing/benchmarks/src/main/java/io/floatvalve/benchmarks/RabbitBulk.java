@@ -4,6 +4,8 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
+import io.floatvalve.Message;
+import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import java.net.URI;
@@ -39,9 +41,9 @@ final class RabbitBulk implements AutoCloseable {
 
   void measure(Report report) throws Exception {
     measureLists(report, "20,000 × 1 KB", "quorum", LIST, BYTES);
+    measureLists(report, "200 × 200 KB", "classic", LARGE_LIST, LARGE_BYTES);
     if (options.extraCases()) {
       measureLists(report, "20,000 × 1 KB", "classic", LIST, BYTES);
-      measureLists(report, "200 × 200 KB", "classic", LARGE_LIST, LARGE_BYTES);
       options.measure(
           report,
           "RabbitMQ: `publish` of 1 KB from one thread, classic queue",
@@ -59,12 +61,17 @@ final class RabbitBulk implements AutoCloseable {
 
   private void measureLists(Report report, String what, String type, int length, int bytes)
       throws Exception {
+    Comparison<BulkSender> comparison =
+        new Comparison<BulkSender>("amqp-client, no window", plain())
+            .add("spring-rabbit `invoke`, no window", spring())
+            .add("Floatvalve", this::publishAll);
+    if (bytes == LARGE_BYTES) {
+      comparison.add("Floatvalve, `Message.of` without a copy", this::publishWithoutCopy);
+    }
     options.measure(
         report,
         "RabbitMQ: `publishAll` of " + what + ", " + type + " queue",
-        new Comparison<BulkSender>("amqp-client, no window", plain())
-            .add("spring-rabbit `invoke`, no window", spring())
-            .add("Floatvalve", this::publishAll),
+        comparison,
         sender -> run(sender, type, length, bytes));
   }
 
@@ -111,6 +118,17 @@ final class RabbitBulk implements AutoCloseable {
   private void publishAll(String queue, Iterable<List<byte[]>> lists) {
     try (Publisher<byte[]> publisher = messaging.publisher(queue).open()) {
       lists.forEach(publisher::publishAll);
+    }
+  }
+
+  private void publishWithoutCopy(String queue, Iterable<List<byte[]>> lists) {
+    try (Publisher<byte[]> publisher = messaging.publisher(queue).open()) {
+      for (List<byte[]> list : lists) {
+        var outcomes = list.stream().map(each -> publisher.publishAsync(Message.of(each))).toList();
+        if (!outcomes.stream().allMatch(each -> each.join() instanceof PublishOutcome.Confirmed)) {
+          throw new IllegalStateException("a message was not confirmed");
+        }
+      }
     }
   }
 
