@@ -15,10 +15,11 @@ record FleetTables(List<Row> rows, List<Setting> settings) {
     String title =
         String.format(
             Locale.ROOT,
-            "%s on %s, CPU %.0f %%",
+            "%s on %s, CPU %.0f %%, goal met: %s",
             row.plan().name,
             row.broker().title,
-            100 * row.cpuLoad());
+            100 * row.cpuLoad(),
+            row.verdict());
     lines.add(List.of(title, "done", "p50", "p99", "max", "duplicates", "missing"));
     for (Setting setting : settings) {
       Result result = row.result(setting);
@@ -54,7 +55,6 @@ record FleetTables(List<Row> rows, List<Setting> settings) {
   private String figures(Broker.Kind broker) {
     List<String> header = new ArrayList<>(List.of(broker.title, "seconds"));
     settings.forEach(each -> header.add(each.title(broker)));
-    header.add("goal met");
     List<List<String>> lines = new ArrayList<>(List.of(header));
     for (Row row : rowsOn(broker)) {
       List<String> line = new ArrayList<>(List.of("`" + row.plan().name + "`", row.figureName()));
@@ -62,7 +62,6 @@ record FleetTables(List<Row> rows, List<Setting> settings) {
         int duplicates = row.result(each).duplicates();
         line.add(row.figure(each) + (duplicates == 0 ? "" : " (" + duplicates + ")"));
       }
-      line.add(row.verdict());
       lines.add(line);
     }
     return table(lines);

@@ -52,7 +52,7 @@ final class FleetResultsTest {
     assertThat(brokenRow(9.9).verdict()).isEqualTo("yes");
     assertThat(brokenRow(10.1).verdict()).isEqualTo("**no**");
     assertThat(new FleetTables(List.of(brokenRow(4)), List.of(Setting.DEFAULT)).summary())
-        .contains("| `broken-instance` | max | 4.0 | yes |", "8.0 × (`broken-instance`)");
+        .contains("| `broken-instance` | max | 4.0 |\n", "8.0 × (`broken-instance`)");
   }
 
   @Test
@@ -72,7 +72,7 @@ final class FleetResultsTest {
     assertThat(Files.readString(page))
         .containsOnlyOnce("\n| default |")
         .contains("| default | 2.0 × (`slow-instance`) | 2.0 × (`slow-instance`) |", "## Idle")
-        .contains("| `slow-instance` | p99 | 4.0 | 1.0 | 4.0 | 4.0 | 20.0 | 50.0 | 2.0 | yes |");
+        .contains("| `slow-instance` | p99 | 4.0 | 1.0 | 4.0 | 4.0 | 20.0 | 50.0 | 2.0 |\n");
     assertThat(Files.readString(root.resolve("docs/images/fleet.svg")))
         .contains(">25.0 s<", ">17.0 s<");
   }
