@@ -25,6 +25,8 @@ final class ConsumerHistory {
   private record Sample(
       long nanos, ConsumerStatus status, long arrived, long broken, LatencySnapshot latencies) {}
 
+  private static final int LAST_CALLS = 20;
+
   private final LastSeconds<Sample> samples;
   private final StallDetector stall = new StallDetector();
   private ConsumerStatus last;
@@ -33,6 +35,10 @@ final class ConsumerHistory {
   private long arrived;
   private long broken; // messages of the current channel that could not be read
   private long openedNanos;
+
+  // At least `LAST_CALLS` lie between these two, once there have been so many.
+  private LatencySnapshot olderMark = LatencySnapshot.empty();
+  private LatencySnapshot newerMark = olderMark;
 
   private long arrivedNanos;
   private long settledNanos;
@@ -109,7 +115,15 @@ final class ConsumerHistory {
           last.polled() == newest.status.polled() && last.settled() == newest.status.settled();
       samples.add(
           now, new Sample(now, last, arrived, broken, same ? newest.latencies : latencies.get()));
+      if (!same && calls(samples.newest().latencies) >= calls(newerMark) + LAST_CALLS) {
+        olderMark = newerMark;
+        newerMark = samples.newest().latencies;
+      }
     }
+  }
+
+  private static long calls(LatencySnapshot latencies) {
+    return latencies.stage("started-handled").map(LatencySnapshot.Stage::count).orElse(0L);
   }
 
   StallDetector stall() {
@@ -136,6 +150,7 @@ final class ConsumerHistory {
         Math.max(0, broken - base.broken),
         Timing.of(recent, "started-handled"),
         Timing.of(all.since(samples.oneSecondAgo(now).latencies), "started-handled"),
+        Timing.of(all.since(olderMark), "started-handled"),
         Timing.of(recent, "arrived-started"),
         age.count() > 0 ? age : Timing.of(recent, "published-arrived"));
   }

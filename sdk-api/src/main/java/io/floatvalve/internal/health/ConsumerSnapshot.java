@@ -80,6 +80,7 @@ public record ConsumerSnapshot(
    * @param broken messages that could not be read
    * @param handling how long handlers took
    * @param handlingLastSecond how long handlers took in about the last second
+   * @param lastCalls how long the last 20 or more calls took, even if they are older
    * @param waited how long messages waited in memory for a handler
    * @param age how old messages were when they arrived
    */
@@ -89,6 +90,7 @@ public record ConsumerSnapshot(
       long broken,
       Timing handling,
       Timing handlingLastSecond,
+      Timing lastCalls,
       Timing waited,
       Timing age) {}
 

@@ -77,14 +77,16 @@ final class HandlerRules {
       return Optional.empty();
     }
     Overdue overdue = s.overdue();
+    Timing now =
+        hasStayedSlower(s) && !isSuddenlySlower(s) ? s.recent().lastCalls() : recentHandling(s);
     return Optional.of(
         new Finding(
             "handler-slow",
             !stuckOne
                 ? "handlers are slow: "
-                    + (recentHandling(s).count() == 0
+                    + (now.count() == 0
                         ? "none has finished in the last seconds"
-                        : time(recentHandling(s).p50()) + " for a message (median)")
+                        : time(now.p50()) + " for a message (median)")
                     + (isSlower(s) ? ", was " + time(s.handlingBefore().p50()) + " before" : "")
                 : overdue.message() + " has been in its handler for " + time(overdue.age()),
             List.of(
@@ -197,6 +199,18 @@ final class HandlerRules {
   }
 
   private static boolean isSlower(ConsumerSnapshot s) {
+    return isSuddenlySlower(s) || hasStayedSlower(s);
+  }
+
+  /** Too few long calls end in one second to show that they take twice as long. */
+  private static boolean hasStayedSlower(ConsumerSnapshot s) {
+    Duration now = s.recent().lastCalls().p50();
+    return s.handlingBefore().count() >= MIN_EARLIER_SAMPLES
+        && now.compareTo(LONG_HANDLING) >= 0
+        && now.compareTo(s.handlingBefore().p50().multipliedBy(2)) >= 0;
+  }
+
+  private static boolean isSuddenlySlower(ConsumerSnapshot s) {
     Timing now = recentHandling(s);
     Timing before = s.handlingBefore();
     // The median of a few calls can be high by chance, if earlier calls were as much below it.

@@ -107,6 +107,7 @@ final class ConsumerSnapshotBuilder {
             broken,
             handling,
             latestHandling,
+            handling,
             timing(messages, 1),
             timing(messages, 5)),
         earlierHandling,
