@@ -11,11 +11,41 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @NeedsRabbit
 final class LateHandlerTest {
+  @Test
+  void secondClose_endsTheWaitOfTheFirstForAHandler() throws Exception {
+    CountDownLatch started = new CountDownLatch(1);
+    CountDownLatch end = new CountDownLatch(1);
+    try (var fixture = new ConsumerFixture(RabbitNode.shared());
+        var messaging = RabbitMessaging.create(fixture.node.uri())) {
+      String source = fixture.queue("classic", Map.of());
+      fixture.publish(source, 0, 1);
+      messaging
+          .consumer(source)
+          .executor(call -> new Thread(call).start())
+          .start(
+              delivery -> {
+                started.countDown();
+                end.await();
+              });
+      started.await();
+      Thread first = new Thread(() -> messaging.close(Duration.ofMinutes(10)));
+      first.start();
+      eventually().until(() -> first.getState() != Thread.State.RUNNABLE);
+
+      assertThat(messaging.close(Duration.ofMillis(100))).isFalse();
+
+      eventually().until(() -> !first.isAlive());
+    } finally {
+      end.countDown();
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void handlerThatMeetsAClosedPublisher_cannotAcknowledge(boolean twoClosers) throws Exception {
