@@ -21,6 +21,7 @@ final class Sender {
   double longestCall;
   double slowestOutcome;
   final Publisher<byte[]> publisher;
+  boolean copiesPayloads;
   private Message message = Message.of(new byte[100]);
 
   Sender(SimulatedBroker broker) {
@@ -46,7 +47,7 @@ final class Sender {
     sent++;
     var unused =
         publisher
-            .publishAsync(message)
+            .publishAsync(copiesPayloads ? Message.of(message.payload().clone()) : message)
             .thenAccept(
                 outcome -> {
                   outcomes.merge(outcome.kind(), 1, Integer::sum);

@@ -22,7 +22,9 @@ final class SmallHeapTest {
   private final SimulatedBroker broker = time.broker.heapOfInstances(256);
 
   private static Sender sender(Instance instance, boolean blocks) {
-    return new Sender(instance, each -> each.blockIfQueueFull(blocks)).ofSize(100_000);
+    Sender sender = new Sender(instance, each -> each.blockIfQueueFull(blocks));
+    sender.copiesPayloads = !blocks; // a shared one would count only once
+    return sender.ofSize(100_000);
   }
 
   @ParameterizedTest
