@@ -159,6 +159,42 @@ final class GeneratedRunsTest {
     assertThat(report()).contains("the handler became slower");
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {2, 200})
+  void endOfAQuickMinute_isNoSlowdown(int perSecond) throws IOException {
+    service.perSecond = second -> isIncident(second) ? perSecond : 2;
+    service.callMillis = (instance, second) -> isIncident(second) ? 5 : 100;
+
+    assertThat(report()).contains("No incident");
+  }
+
+  @Test
+  void failuresInMostOfTheLog_areListedFromTheirStart() throws IOException {
+    service.seconds = 3 * 3_600;
+    service.perSecond = second -> 5;
+    service.failingShare = (instance, second) -> second >= 2_300 ? 0.25 : 0;
+
+    assertThat(onlyIncident().cause()).isEqualTo("the handler failed");
+  }
+
+  @Test
+  void standstillDuringAMildSlowdown_isAnIncidentOfItsOwn() throws IOException {
+    service.callMillis = (instance, second) -> second > 600 ? 200 : 100;
+    service.deliveredAt = second -> second >= 2_300 ? Math.max(second, 2_480) : second;
+
+    assertThat(ListedIncident.in(report()))
+        .map(ListedIncident::cause)
+        .containsExactly("the handler became slower", "the logs do not show it");
+  }
+
+  @Test
+  void recurringStandstills_areNotUsual() throws IOException {
+    service.perSecond = second -> 5;
+    service.deliveredAt = second -> second > 200 ? second + Math.max(0, 25 - second % 240) : second;
+
+    assertThat(report()).contains("14 incidents");
+  }
+
   private static boolean isIncident(double second) {
     return second >= 2_300 && second < 2_360;
   }

@@ -33,6 +33,7 @@ final class GeneratedService {
   int handlers = 4;
   int seconds = DAY;
   DoubleUnaryOperator perSecond = second -> 2;
+  DoubleUnaryOperator deliveredAt = second -> second;
   OfCalls callMillis = (instance, second) -> 100;
   OfCalls failingShare = (instance, second) -> 0;
   double spread = 0.5;
@@ -113,7 +114,10 @@ final class GeneratedService {
 
   private Handler handle(Handler handler, double published) {
     int instance = handler.instance;
-    double start = Math.max(handler.freeAt, published + 0.003 * Math.exp(random.nextGaussian()));
+    double start =
+        Math.max(
+            handler.freeAt,
+            deliveredAt.applyAsDouble(published) + 0.003 * Math.exp(random.nextGaussian()));
     double cold = 0.5 * Math.exp((startOfProcess(instance, start) - start) / 8);
     double usual = callMillis.at(instance, start) / 1e3 * Math.exp(spread * random.nextGaussian());
     boolean fails = random.nextDouble() < failingShare.at(instance, start);

@@ -63,7 +63,7 @@ record Cause(Recording run, Stall stall, SeriesName stage, List<Step> slow) {
   }
 
   private boolean isExplainedBy(Incident incident) {
-    if (!incident.span().overlaps(stall.span())) {
+    if (!incident.span().overlaps(stall.span()) || stall.interrupts(incident, run)) {
       return false;
     }
     return switch (incident.kind()) {
@@ -186,8 +186,10 @@ record Cause(Recording run, Stall stall, SeriesName stage, List<Step> slow) {
     if (running < BUSY_HANDLERS || stall.isStandstill(calls)) {
       return Optional.empty();
     }
+    Slowdown change = Slowdown.of(calls, stall.span());
     String busy =
-        String.format(Locale.ROOT, "about %,.1f messages were in handlers at once", running);
+        (change.isClear(handler) ? change.compare(handler, change.during().mean()) + "; " : "")
+            + String.format(Locale.ROOT, "about %,.1f messages were in handlers at once", running);
     return Traffic.during(run, handler, stall.span())
         .or(() -> Optional.of(incident(Kind.UNKNOWN, busy).advising(BUSY)));
   }

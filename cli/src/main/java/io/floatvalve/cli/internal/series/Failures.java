@@ -70,7 +70,10 @@ record Failures(Timelines logs, Instances instances, SeriesName work) {
     return work.isOfPublisher() ? Timeline.EMPTY : logs.timeline(work.with(Subset.OUTAGE_FAILURES));
   }
 
-  /** Returns a middle one of twenty parts of the time, because a step can have too few calls. */
+  /**
+   * Returns a middle one of twenty parts of the time, because a step can have too few calls. If the
+   * first parts were clearly better, a lasting rise has followed, and they count instead.
+   */
   private double usualShare(Timeline failed) {
     List<Step> steps = failed == Timeline.EMPTY ? List.of() : logs.timeline(work).steps();
     int length = 1 + steps.size() / 20;
@@ -78,8 +81,19 @@ record Failures(Timelines logs, Instances instances, SeriesName work) {
     for (int i = 0; i + length <= steps.size(); i += length) {
       parts.add(new Step(steps.get(i).span().including(steps.get(i + length - 1).span()), 0));
     }
-    return Timeline.quantile(
-        parts, part -> failed.count(part.span()) / logs.attempts(work, part.span()), 0.4);
+    double middle =
+        Timeline.quantile(
+            parts, part -> failed.count(part.span()) / logs.attempts(work, part.span()), 0.4);
+    Span first = Span.NEVER;
+    for (Step part : parts) {
+      first = first.including(part.span());
+      double attempts = logs.attempts(work, first);
+      if (middle * attempts >= MIN_FAILED_CALLS) {
+        double share = failed.count(first) / attempts;
+        return share < middle / 4 ? share : middle;
+      }
+    }
+    return middle;
   }
 
   /** Joins the steps that meet a condition, unless others lie between them for some time. */

@@ -8,7 +8,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -119,12 +118,15 @@ final class Incidents {
         signs.add(cause);
       }
     }
+    List<Stall> busier = backlogs.keySet().stream().filter(this::isBusier).toList();
+    // Among many standstills, some look like bursts by chance.
+    List<Stall> bursts = 2 * busier.size() > backlogs.size() ? busier : List.of();
     backlogs.forEach(
         (stall, cause) -> {
           if (stall.maxMillis() < shortestWait(stall)) {
             return;
           }
-          if ((recurs(stall, backlogs.keySet()) || followsLongJobs(stall))
+          if ((recurs(stall, bursts) || followsLongJobs(stall))
               && !stall.isStandstill(run.timeline(workOf(stall.stage())))) {
             usualWaits.add(stall);
           } else {
@@ -153,8 +155,9 @@ final class Incidents {
   }
 
   /** Bursts are normal for a service that has similar ones three times, and every day. */
-  private boolean recurs(Stall stall, Set<Stall> all) {
-    long similar = all.stream().filter(each -> each.maxMillis() >= stall.maxMillis() / 3).count();
+  private boolean recurs(Stall stall, List<Stall> bursts) {
+    long similar =
+        bursts.stream().filter(each -> each.maxMillis() >= stall.maxMillis() / 3).count();
     double days = Math.floor(run.span().seconds() / 86_400);
     return stall.maxMillis() < MAX_RECURRING_MILLIS
         && (double) similar >= (isBusier(stall) ? 1 : 4) * Math.max(3, days);
@@ -184,7 +187,7 @@ final class Incidents {
     return joined;
   }
 
-  private static boolean isSameTrouble(Incident known, Incident sign) {
+  private boolean isSameTrouble(Incident known, Incident sign) {
     if (!known.span().widenedBy(SAME_TROUBLE_SECONDS).overlaps(sign.span())) {
       return false;
     }
@@ -199,7 +202,8 @@ final class Incidents {
         known.kind() == Kind.BROKER || known.kind() == Kind.PAUSE || known.kind() == Kind.RESTART;
     boolean mayFollow =
         (sign.kind() == Kind.UNKNOWN || sign.kind() == Kind.TRAFFIC)
-            && sign.waitMillis() < 4e3 * known.span().seconds();
+            && sign.waitMillis() < 4e3 * known.span().seconds()
+            && !new Stall(sign.owner(), sign.span(), sign.waitMillis()).interrupts(known, run);
     return (affectsAll || known.owner().hasSameOwner(sign.owner()))
         && (known.kind() == sign.kind() || mayFollow);
   }

@@ -87,7 +87,11 @@ record Slowdown(Span span, Totals during, Totals usual) {
       List<Sample> slow = above(0.6 * limit, samples.subList(next, samples.size()));
       Slowdown candidate = of(slow, usual);
       boolean isWarmUp = candidate.span.end() < calls.span().start() + 120;
-      if (!isWarmUp && candidate.isClear(work) && candidate.typicalMillis(calls) >= limit) {
+      List<Sample> reference =
+          next * calls.stepSeconds() < 120 ? samples : samples.subList(0, next);
+      if (!isWarmUp
+          && candidate.isClear(work)
+          && candidate.typicalMillis(calls) >= Math.max(limit, 2 * medianMillis(reference))) {
         found.add(candidate);
       }
       next += Math.max(1, slow.size());
@@ -99,9 +103,14 @@ record Slowdown(Span span, Totals during, Totals usual) {
   private static List<Slowdown> sudden(
       List<Sample> samples, double least, Timeline calls, SeriesName work) {
     List<Slowdown> found = new ArrayList<>();
+    List<Sample> healthy = new ArrayList<>();
     Totals usual = Totals.NONE;
     for (int next = 0; next < samples.size(); ) {
       double limit = Math.max(least, 1.4 * usual.mean());
+      if (samples.get(next).totals.mean() > limit) {
+        limit =
+            Math.max(limit, 1.4 * medianMillis(healthy)); // the end of a quick time is no slowdown
+      }
       // The first calls to end are the short ones, so a baseline needs the time of many calls.
       boolean hasBaseline =
           usual.count() >= 10 && 1e3 * next * calls.stepSeconds() >= 20 * usual.mean();
@@ -113,6 +122,7 @@ record Slowdown(Span span, Totals during, Totals usual) {
         found.add(candidate);
       } else {
         for (Sample each : samples.subList(next, end)) {
+          healthy.add(each);
           usual =
               usual
                   .times(usual.count() > USUAL_CALLS ? 1 - 1.0 / USUAL_STEPS : 1)
@@ -122,6 +132,17 @@ record Slowdown(Span span, Totals during, Totals usual) {
       next = end;
     }
     return found;
+  }
+
+  /** Estimates what calls took for most of the time, however many a short burst has added. */
+  private static double medianMillis(List<Sample> samples) {
+    int count = Math.min(31, samples.size());
+    return IntStream.range(0, count)
+        .mapToDouble(i -> samples.get(i * samples.size() / count).totals.mean())
+        .sorted()
+        .skip(count / 2)
+        .findFirst()
+        .orElse(0);
   }
 
   /** Returns the first samples, up to the one at which their time above the limit is highest. */
@@ -204,6 +225,14 @@ record Slowdown(Span span, Totals during, Totals usual) {
         .anyMatch(name -> of(logs.timeline(name), span).riseMillis() >= riseMillis() / 2);
   }
 
+  String compare(SeriesName work, double meanMillis) {
+    return "a %s took %s on average, instead of %s"
+        .formatted(
+            work.isOfPublisher() ? "confirm" : "call",
+            Durations.ofMillis(meanMillis),
+            Durations.ofMillis(usual.mean()));
+  }
+
   Incident describe(SeriesName work, Timeline calls, Instances instances) {
     double limit = usual.mean() * Math.max(1.5, Math.sqrt(factor()));
     List<String> affected =
@@ -218,12 +247,7 @@ record Slowdown(Span span, Totals during, Totals usual) {
             .mapToDouble(Instances.Row::meanMillis)
             .average()
             .orElse(typicalMillis(calls));
-    String measured =
-        "a %s took %s on average, instead of %s"
-            .formatted(
-                work.isOfPublisher() ? "confirm" : "call",
-                Durations.ofMillis(mean),
-                Durations.ofMillis(usual.mean()));
+    String measured = compare(work, mean);
     // A call is logged at its end. This is the length of the calls that took most of the time.
     Span whole =
         new Span(span.start() - Math.floor(during.squares() / during.sum() / 1e3), span.end());

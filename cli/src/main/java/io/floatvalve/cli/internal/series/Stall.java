@@ -66,6 +66,13 @@ public record Stall(SeriesName stage, Span span, double maxMillis) {
     return calls.gaps(span.end()).stream().anyMatch(gap -> gap.sharedSeconds(certain) > least);
   }
 
+  /** Slow or failing calls do not explain why, much later, there were no calls at all. */
+  boolean interrupts(Incident ofCalls, Recording run) {
+    return (ofCalls.kind() == Incident.Kind.HANDLER || ofCalls.kind() == Incident.Kind.FAILURES)
+        && span.start() > ofCalls.span().start() + 30
+        && isStandstill(run.timeline(stage.with(Stage.HANDLER)));
+  }
+
   private Stall join(Stall other) {
     Stall worse = maxMillis >= other.maxMillis ? this : other;
     return new Stall(worse.stage, span.including(other.span), worse.maxMillis);
