@@ -26,6 +26,7 @@ final class HandlerRules {
   private static final double BUSY_SHARE = 0.9;
   private static final double ALWAYS_BUSY_SHARE = 0.98;
   private static final int SLOWER_FACTOR = 3;
+  private static final double LASTING_FACTOR = 1.75;
   private static final int MIN_EARLIER_SAMPLES = 50;
 
   private HandlerRules() {}
@@ -204,10 +205,17 @@ final class HandlerRules {
 
   /** Too few long calls end in one second to show that they take twice as long. */
   private static boolean hasStayedSlower(ConsumerSnapshot s) {
-    Duration now = s.recent().lastCalls().p50();
-    return s.handlingBefore().count() >= MIN_EARLIER_SAMPLES
-        && now.compareTo(LONG_HANDLING) >= 0
-        && now.compareTo(s.handlingBefore().p50().multipliedBy(2)) >= 0;
+    Timing now = s.recent().lastCalls();
+    Timing before = s.handlingBefore();
+    return before.count() >= MIN_EARLIER_SAMPLES
+        && now.p50().compareTo(LONG_HANDLING) >= 0
+        && (double) now.p50().toNanos() >= LASTING_FACTOR * (double) before.p50().toNanos()
+        && hasHigherMean(now, before);
+  }
+
+  /** With two kinds of calls, the median jumps from one to the other by chance. */
+  private static boolean hasHigherMean(Timing now, Timing before) {
+    return (double) now.mean().toNanos() >= LASTING_FACTOR * (double) before.mean().toNanos();
   }
 
   private static boolean isSuddenlySlower(ConsumerSnapshot s) {
@@ -218,6 +226,7 @@ final class HandlerRules {
     long factor = now.count() >= 5 ? SLOWER_FACTOR : Math.max(SLOWER_FACTOR, Math.min(5, spread));
     return before.count() >= (now.p50().compareTo(LONG_HANDLING) >= 0 ? 10 : MIN_EARLIER_SAMPLES)
         && now.count() > 0
+        && hasHigherMean(now, before)
         && now.p50().compareTo(MIN_SLOWER_HANDLING) >= 0
         && now.p50().compareTo(s.handlingBefore().p50().multipliedBy(factor)) >= 0;
   }

@@ -10,9 +10,10 @@ import org.HdrHistogram.HistogramIterationValue;
  * The percentiles of one latency, such as the confirm time, as the health rules use them. All are
  * zero if there are no samples.
  */
-public record Timing(long count, Duration min, Duration p50, Duration p99, Duration max) {
+public record Timing(
+    long count, Duration min, Duration p50, Duration p99, Duration max, Duration mean) {
   public static final Timing NONE =
-      new Timing(0, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO);
+      new Timing(0, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO);
 
   /** Returns the percentiles of a stage, or {@link #NONE} if it has no samples. */
   public static Timing of(LatencySnapshot latencies, String stage) {
@@ -52,6 +53,7 @@ public record Timing(long count, Duration min, Duration p50, Duration p99, Durat
         Duration.ofNanos(recorded.getValueAtPercentile(0)),
         Duration.ofNanos(recorded.getValueAtPercentile(50)),
         Duration.ofNanos(recorded.getValueAtPercentile(99)),
-        Duration.ofNanos(recorded.getMaxValue()));
+        Duration.ofNanos(recorded.getMaxValue()),
+        Duration.ofNanos((long) recorded.getMean()));
   }
 }

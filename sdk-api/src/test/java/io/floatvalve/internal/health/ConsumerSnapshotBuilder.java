@@ -58,7 +58,12 @@ final class ConsumerSnapshotBuilder {
   /** Returns the latencies of {@code count} messages, with a median of {@code millis}. */
   static Timing timing(long count, double millis) {
     return new Timing(
-        count, millis(millis / 2), millis(millis), millis(2 * millis), millis(4 * millis));
+        count,
+        millis(millis / 2),
+        millis(millis),
+        millis(2 * millis),
+        millis(4 * millis),
+        millis(millis));
   }
 
   static Duration millis(double millis) {
