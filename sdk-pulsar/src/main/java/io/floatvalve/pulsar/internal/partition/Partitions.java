@@ -162,7 +162,9 @@ public final class Partitions {
     int total = Math.max(1, Math.min(subscription.maxPrefetch(), permits - polled - buffered));
     int fitting =
         (int) Math.min(subscription.maxPrefetch(), subscription.maxBytes() / messageBytes);
-    var shares = new PrefetchShares(loads, total, maxUnacknowledged != Integer.MAX_VALUE, fitting);
+    var shares =
+        new PrefetchShares(
+            loads, total, maxUnacknowledged != Integer.MAX_VALUE, fitting, subscription.maxBytes());
     for (int i = 0; i < all.length; i++) {
       all[i].setPrefetch(shares.of(i));
     }

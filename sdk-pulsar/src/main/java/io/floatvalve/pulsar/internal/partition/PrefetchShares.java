@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
  * </ol>
  */
 final class PrefetchShares {
-  /** With a lower ceiling, ordinary bursts would often make partitions give up their permits. */
-  private static final int USUAL_CEILING = 1_000;
+  /** A permit outlasts the small messages that it was meant for, and may then fetch a large one. */
+  private static final int BYTES_PER_EXTRA_PERMIT = 128 << 10;
 
   /** The prefetch covers at least 250 ms of work, so a quarter of it covers a round trip. */
   private static final double SMALL_SHARE = 0.25;
@@ -56,14 +56,16 @@ final class PrefetchShares {
    * @param total the prefetch
    * @param fixed whether the consumer has a limit of unacknowledged messages
    * @param fitting the most messages that the receive queues may hold together
+   * @param maxBytes the memory limit
    */
-  PrefetchShares(List<Load> loads, int total, boolean fixed, int fitting) {
+  PrefetchShares(List<Load> loads, int total, boolean fixed, int fitting, long maxBytes) {
     this.loads = loads;
     this.total = total;
     this.equalShare = total / Math.max(1, (int) loads.stream().filter(Load::active).count());
     this.shares = new int[loads.size()];
     giveBasicShares(fixed || loads.stream().noneMatch(Load::hasMessages));
-    int ceiling = Math.min(fitting, Math.max(USUAL_CEILING, 2 * total));
+    long extra = Math.max((long) (SMALL_SHARE * total), maxBytes / BYTES_PER_EXTRA_PERMIT);
+    int ceiling = (int) Math.min(fitting, total + extra);
     giveExtraPermits(fixed ? total : Math.max(total, ceiling));
   }
 
