@@ -113,7 +113,10 @@ final class SendQueueAdmission {
       return new NotSent(message, Reason.TOO_LARGE, detail);
     }
     NotSent notSent = waitOrReject(pending);
-    pending.sharesPayload = notSent == null && !mayBlock() && memory.tryShare(message.payload());
+    pending.sharesPayload =
+        notSent == null
+            && !mayBlock()
+            && memory.tryShare(message.payload(), engine.publishers().broker().copiesPayloads());
     if (isChained()) {
       reservedForBytes = maxBytes(true);
     } else if (notSent == null) {
@@ -156,7 +159,7 @@ final class SendQueueAdmission {
       }
       ahead = 0;
       waiters++;
-      memory.addBlocked(pending.bytes);
+      memory.addBlocked(message.payload());
       try {
         long unused =
             space.awaitNanos(Math.min(USUAL_WAIT_NANOS, pending.deadlineNanos - System.nanoTime()));
@@ -167,7 +170,7 @@ final class SendQueueAdmission {
             message, Reason.INTERRUPTED, "interrupted while waiting for space in the send queue");
       } finally {
         waiters--;
-        memory.addBlocked(-pending.bytes);
+        memory.removeBlocked(message.payload());
       }
     }
   }

@@ -20,6 +20,11 @@ public interface Broker {
     return "floatvalve";
   }
 
+  /** Returns whether the client library can keep a copy of each unconfirmed message. */
+  default boolean copiesPayloads() {
+    return false;
+  }
+
   /**
    * Returns whether this kind of broker has quotas that it enforces silently, by delaying messages.
    */

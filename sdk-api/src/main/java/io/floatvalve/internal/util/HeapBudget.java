@@ -1,9 +1,7 @@
 package io.floatvalve.internal.util;
 
 import java.util.HashSet;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -20,7 +18,9 @@ public final class HeapBudget {
   private final long heap;
   private final AtomicLong published;
   private final AtomicLong blocked = new AtomicLong();
-  private final Map<Object, Integer> holdersOfPayloads = new ConcurrentHashMap<>();
+  private final AtomicLong uncounted = new AtomicLong(); // because the payloads are shared
+  private final SharedPayloads publishedPayloads = new SharedPayloads();
+  private final SharedPayloads blockedPayloads = new SharedPayloads();
   private final Set<OfPublisher> publishers = new HashSet<>(); // guarded by this
   private final Set<OfConsumer> consumers = new HashSet<>(); // guarded by this
   private boolean warned; // guarded by this
@@ -115,25 +115,31 @@ public final class HeapBudget {
     }
 
     /**
-     * Counts a payload only once if several messages have the same array, as in a broadcast. That
-     * is not worth the work for a short queue. It ends at a sixteenth of the heap, because the
-     * client library can copy each message.
+     * Counts a payload only once if several messages have the same array. That is not worth the
+     * work for a few small messages.
      *
+     * @param isCopied whether the client library copies each message into direct memory, which is
+     *     by default as large as the heap. At most a quarter of that size then stays uncounted
      * @return whether {@link #release} must follow
      */
-    public boolean tryShare(byte[] payload) {
-      if (counted <= heap / 1024 || counted > heap / 16) {
+    public boolean tryShare(byte[] payload, boolean isCopied) {
+      if (!limit.isDefault()
+          || counted + payload.length <= heap / 1024
+          || (isCopied && uncounted.get() >= heap / 4)) {
         return false;
       }
-      if (holdersOfPayloads.merge(payload, 1, Integer::sum) > 1) {
-        published.addAndGet(-payload.length);
-      }
+      leaveOut(publishedPayloads.add(payload));
       return true;
     }
 
     public void release(byte[] payload) {
-      if (holdersOfPayloads.computeIfPresent(payload, (key, n) -> n > 1 ? n - 1 : null) != null) {
-        published.addAndGet(payload.length);
+      leaveOut(-publishedPayloads.remove(payload));
+    }
+
+    private void leaveOut(long bytes) {
+      if (bytes != 0) {
+        uncounted.addAndGet(bytes);
+        published.addAndGet(-bytes);
       }
     }
 
@@ -156,9 +162,13 @@ public final class HeapBudget {
       return Math.min(limit.bytes(), Math.max(unavailable + heap / 512, share));
     }
 
-    /** Adds the payload of a caller that begins to wait for space, or subtracts it afterwards. */
-    public void addBlocked(long bytes) {
-      blocked.addAndGet(bytes);
+    /** Adds the payload of a caller that begins to wait for space. */
+    public void addBlocked(byte[] payload) {
+      blocked.addAndGet(payload.length - blockedPayloads.add(payload));
+    }
+
+    public void removeBlocked(byte[] payload) {
+      blocked.addAndGet(blockedPayloads.remove(payload) - payload.length);
     }
 
     /** Returns the share of the heap that the waiting callers of all publishers hold. */

@@ -92,27 +92,36 @@ final class SmallHeapTest {
     assertThat(instance.budgetedBytes()).isZero();
   }
 
-  @Test
-  void broadcastOverTwentyPublishersThatNeverBlock_countsEachPayloadOnce() {
-    Instance instance = broker.connect();
-    List<Sender> all = Stream.generate(() -> sender(instance, false)).limit(20).toList();
+  @ParameterizedTest
+  @CsvSource({
+    "RABBITMQ, 20, 150, 100000, 3000, 3000",
+    "RABBITMQ, 60, 5, 2000000, 300, 300",
+    "PULSAR, 20, 150, 100000, 1600, 1750"
+  })
+  void broadcastOverPublishersThatNeverBlock_countsEachPayloadOnce_andBoundsTheCopies(
+      Style style, int publishers, int messages, int size, int least, int most) {
+    Instance instance = broker.style(style).connect();
+    List<Sender> all = Stream.generate(() -> sender(instance, false)).limit(publishers).toList();
     instance.network.stall(1);
 
-    for (int i = 0; i < 150; i++) {
-      Message message = Message.of(new byte[100_000]);
+    for (int i = 0; i < messages; i++) {
+      Message message = Message.of(new byte[size]);
       for (Sender each : all) {
         var unused = each.publisher.publishAsync(message);
       }
     }
     all.forEach(each -> each.publisher.close());
 
-    assertThat(broker.messages("orders").size()).isEqualTo(3_000);
+    assertThat(broker.messages("orders").size()).isBetween(least, most);
     assertThat(instance.budgetedBytes()).isZero();
   }
 
-  @Test
-  void callersThatHoldHalfOfTheHeap_areShedAfterHalfOfTheTimeout() {
+  @ParameterizedTest
+  @CsvSource({"true, 15, 25", "false, 0, 0"})
+  void callers_areShedAfterHalfOfTheTimeout_ifTheirPayloadsFillHalfOfTheHeap(
+      boolean ownPayloads, int least, int most) {
     Sender sender = sender(broker.connect(), true).ofSize(1_000_000);
+    sender.copiesPayloads = ownPayloads;
     sender.instance.network.stall(20);
 
     for (int i = 0; i < 200; i++) {
@@ -122,7 +131,7 @@ final class SmallHeapTest {
     assertThat(sender.outcomes).isEmpty();
     Time.sleep(3);
 
-    assertThat(sender.outcomes.get(Kind.NOT_SENT)).isBetween(15, 25);
+    assertThat(sender.outcomes.getOrDefault(Kind.NOT_SENT, 0)).isBetween(least, most);
   }
 
   @Test
@@ -156,6 +165,7 @@ final class SmallHeapTest {
   @EnumSource
   void threadForEachMessage_shedsTheExcessAfterTheTimeout(Style style) {
     Sender sender = sender(broker.style(style).connect(), true).ofSize(1_000_000);
+    sender.copiesPayloads = true;
     sender.instance.network.setSpeed(1e6);
 
     for (int i = 0; i < 4 * 90; i++) {
@@ -173,6 +183,7 @@ final class SmallHeapTest {
   void jobWithAPoolOfThreads_isConfirmedOnASlowLink(Style style, int threads, int size)
       throws Exception {
     Sender sender = sender(broker.style(style).connect(), true).ofSize(size);
+    sender.copiesPayloads = true;
     sender.instance.network.setSpeed(size / 5.0);
     List<Thread> pool = new ArrayList<>();
 

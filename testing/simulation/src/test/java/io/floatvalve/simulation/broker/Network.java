@@ -77,6 +77,11 @@ public final class Network implements Broker {
   }
 
   @Override
+  public boolean copiesPayloads() {
+    return broker.style == SimulatedBroker.Style.PULSAR;
+  }
+
+  @Override
   public boolean hasQuotas() {
     return broker.style == SimulatedBroker.Style.PULSAR;
   }
