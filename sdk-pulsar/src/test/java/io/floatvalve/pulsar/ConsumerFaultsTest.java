@@ -332,6 +332,7 @@ final class ConsumerFaultsTest {
       ReceiveLink link = fixture.open(topic);
       link.setPrefetch(4, 0);
 
+      eventually().until(() -> !link.findings().isEmpty());
       assertThat(link.findings()).singleElement().asString().contains(topic + "-s-RETRY");
       assertThat(fixture.receive(link, 5)).hasSize(5);
       try (PulsarMessaging messaging = watch(PulsarMessaging.create(node.serviceUrl()))) {

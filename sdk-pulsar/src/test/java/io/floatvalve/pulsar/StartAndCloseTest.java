@@ -15,6 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.Authentication;
+import org.apache.pulsar.client.api.PulsarClientSharedResources;
 import org.apache.pulsar.client.impl.auth.AuthenticationDisabled;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -66,6 +67,38 @@ final class StartAndCloseTest {
     proxy.refuse().cut(FaultProxy.Cut.RESET);
 
     assertThat(tap.frames(PulsarFrame.Subscribe.class)).hasSize(3);
+  }
+
+  @Test
+  void readerOfTheDeadLetters_subscribesAfterTheirTopicIsPrepared() {
+    proxy.delay(FaultProxy.Direction.FROM_BROKER, Duration.ofMillis(100));
+    BrokerFixture.from(messaging, topic).deadLetter(topic + "-DLQ").start(delivery -> {});
+
+    BrokerFixture.from(messaging, topic + "-DLQ").ordered().start(delivery -> {});
+
+    assertThat(tap.frames())
+        .filteredOn(
+            each ->
+                each instanceof PulsarFrame.CloseConsumer
+                    || (each instanceof PulsarFrame.Subscribe it && it.topic().endsWith("-DLQ")))
+        .map(each -> each instanceof PulsarFrame.Subscribe it ? it.type() : "closed")
+        .containsExactly("Shared", "closed", "Failover");
+  }
+
+  @Test
+  void threadsOfTheApplication_keepWorkingAfterClose() throws Exception {
+    try (var shared = PulsarClientSharedResources.builder().build()) {
+      var builder =
+          PulsarMessaging.builder()
+              .serviceUrl(node.serviceUrl())
+              .client(each -> each.sharedResources(shared));
+      for (int i = 0; i < 2; i++) {
+        try (var job = builder.build()) {
+          job.publisher(topic).open().publish(new byte[1]);
+        }
+      }
+    }
+    assertThat(BrokerFixture.backlog(node, topic)).isEqualTo(2);
   }
 
   @Test

@@ -11,7 +11,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.pulsar.client.api.Authentication;
 import org.apache.pulsar.client.api.AuthenticationDataProvider;
@@ -77,10 +76,8 @@ public final class ClientSettings {
    * of their own.
    *
    * @param statistics whether its consumers count the messages that they could not read
-   * @param wrap returns what the client gets instead of the application's authentication plugin
    */
-  PulsarClient newClient(boolean statistics, UnaryOperator<Authentication> wrap)
-      throws PulsarClientException {
+  public PulsarClient newClient(boolean statistics) throws PulsarClientException {
     ClientBuilder b =
         PulsarClient.builder()
             .serviceUrl(serviceUrl)
@@ -93,14 +90,9 @@ public final class ClientSettings {
             .allowTlsInsecureConnection(false);
     NativeSettings.Values applied = custom.applyTo(b, this::setToken);
     setStatistics(b, statistics);
-    Authentication plugin =
-        applied.find("authentication") instanceof Authentication set ? set : null;
-    if (plugin != null) {
-      b.authentication(wrap.apply(plugin));
-    }
     try {
       PulsarClient client = b.memoryLimit(0, SizeUnit.BYTES).build();
-      startedPlugin = plugin;
+      startedPlugin = applied.find("authentication") instanceof Authentication set ? set : null;
       return client;
     } catch (IllegalStateException e) {
       // `build` fails, for example, if the process has no free file descriptors. A later attempt
@@ -147,6 +139,11 @@ public final class ClientSettings {
   /** Returns the port of one of the {@link #addresses}, or the default of its scheme. */
   public static int port(URI address) {
     return ServiceUrl.port(address);
+  }
+
+  /** Returns whether the clients may run on threads that belong to the application. */
+  boolean sharesThreads() {
+    return values.has("sharedResources");
   }
 
   boolean verifiesHostNames() {
