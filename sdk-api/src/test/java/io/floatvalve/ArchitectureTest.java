@@ -92,6 +92,7 @@ final class ArchitectureTest {
               "EarlierAttempts",
               "FailureStreak",
               "LimitChangeLog",
+              "MissingKeys",
               "OpenBatch",
               "PrefetchUpdater",
               "RecentFailure",

@@ -71,6 +71,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   private List<RateLimit> rateLimits = List.of();
   private @Nullable Executor executor;
   private @Nullable Duration handlerTimeout;
+  private boolean hasOwnConcurrency; // false for a default of the application
   private boolean ordered;
   private boolean discardFailed;
   private boolean pulls;
@@ -148,6 +149,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   @Override
   public B concurrency(int handlers) {
     concurrency = within("concurrency", handlers, 1, 10_000);
+    hasOwnConcurrency = true;
     return chose(Setting.CONCURRENCY);
   }
 
@@ -290,6 +292,13 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
         };
   }
 
+  /** Runs a task that sets the application's defaults, which need not suit each consumer. */
+  public final void applyDefaults(Runnable task) {
+    boolean own = hasOwnConcurrency;
+    task.run();
+    hasOwnConcurrency = own;
+  }
+
   /** Lets configuration set the executor of a consumer that has none. */
   public final void defaultExecutor(Executor otherwise) {
     executor = Objects.requireNonNullElse(executor, otherwise);
@@ -314,6 +323,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   /** Returns the settings of a consumer whose handler receives one message in each call. */
   ConsumerSettings settings() {
     consumers.applyOverrides(name, this);
+    warnOfUnusedConcurrency();
     return settings(handlers(), 1, Duration.ZERO);
   }
 
@@ -342,6 +352,24 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
         consumers.timeouts,
         nativeSettings(),
         container);
+  }
+
+  /** Spring's container reports its own settings. */
+  private void warnOfUnusedConcurrency() {
+    if (!hasOwnConcurrency || container != null || handlers() == concurrency) {
+      return;
+    }
+    String reason =
+        ordered
+            ? "ordered() handles one message at a time. Remove concurrency, or use orderedBy(...) to"
+                + " handle different keys in parallel"
+            : "prefetch("
+                + prefetch
+                + ") limits the messages of all handlers together. Remove prefetch, or raise it to at least "
+                + concurrency;
+    consumers.warnOnce(
+        "consumer '%s': concurrency(%d) is lowered to %d, because %s"
+            .formatted(name, concurrency, handlers(), reason));
   }
 
   private int handlers() {
@@ -394,6 +422,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
     consumers.applyOverrides(name, this);
     ConsumerSettings settings = settings(handlers(), withinPrefetch(maxMessages), maxWait);
     throwIf(ordered, "ordered() handles one message at a time. For batches, use orderedBy(...)");
+    warnOfUnusedConcurrency();
     return consumers.start(settings, chain().batches(handler, consumers::runShortlyLater));
   }
 

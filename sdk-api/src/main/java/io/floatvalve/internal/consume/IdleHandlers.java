@@ -57,30 +57,35 @@ final class IdleHandlers {
     if (free == 0 || now - sinceNanos < LASTING_NANOS) {
       return Optional.empty();
     }
-    int busyKeys = keys.withWaitingMessages();
-    String limit = settings.prefetch() == 0 ? "memoryLimit" : "prefetch or memoryLimit";
+
     List<String> evidence = new ArrayList<>();
     evidence.add("handlers have been free for " + time(Duration.ofNanos(now - sinceNanos)));
     if (selector.isAtLimit()) {
       evidence.add("the consumer has reached its limit, and receives no further messages");
     }
-    return Optional.of(
-        new Finding(
-            "handlers-idle",
-            free
-                + " of "
-                + settings.concurrency()
-                + " handlers are free, because "
-                + (busyKeys > 0
-                    ? selector.blocked() + " messages wait behind " + count(busyKeys, "key")
-                    : "the messages that are in handlers or wait for a retry fill " + limit),
-            evidence,
-            busyKeys > 0
-                ? (prefetchRemedy != null
-                        ? prefetchRemedy + ", so that other keys can pass; or "
-                        : "")
-                    + "make the handler faster for these keys, dead-letter a message that keeps failing, or"
-                    + " use finer keys"
-                : "raise " + limit + " if the heap allows it"));
+    Cause cause = cause();
+    String problem =
+        free + " of " + settings.concurrency() + " handlers are free, because " + cause.text;
+    return Optional.of(new Finding("handlers-idle", problem, evidence, cause.remedy));
+  }
+
+  private record Cause(String text, String remedy) {}
+
+  private Cause cause() {
+    int busyKeys = keys.withWaitingMessages();
+    if (busyKeys == 0) {
+      String limit = settings.prefetch() == 0 ? "memoryLimit" : "prefetch or memoryLimit";
+      return new Cause(
+          "the messages that are in handlers or wait for a retry fill " + limit,
+          "raise " + limit + " if the heap allows it");
+    }
+    if (selector.missingKeys.areAllMissing()) {
+      return new Cause("no message has a key for orderedBy", MissingKeys.REMEDY);
+    }
+    return new Cause(
+        selector.blocked() + " messages wait behind " + count(busyKeys, "key"),
+        (prefetchRemedy != null ? prefetchRemedy + ", so that other keys can pass; or " : "")
+            + "make the handler faster for these keys, dead-letter a message that keeps failing, or"
+            + " use finer keys");
   }
 }

@@ -47,6 +47,7 @@ final class MessageSelector {
   private final OpenBatch batch;
   private final UnsettledDeliveries unsettled;
   private final KeyOrder keys;
+  final MissingKeys missingKeys;
   private @Nullable InboundDelivery waitingMessage; // polled, but it waits for memory
   private long wakeNanos = System.nanoTime(); // the time of the last scheduled wake-up
   private boolean atLimit; // whether a limit has prevented the last attempt to poll
@@ -63,6 +64,7 @@ final class MessageSelector {
     this.batch = new OpenBatch(settings.batchSize(), settings.batchWait());
     this.unsettled = unsettled;
     this.keys = keys;
+    this.missingKeys = new MissingKeys(settings, timer);
   }
 
   /** Returns how many polled messages wait because of the memory limit: 0 or 1. */
@@ -462,13 +464,15 @@ final class MessageSelector {
     String key = "";
     Function<Message, @Nullable String> function = settings.keyOf();
     if (function != null) {
-      key = Objects.requireNonNullElse(callKeyFunction(d, function), "");
+      String found = callKeyFunction(d, function);
       if (d.stage() == null) {
         return false; // the channel was lost while the key function was running
       }
       if (d.keyFailure != null) {
         return true; // the HandlerChain then reports keyFailure and does not call the handler
       }
+      missingKeys.record(found);
+      key = Objects.requireNonNullElse(found, "");
     }
     d.orderChecked = true;
     if (keys.acquire(key, d)) {

@@ -60,7 +60,8 @@ public final class SettingOverrides implements BeanPostProcessor {
     Predicate<Setting> takesDefault =
         setting ->
             builder.takesDefault(setting) && own.stream().noneMatch(each -> each.decide(setting));
-    consumers.applyDefaults(defaults -> defaults.applyTo(builder, takesDefault));
+    consumers.applyDefaults(
+        defaults -> builder.applyDefaults(() -> defaults.applyTo(builder, takesDefault)));
     if (Runtime.version().feature() >= 21
         && environment.getProperty("spring.threads.virtual.enabled", Boolean.class, false)) {
       builder.defaultExecutor(new VirtualThreadTaskExecutor("floatvalve-virtual-"));
