@@ -73,12 +73,13 @@ class DocumentationTest {
       import java.util.regex.Pattern;
       import org.apache.pulsar.client.api.BatcherBuilder;
       import org.apache.pulsar.client.api.Schema;
+      import org.junit.jupiter.api.AfterEach;
       import org.slf4j.Logger;
       import org.springframework.amqp.rabbit.annotation.RabbitListener;
       import org.springframework.amqp.rabbit.connection.CorrelationData;
       import org.springframework.amqp.rabbit.core.RabbitTemplate;
       import org.springframework.amqp.rabbit.retry.*;
-      import org.springframework.beans.factory.annotation.Value;
+      import org.springframework.beans.factory.annotation.*;
       import org.springframework.context.annotation.*;
       import org.springframework.context.event.EventListener;
       import org.springframework.stereotype.Component;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.PublishOutcome.Nacked;
 import io.floatvalve.test.InMemoryMessaging;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -28,6 +29,11 @@ class OrdersInMemoryTest {
   @Autowired private InMemoryMessaging messaging;
   @Autowired private OrderController controller;
 
+  @AfterEach
+  void forgetMessages() {
+    messaging.reset();
+  }
+
   @Test
   void order_isStored() {
     Order order = new Order("1", "pencil", 3);
@@ -49,11 +55,8 @@ class OrdersInMemoryTest {
   @Test
   void orderRefusedByTheBroker_isAnsweredWith503() {
     messaging.outcomes(message -> new Nacked(message, "the queue is full"));
-    try {
-      assertThat(controller.accept(new Order("3", "pencil", 1)).getStatusCode())
-          .isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
-    } finally {
-      messaging.outcomes(message -> new io.floatvalve.PublishOutcome.Confirmed());
-    }
+
+    assertThat(controller.accept(new Order("3", "pencil", 1)).getStatusCode())
+        .isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
   }
 }

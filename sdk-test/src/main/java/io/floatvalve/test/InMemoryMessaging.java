@@ -55,4 +55,17 @@ public interface InMemoryMessaging extends Messaging {
    * or {@code Unknown}. Retries and dead letters of consumers are not affected.
    */
   void outcomes(Function<Message, PublishOutcome> outcome);
+
+  /**
+   * Deletes all messages, retries and dead letters, so that the next test can use the same
+   * instance. Also undoes {@link #outcomes}, and ends backing off. Waits for running handlers
+   * first, and deletes what they publish. Consumers keep running, or stay paused. Publishers,
+   * declarations and the counts of metrics stay as they are.
+   *
+   * @throws IllegalStateException if handlers are still running after 10 seconds. Nothing is
+   *     deleted
+   */
+  default void reset() {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot be reset");
+  }
 }

@@ -95,10 +95,15 @@ final class MemoryConsumer implements ReceiveLink {
     }
   }
 
-  void cancel() {
-    stopped = true;
+  void forgetMessages() {
     waiting.clear();
     unacknowledged.clear();
+    outageRetries = 0;
+  }
+
+  void cancel() {
+    stopped = true;
+    forgetMessages();
     broker.runLater(
         () ->
             listener.lost(false, true, "the broker cancelled the consumer: its queue was deleted"));
@@ -227,14 +232,23 @@ final class MemoryConsumer implements ReceiveLink {
 
   @Override
   public void republish(Received original, RepublishDetails copy, RepublishListener done) {
+    done.done(store((ReceivedMessage) original, copy));
+  }
+
+  /** Stores a retry or dead letter. Returns why that has failed, or null. */
+  private @Nullable String store(ReceivedMessage original, RepublishDetails copy) {
     Message message = original.message();
-    MemoryQueue queue = ((ReceivedMessage) original).queue();
-    if (copy.deadLetter()) {
-      Address to = Objects.requireNonNull(deadLetter);
-      done.done(broker.publishDeadLetter(to, withReason(message, queue, copy), message));
-    } else {
+    MemoryQueue queue = original.queue();
+    synchronized (broker) {
+      if (!queue.contains(original.stored())) {
+        return null; // a reset has deleted the message after its handler had ended
+      }
+      if (copy.deadLetter()) {
+        Address to = Objects.requireNonNull(deadLetter);
+        return broker.publishDeadLetter(to, withReason(message, queue, copy), message);
+      }
       broker.storeRetry(queue, message, copy);
-      done.done(null);
+      return null;
     }
   }
 

@@ -9,6 +9,7 @@ import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.internal.consume.AbstractConsumerBuilder;
+import io.floatvalve.internal.consume.ConsumerTestControl;
 import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.TopicPattern;
@@ -100,8 +101,30 @@ class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging {
   @Override
   public void awaitIdle() {
     if (!new IdleWait(broker, consumers(), publishers()).await(timeout)) {
-      throw new IllegalStateException(
-          "consumers are still busy after " + timeout.toSeconds() + " s\n" + explain());
+      throw stillBusy();
     }
+  }
+
+  @Override
+  public void reset() {
+    List<ConsumerTestControl> all = consumers().testControls();
+    List<Runnable> resumptions = all.stream().map(ConsumerTestControl::pause).toList();
+    try {
+      long deadline = System.nanoTime() + timeout.toNanos();
+      if (!all.stream().allMatch(each -> each.awaitHandlers(deadline))
+          || publishers().drain(timeout) > 0) {
+        throw stillBusy();
+      }
+      broker.deleteMessages();
+      all.forEach(ConsumerTestControl::forgetMessages);
+      outcomes(message -> new PublishOutcome.Confirmed());
+    } finally {
+      resumptions.forEach(Runnable::run);
+    }
+  }
+
+  private IllegalStateException stillBusy() {
+    return new IllegalStateException(
+        "consumers are still busy after " + timeout.toSeconds() + " s\n" + explain());
   }
 }

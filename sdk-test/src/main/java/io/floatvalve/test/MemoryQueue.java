@@ -53,6 +53,18 @@ final class MemoryQueue {
     deliver();
   }
 
+  void clear() {
+    messages.clear();
+    ready.clear();
+    outageRetries.clear();
+    delayed.clear();
+    consumers.forEach(MemoryConsumer::forgetMessages);
+  }
+
+  boolean contains(StoredMessage message) {
+    return messages.containsKey(message.id);
+  }
+
   int size() {
     return messages.size();
   }

@@ -41,7 +41,7 @@ final class BackOffController {
   private final int concurrency;
   private final boolean enabled;
   private final LimitChangeLog log;
-  private final BackOffRule rule;
+  private BackOffRule rule;
   private final ArrayDeque<InboundDelivery> waiting = new ArrayDeque<>(0);
   private long failedNanos;
   private long skippedNanos;
@@ -123,6 +123,13 @@ final class BackOffController {
     skippedNanos = now;
     rule.skipTime(othersSucceed, now);
     logLimit("a test has skipped the wait");
+  }
+
+  /** For tests. Acts as if no call had been made yet. */
+  void forgetCalls(long now) {
+    rule = new BackOffRule(concurrency, new SplittableRandom(), now);
+    lastFailure = null;
+    logLimit("a test has reset the consumer");
   }
 
   boolean hasWaiting() {

@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 /**
  * Lets the in-memory brokers of {@code floatvalve-test} ask whether a consumer has finished its
  * work, and skip the times that it would wait: retry delays, the wait for a full batch, and the
- * pauses of backing off. So an application's test of a five-minute retry delay ends at once.
- * Production code does not call it.
+ * pauses of backing off. So an application's test of a five-minute retry delay ends at once. They
+ * can also make it forget its messages between tests. Production code does not call it.
  */
 public final class ConsumerTestControl {
   private final ConsumerEngine engine;
@@ -82,6 +82,30 @@ public final class ConsumerTestControl {
     }
     engine.prefetch.updateChannel();
     engine.wake();
+  }
+
+  /** Starts no further handlers. Returns the task that undoes that, but not an earlier pause. */
+  public Runnable pause() {
+    if (engine.locked(engine::isPaused)) {
+      return () -> {};
+    }
+    engine.pause();
+    return engine::resume;
+  }
+
+  /** Returns false if handlers are still running at this {@link System#nanoTime}. */
+  public boolean awaitHandlers(long deadline) {
+    return engine.isPullConsumer() || engine.handlers.await(deadline, false);
+  }
+
+  /** Drops the messages that wait in memory, and ends backing off. No handler may be running. */
+  public void forgetMessages() {
+    engine.runLocked(
+        () -> {
+          engine.settler.settleAllAsLost();
+          engine.backOff().forgetCalls(System.nanoTime());
+        });
+    forgetSuccesses();
   }
 
   public void forgetSuccesses() {
