@@ -101,11 +101,13 @@ final class FloatvalveAutoConfigurationTest {
   /** Starts {@link SmallApplication} without the optional libraries on the class path. */
   @Test
   void optionalLibraries_canBeMissing() throws Exception {
+    // The folder of the clone may have one of these words in its name.
+    String project = Path.of("").toAbsolutePath().getParent().toString();
     String optional =
         ".*(jackson-(core|databind)|springframework/amqp|pulsar|testcontainers|docker|actuator|health|opentelemetry|micrometer-(core|metrics)).*";
     String classPath =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-            .filter(each -> !each.matches(optional))
+            .filter(each -> !each.replace(project, "").matches(optional))
             .collect(Collectors.joining(File.pathSeparator));
     Process process =
         new ProcessBuilder(
