@@ -15,6 +15,7 @@ import io.floatvalve.spring.internal.connection.PemFiles;
 import io.floatvalve.spring.internal.connection.PropertiesConnection;
 import io.floatvalve.spring.internal.connection.SpringPulsarConnection;
 import io.floatvalve.spring.internal.connection.SpringRabbitConnection;
+import io.floatvalve.spring.internal.connection.UriProperty;
 import io.floatvalve.spring.internal.properties.SettingOverrides;
 import io.opentelemetry.api.OpenTelemetry;
 import java.util.Locale;
@@ -102,9 +103,11 @@ final class FloatvalveAutoConfiguration {
       ApplicationEventPublisher publisher) {
     return new BrokerSettings(
         connection.getIfAvailable(
-            () ->
-                new PropertiesConnection(
-                    properties, environment.getProperty("floatvalve.virtual-host"), bundles)),
+            () -> {
+              UriProperty.requireResolved(environment);
+              return new PropertiesConnection(
+                  properties, environment.getProperty("floatvalve.virtual-host"), bundles);
+            }),
         properties.closeTimeout(),
         observations.addTo(interceptors.orderedStream().toList()),
         event -> {

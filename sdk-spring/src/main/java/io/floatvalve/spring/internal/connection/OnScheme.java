@@ -27,7 +27,7 @@ public abstract class OnScheme implements Condition {
 
   @Override
   public final boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-    String uri = context.getEnvironment().getProperty("floatvalve.uri");
+    String uri = UriProperty.resolved(context.getEnvironment());
     return uri == null
         ? schemeOfBoot(context).map(scheme::equals).orElse(true)
         : uri.strip().toLowerCase(Locale.ROOT).startsWith(scheme);
