@@ -35,11 +35,13 @@ import tools.jackson.databind.json.JsonMapper;
 public final class JsonCodec<T> implements Codec<T> {
   private final Function<Object, byte[]> writer;
   private final ValueReader<T> reader;
+  private final EmptyObjectWarnings emptyObjects;
 
   private JsonCodec(
       JsonMapper writing, JsonMapper mapper, @Nullable JsonMapper anyCase, Type declared) {
     JavaType type = mapper.constructType(declared);
     this.writer = writerOf(writing, type);
+    this.emptyObjects = new EmptyObjectWarnings(writing, type);
     this.reader =
         new ValueReader<>(mapper.readerFor(type), anyCase == null ? null : anyCase.readerFor(type));
   }
@@ -113,14 +115,17 @@ public final class JsonCodec<T> implements Codec<T> {
 
   /**
    * Returns a message with the value as JSON in UTF-8, and with the content type {@code
-   * application/json}.
+   * application/json}. Logs one warning for a class whose fields are all left out, because it has
+   * no getters.
    */
   @Override
   public Message encode(T value) {
     if (value == null) {
       throw new IllegalArgumentException("null cannot be published as JSON");
     }
-    return Message.builder(writer.apply(value)).contentType("application/json").build();
+    byte[] json = writer.apply(value);
+    emptyObjects.check(value.getClass());
+    return Message.builder(json).contentType("application/json").build();
   }
 
   /** Returns null only for a {@link Message#isTombstone tombstone}. */
