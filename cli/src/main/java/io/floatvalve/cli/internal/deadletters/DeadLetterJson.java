@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeadLetterJson {
   private static final int MAX_UNZIPPED_BYTES = 16 << 20;
+
+  /** A replay does not send these fields, so other tools may write them in any way. */
+  private static final Pattern NOT_REPLAYED = Pattern.compile("(?i)attempts|failed[-_ ]?at");
 
   private final Map<String, Object> fields;
 
@@ -128,13 +132,22 @@ final class DeadLetterJson {
             json.removeMessage(),
             json.removeText("origin"),
             Objects.requireNonNullElse(json.removeText("reason"), ""),
-            json.removeNumber("attempts"),
-            json.removeParsed("failedAt", Instant::parse));
+            json.fields.get("attempts") instanceof Integer attempts ? attempts : 0,
+            timeOrNull(json.fields.get("failedAt")));
+    json.fields.keySet().removeIf(NOT_REPLAYED.asMatchPredicate());
     if (!json.fields.isEmpty()) {
       throw new IllegalArgumentException(
           "the field '" + json.fields.keySet().iterator().next() + "' is unknown");
     }
     return letter;
+  }
+
+  private static @Nullable Instant timeOrNull(@Nullable Object value) {
+    try {
+      return value instanceof String text ? Instant.parse(text) : null;
+    } catch (DateTimeException e) {
+      return null; // --since and --until report how many messages have no time
+    }
   }
 
   private Message removeMessage() {

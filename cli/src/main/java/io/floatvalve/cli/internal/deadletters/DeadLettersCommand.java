@@ -135,6 +135,9 @@ public final class DeadLettersCommand {
       options.select(saved).forEach(summary::add);
     }
     summary.print(out());
+    if (options.withoutTime() > 0) {
+      out().println(leftOut(options));
+    }
     out().println("Selected " + counted(summary.count()) + ", and replayed none.");
   }
 
@@ -235,10 +238,14 @@ public final class DeadLettersCommand {
         run.finish();
       }
       if (options.withoutTime() > 0) {
-        run.note("Left out " + counted(options.withoutTime()) + " without a time of failure.");
+        run.note(leftOut(options));
       }
       run.print(result, verb + " " + counted(run.done()) + ending);
     }
+  }
+
+  private static String leftOut(DeadLetterOptions options) {
+    return "Left out " + counted(options.withoutTime()) + " without a time of failure.";
   }
 
   private PrintWriter out() {

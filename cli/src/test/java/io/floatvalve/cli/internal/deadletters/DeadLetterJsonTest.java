@@ -118,6 +118,21 @@ final class DeadLetterJsonTest {
     assertThat(read(nulls + GOOD.substring(1))).usingRecursiveComparison().isEqualTo(read(GOOD));
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'failedAt':'2026-12-17 14:05','attempts':'5'",
+        "'failedAt':1797516300000,'attempts':5.0",
+        "'failed_at':'today','Attempts':5"
+      })
+  void timeAndAttempts_mayHaveAnySpelling(String fields) throws IOException {
+    String line = "{" + fields.replace('\'', '"') + "," + GOOD.substring(1);
+
+    assertThat(replay(line, "--dry-run").out()).contains("Selected 1 ");
+    Run filtered = replay(line, "--dry-run", "--since=2h");
+    assertThat(filtered.out() + filtered.err()).contains("without a time of failure");
+  }
+
   @Test
   void gzipPayload_isWrittenAsText() throws IOException {
     Message zipped = Message.of(DeadLetterTextTest.gzip("order"));
