@@ -1,8 +1,11 @@
 package io.floatvalve.pulsar.internal.client;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.util.Daemons;
+import io.floatvalve.internal.util.HttpProbe;
 import io.floatvalve.internal.util.TlsFailure;
 import io.floatvalve.internal.util.TlsProbe;
 import java.io.IOException;
@@ -29,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionCheck {
   private static final Duration USUAL_OPENING_TIME = Duration.ofSeconds(1);
   private static final Duration MAX_PROBE_TIME = Duration.ofSeconds(2);
+  private static final String WEB_PORT =
+      "this port answers HTTP, so it is probably that of the admin API. Use the broker's port, by"
+          + " default 6650, or 6651 with TLS";
 
   /*
    * The commands PING and PONG: see https://pulsar.apache.org/docs/developing-binary-protocol.
@@ -40,6 +46,7 @@ public final class ConnectionCheck {
 
   private final ClientSettings settings;
   private volatile boolean connectedBefore;
+  private volatile boolean pingMetHttp;
 
   public ConnectionCheck(ClientSettings settings) {
     this.settings = settings;
@@ -66,6 +73,11 @@ public final class ConnectionCheck {
                     (settings.isTls() || settings.isHttp())
                         ? acceptsConnections(each)
                         : answersPing(each, patience));
+  }
+
+  /** Returns the reason after {@link #isReachable} has returned false. */
+  public String whyUnreachable() {
+    return pingMetHttp && !connectedBefore ? WEB_PORT : "the broker cannot be reached";
   }
 
   private boolean acceptsConnections(URI address) {
@@ -117,7 +129,8 @@ public final class ConnectionCheck {
     for (URI each : settings.addresses()) {
       String problem = settings.isTls() ? tlsProblem(each, opening) : plainProblem(each);
       if (problem == null) {
-        return; // Pulsar's client may succeed with this address
+        failIfAllAreWebPorts(opening);
+        return; // otherwise, Pulsar's client may succeed with this address
       }
       // If there is only one address, the caller adds it to the message of the exception.
       boolean onlyOne = settings.addresses().size() == 1;
@@ -126,6 +139,29 @@ public final class ConnectionCheck {
     var unused =
         opening.completeExceptionally(
             new BrokerException(Kind.INVALID, String.join("; ", problems), null));
+  }
+
+  /** The broker counts as unreachable, because a proxy may answer HTTP only while it is down. */
+  private void failIfAllAreWebPorts(CompletableFuture<?> opening) {
+    if (!settings.isHttp()
+        && isStillOpening(opening)
+        && settings.addresses().stream().allMatch(this::answersHttp)) {
+      var unused =
+          opening.completeExceptionally(new BrokerException(Kind.UNREACHABLE, WEB_PORT, null));
+    }
+  }
+
+  private boolean answersHttp(URI address) {
+    try {
+      SSLContext tls = settings.isTls() ? new TlsContexts(settings).fromPemFiles() : null;
+      return HttpProbe.answers(
+          tls == null ? null : tls.getSocketFactory(),
+          address.getHost(),
+          ServiceUrl.port(address),
+          probeTimeout());
+    } catch (GeneralSecurityException | IOException e) {
+      return false;
+    }
   }
 
   /** Returns the time that is enough for a broker that is not slow. */
@@ -182,8 +218,11 @@ public final class ConnectionCheck {
       socket.connect(new InetSocketAddress(address.getHost(), ServiceUrl.port(address)), millis);
       socket.setSoTimeout((int) Math.max(1, patience.toMillis()));
       socket.getOutputStream().write(PING);
-      return Arrays.equals(socket.getInputStream().readNBytes(PONG.length), PONG);
+      byte[] answer = socket.getInputStream().readNBytes(PONG.length);
+      pingMetHttp = new String(answer, US_ASCII).startsWith("HTTP/");
+      return Arrays.equals(answer, PONG);
     } catch (IOException e) {
+      pingMetHttp = false;
       return false;
     }
   }

@@ -19,7 +19,9 @@ final class ServiceUrl {
     String scheme = schemeOf(serviceUrl.strip());
     if (!DEFAULT_PORTS.containsKey(scheme)) {
       throw new IllegalArgumentException(
-          "serviceUrl must begin with pulsar://, pulsar+ssl://, http:// or https://");
+          (scheme.isEmpty() ? "serviceUrl has no scheme. It" : "serviceUrl")
+              + " must begin with pulsar://, pulsar+ssl://, http:// or https://, as in"
+              + " pulsar://localhost:6650");
     }
     if (serviceUrl.contains("@")) {
       throw new IllegalArgumentException(

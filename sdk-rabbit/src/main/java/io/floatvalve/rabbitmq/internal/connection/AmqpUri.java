@@ -48,7 +48,7 @@ public record AmqpUri(
     String scheme = schemeEnd < 0 ? "" : uri.substring(0, schemeEnd);
     boolean tls = scheme.equalsIgnoreCase("amqps");
     if (!tls && !scheme.equalsIgnoreCase("amqp")) {
-      throw invalid(uri, "must begin with amqp:// or amqps://");
+      throw invalid(uri, schemeProblem(scheme));
     }
     if (uri.indexOf('#') >= 0) {
       throw invalid(uri, "must have no fragment: encode # as %23");
@@ -96,6 +96,18 @@ public record AmqpUri(
     return HOSTS.matcher(hosts).matches() && (noPassword || OBVIOUS_HOST.matcher(hosts).find())
         ? at
         : last;
+  }
+
+  private static String schemeProblem(String scheme) {
+    String rule = "must begin with amqp:// or amqps://";
+    if (scheme.isEmpty()) {
+      return "has no scheme. It "
+          + rule
+          + ", as in amqp://localhost:5672. It is hidden here, because it can contain a password";
+    }
+    return scheme.matches("(?i)https?")
+        ? rule + ", and name the port for AMQP, by default 5672, instead of the management port"
+        : rule;
   }
 
   private static Map<UriParameter, Integer> parameters(String uri, String query) {

@@ -196,10 +196,14 @@ public final class SharedConnection {
     for (Endpoint endpoint : settings.endpoints()) {
       ClientFactory factory = null;
       AbortableSocket socket = null;
+      ManagementPortCheck portCheck = new ManagementPortCheck();
       try {
         factory = new ClientFactory(settings, credentials, endpoint);
         socket = factory.newSocket(name);
         setSocketOfAttempt(socket);
+        if (lastOpened == null && !factory.hasOwnTcpSockets()) {
+          portCheck.start(endpoint, factory, name, socket);
+        }
         return AmqpConnection.connect(factory, endpoint, name, frameMax, socket);
       } catch (BrokerException e) {
         throw e; // an unsupported setting, or closed: no other endpoint can succeed
@@ -212,6 +216,11 @@ public final class SharedConnection {
         if (first == null) {
           first = e;
         }
+        if (portCheck.hasFound()) {
+          // It stays UNREACHABLE, because a proxy may answer HTTP only while its broker is down.
+          reasons.add(endpoint + ": " + ManagementPortCheck.PROBLEM);
+          continue;
+        }
         String tls = factory == null || socket == null ? null : tlsProblem(factory, endpoint, e);
         if (kind == Kind.UNREACHABLE) {
           kind = tls == null ? BrokerErrors.connectFailureKind(e) : Kind.INVALID;
@@ -223,6 +232,7 @@ public final class SharedConnection {
                 + passwordHint(e, credentials.password())
                 + (factory == null ? "" : loginHint(e, factory)));
       } finally {
+        portCheck.end();
         setSocketOfAttempt(null);
       }
     }
