@@ -2,11 +2,19 @@ package io.floatvalve.benchmarks;
 
 import static picocli.CommandLine.ScopeType.INHERIT;
 
+import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.compare.CompareCommand;
 import io.floatvalve.benchmarks.fleet.FleetCommand;
 import io.floatvalve.benchmarks.flow.FlowCommand;
 import io.floatvalve.benchmarks.idle.IdleCommand;
 import io.floatvalve.benchmarks.incidents.IncidentsCommand;
+import io.floatvalve.benchmarks.library.FloatvalveLibrary;
+import io.floatvalve.benchmarks.library.Library;
+import io.floatvalve.benchmarks.library.ReactorRabbit;
+import io.floatvalve.benchmarks.library.SpringPulsar;
+import io.floatvalve.benchmarks.library.SpringRabbit;
+import io.floatvalve.benchmarks.library.Usage;
 import io.floatvalve.benchmarks.quota.QuotaCommand;
 import io.floatvalve.benchmarks.start.StartCommand;
 import io.floatvalve.benchmarks.trouble.TroubleCommand;
@@ -128,15 +136,15 @@ final class Main {
 
   private void measureRabbit(Report report) throws Exception {
     try (RabbitNode node = RabbitNode.start();
-        Client plain = new PlainRabbit(node.uri());
-        Client spring = new SpringRabbit(node.uri(), false);
-        Client tunedSpring = new SpringRabbit(node.uri(), true);
-        Client reactor = new ReactorRabbit(node.uri());
+        Library plain = Library.plain(direct(node.uri()), new Usage());
+        Library spring = SpringRabbit.forTopSpeed(direct(node.uri()), false);
+        Library tunedSpring = SpringRabbit.forTopSpeed(direct(node.uri()), true);
+        Library reactor = new ReactorRabbit(node.uri());
         RabbitMessaging messaging = RabbitMessaging.create(node.uri())) {
-      Client floatvalve = new FloatvalveClient(messaging);
+      Library floatvalve = new FloatvalveLibrary(messaging, new Usage());
       for (Report.Case each : Report.Case.values()) {
-        Comparison<Client> comparison =
-            new Comparison<Client>("amqp-client", plain).add("spring-rabbit", spring);
+        Comparison<Library> comparison =
+            new Comparison<Library>("amqp-client", plain).add("spring-rabbit", spring);
         if (each == Report.Case.CONSUME) {
           comparison.add("spring-rabbit, tuned", tunedSpring);
         }
@@ -148,26 +156,26 @@ final class Main {
 
   private void measurePulsar(Report report) throws Exception {
     try (PulsarNode node = PulsarBrokers.start();
-        Client spring = new SpringPulsar(node.serviceUrl(), false);
-        Client tunedSpring = new SpringPulsar(node.serviceUrl(), true);
-        Client plain = new PlainPulsar(node.serviceUrl());
+        Library spring = new SpringPulsar(direct(node.serviceUrl()), new Usage(), false);
+        Library tunedSpring = new SpringPulsar(direct(node.serviceUrl()), new Usage(), true);
+        Library plain = Library.plain(direct(node.serviceUrl()), new Usage());
         PulsarMessaging messaging = PulsarMessaging.create(node.serviceUrl())) {
       for (Report.Case each : Report.Case.values()) {
-        Comparison<Client> comparison =
-            new Comparison<Client>("Pulsar's client", plain).add("spring-pulsar", spring);
+        Comparison<Library> comparison =
+            new Comparison<Library>("Pulsar's client", plain).add("spring-pulsar", spring);
         if (each == Report.Case.CONSUME) {
           comparison.add("spring-pulsar, tuned", tunedSpring);
         }
-        comparison.add("Floatvalve", new FloatvalveClient(messaging));
+        comparison.add("Floatvalve", new FloatvalveLibrary(messaging, new Usage()));
         Consumer<String> declare =
-            topic -> messaging.declareSubscription(topic, Client.SUBSCRIPTION);
+            topic -> messaging.declareSubscription(topic, Broker.SUBSCRIPTION);
         report.add("Pulsar", each, compareClients(comparison, each, plain, declare));
       }
     }
   }
 
-  private Comparison<Client> compareClients(
-      Comparison<Client> comparison, Report.Case what, Client plain, Consumer<String> declare)
+  private Comparison<Library> compareClients(
+      Comparison<Library> comparison, Report.Case what, Library plain, Consumer<String> declare)
       throws Exception {
     int measured = what == Report.Case.LATENCY ? Math.min(rounds, 3) : rounds;
     comparison.measureClients(measured, client -> run(client, what, plain, declare));
@@ -175,7 +183,7 @@ final class Main {
     return comparison;
   }
 
-  private Progress run(Client client, Report.Case what, Client plain, Consumer<String> declare)
+  private Progress run(Library client, Report.Case what, Library plain, Consumer<String> declare)
       throws Exception {
     String queue = "benchmark-" + queues++;
     declare.accept(queue);
@@ -190,5 +198,9 @@ final class Main {
     Progress consumed = new Progress(count, 0);
     (what == Report.Case.CONSUME ? client : plain).consume(queue, consumed); // empties the queue
     return what == Report.Case.CONSUME ? consumed : published;
+  }
+
+  private static Address direct(String url) {
+    return new Address(url, null);
   }
 }

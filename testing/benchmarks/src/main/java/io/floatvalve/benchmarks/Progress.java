@@ -15,7 +15,7 @@ import org.HdrHistogram.Histogram;
  * Counts the messages of a run, and measures the throughput. The first quarter of the messages is a
  * warm-up, which is not measured.
  */
-final class Progress {
+public final class Progress {
   private static final long LIMIT_SECONDS = 120;
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
@@ -60,7 +60,7 @@ final class Progress {
     return progress;
   }
 
-  int total() {
+  public int total() {
     return total;
   }
 
@@ -69,7 +69,7 @@ final class Progress {
   }
 
   /** Waits until the planned time of a message. */
-  void awaitPlannedTime(int message) {
+  public void awaitPlannedTime(int message) {
     if (rate > 0) {
       for (long wait; (wait = plannedNanos(message) - System.nanoTime()) > 0; ) {
         LockSupport.parkNanos(wait);
@@ -82,7 +82,7 @@ final class Progress {
    *
    * @param message the number of the message in this run, from 0
    */
-  void countMessage(int message) {
+  public void countMessage(int message) {
     int count = done.incrementAndGet();
     if (rate > 0 && count > total / 4) {
       latency.recordValue(Math.max(0, System.nanoTime() - plannedNanos(message)));
@@ -96,7 +96,7 @@ final class Progress {
   }
 
   /** Waits until all messages were confirmed or handled. */
-  void awaitAllMessages() throws InterruptedException {
+  public void awaitAllMessages() throws InterruptedException {
     if (!complete.await(LIMIT_SECONDS, TimeUnit.SECONDS)) {
       throw new IllegalStateException(
           "only %s of %s messages were finished after %s s".formatted(done, total, LIMIT_SECONDS));

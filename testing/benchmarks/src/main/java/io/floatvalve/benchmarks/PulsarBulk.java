@@ -2,6 +2,7 @@ package io.floatvalve.benchmarks;
 
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
+import io.floatvalve.benchmarks.library.SpringPulsar;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.testkit.PulsarNode;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.floatvalve.benchmarks.compare;
 
 import io.floatvalve.benchmarks.broker.Broker;
-import io.floatvalve.benchmarks.compare.Row.Consuming;
 import io.floatvalve.benchmarks.compare.Row.Publishing;
 import io.floatvalve.benchmarks.compare.Row.Trouble;
 import io.floatvalve.benchmarks.flow.Pairwise;
+import io.floatvalve.benchmarks.library.Consuming;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -2,6 +2,8 @@ package io.floatvalve.benchmarks.compare;
 
 import io.floatvalve.benchmarks.compare.Row.Publishing;
 import io.floatvalve.benchmarks.compare.Row.Trouble;
+import io.floatvalve.benchmarks.library.Consuming;
+import io.floatvalve.benchmarks.library.Library;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.util.ArrayList;
@@ -87,12 +89,12 @@ final class Instance {
 
   /** The time of a consumer counts from its first call, unless that is long in coming. */
   boolean hasWorkedFor(int millis) {
-    int latest = startMillis + (row.consuming == Row.Consuming.NONE ? 0 : FIRST_CALL_LIMIT_MILLIS);
+    int latest = startMillis + (row.consuming == Consuming.NONE ? 0 : FIRST_CALL_LIMIT_MILLIS);
     return journal.millis() >= Math.min(firstCallMillis, latest) + millis;
   }
 
   boolean isStuck() {
-    return row.consuming != Row.Consuming.NONE
+    return row.consuming != Consuming.NONE
         && journal.millis() >= Math.max(startMillis, lastCallMillis) + SILENCE_LIMIT_MILLIS;
   }
 
@@ -137,7 +139,7 @@ final class Instance {
   }
 
   private void startConsumers() throws IOException {
-    if (row.consuming != Row.Consuming.NONE) {
+    if (row.consuming != Consuming.NONE) {
       for (String queue : names.sources(row)) {
         library.startConsumer(queue, this::handle);
       }

@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.floatvalve.benchmarks.library.Consuming;
 import java.io.IOException;
 import java.nio.LongBuffer;
 import java.nio.channels.FileChannel;
@@ -130,7 +131,7 @@ final class Journal {
   synchronized boolean isFinished(int number) {
     return switch (outcome(number)) {
       case NOT_PUBLISHED, PENDING -> false;
-      case CONFIRMED -> row.consuming == Row.Consuming.NONE || timesHandled(number) > 0;
+      case CONFIRMED -> row.consuming == Consuming.NONE || timesHandled(number) > 0;
       case NOT_CONFIRMED, NEVER_REPORTED -> true;
     };
   }

@@ -1,6 +1,7 @@
 package io.floatvalve.benchmarks.compare;
 
 import io.floatvalve.benchmarks.compare.Journal.Outcome;
+import io.floatvalve.benchmarks.library.Consuming;
 import io.floatvalve.faults.ledger.Ledger;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -75,7 +76,7 @@ final class MessageFigures {
             .boxed()
             .sorted(Comparator.comparingLong(journal::rank));
     Stream<Integer> left =
-        row.consuming == Row.Consuming.NONE ? stored.stream() : stored.stream().sorted();
+        row.consuming == Consuming.NONE ? stored.stream() : stored.stream().sorted();
     Map<String, Integer> highestOfKey = new HashMap<>();
     long overtaken = 0;
     for (int number : Stream.concat(handled, left).distinct().toList()) {

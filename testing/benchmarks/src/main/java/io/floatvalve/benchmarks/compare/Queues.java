@@ -2,6 +2,7 @@ package io.floatvalve.benchmarks.compare;
 
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.broker.QueueSettings;
+import io.floatvalve.benchmarks.library.Payloads;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -40,10 +41,10 @@ final class Queues implements Closeable {
 
   void drainTo(MessageFigures figures) throws Exception {
     for (Broker.Queue queue : queues) {
-      queue.drain(payload -> figures.recordStored(Row.numberOf(payload)));
+      queue.drain(payload -> figures.recordStored(Payloads.numberOf(payload)));
     }
     if (deadLetters != null) {
-      deadLetters.drain(payload -> figures.recordDeadLetter(Row.numberOf(payload)));
+      deadLetters.drain(payload -> figures.recordDeadLetter(Payloads.numberOf(payload)));
     }
   }
 

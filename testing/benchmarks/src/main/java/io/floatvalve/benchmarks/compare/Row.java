@@ -1,7 +1,10 @@
 package io.floatvalve.benchmarks.compare;
 
 import io.floatvalve.benchmarks.broker.Broker;
-import java.nio.ByteBuffer;
+import io.floatvalve.benchmarks.library.Consuming;
+import io.floatvalve.benchmarks.library.Payloads;
+import io.floatvalve.benchmarks.library.Usage;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Map;
@@ -17,22 +20,6 @@ final class Row {
     ASYNC,
     BLOCKING,
     LIST
-  }
-
-  enum Consuming {
-    NONE(0),
-    UNORDERED(16),
-    ORDERED(1),
-    BY_KEY(16),
-    BATCHES(16),
-    PULL(1);
-
-    /** How many calls Floatvalve runs at once by default. The plain clients run as many. */
-    final int handlers;
-
-    Consuming(int handlers) {
-      this.handlers = handlers;
-    }
   }
 
   enum Trouble {
@@ -287,10 +274,21 @@ final class Row {
   }
 
   byte[] payload(int number) {
-    return ByteBuffer.allocate(bytes).putInt(number).array();
+    return Payloads.of(number, bytes);
   }
 
-  static int numberOf(byte[] payload) {
-    return ByteBuffer.wrap(payload).getInt();
+  Usage usage(QueueNames names) {
+    Usage usage =
+        new Usage()
+            .messages(bytes, this::key)
+            .blockIfQueueFull(blocksIfQueueFull)
+            .consuming(consuming, batchSize, batchWait);
+    if (hasDeadLetters) {
+      usage.deadLetters(names.deadLetters());
+    }
+    if (has(Trouble.HANDLER_OUTAGE) || (has(Trouble.OUTAGE_UNTIL_LAST_START) && restarts > 0)) {
+      usage.backOffOn(ConnectException.class);
+    }
+    return usage;
   }
 }

@@ -4,9 +4,9 @@ import static io.floatvalve.benchmarks.broker.Broker.Kind.PULSAR;
 import static io.floatvalve.benchmarks.broker.Broker.Kind.RABBIT;
 
 import io.floatvalve.benchmarks.broker.Broker;
-import io.floatvalve.benchmarks.compare.Row.Consuming;
 import io.floatvalve.benchmarks.compare.Row.Publishing;
 import io.floatvalve.benchmarks.compare.Row.Trouble;
+import io.floatvalve.benchmarks.library.Consuming;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;

@@ -2,6 +2,7 @@ package io.floatvalve.benchmarks.compare;
 
 import io.floatvalve.benchmarks.compare.Instance.Ending;
 import io.floatvalve.benchmarks.compare.Row.Trouble;
+import io.floatvalve.benchmarks.library.Library;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 

@@ -5,6 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.floatvalve.Messaging;
 import io.floatvalve.benchmarks.CpuTime;
 import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.library.Consuming;
+import io.floatvalve.benchmarks.library.FloatvalveLibrary;
+import io.floatvalve.benchmarks.library.Library;
+import io.floatvalve.benchmarks.library.Usage;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -71,12 +75,10 @@ final class ServiceMain {
   }
 
   private Library connect() throws Exception {
-    if (contender != Contender.PLAIN_CLIENT) {
-      return new FloatvalveLibrary(row, names, address);
-    }
-    return address.isPulsar()
-        ? new PulsarClientLibrary(row, address)
-        : new AmqpClientLibrary(row, address);
+    Usage usage = row.usage(names);
+    return contender == Contender.PLAIN_CLIENT
+        ? Library.plain(address, usage)
+        : new FloatvalveLibrary(address.connect(), usage);
   }
 
   private void run() throws Exception {
@@ -110,7 +112,7 @@ final class ServiceMain {
   /** Loading them takes as long as a start or a small backlog, and would hide a change in those. */
   private void loadClasses() throws Exception {
     try (Library library = connect()) {
-      if (row.consuming != Row.Consuming.NONE) {
+      if (row.consuming != Consuming.NONE) {
         library.startConsumer(names.empty(), numbers -> {});
       }
       if (row.publishing != Row.Publishing.BACKLOG || row.forwards) {

@@ -17,6 +17,11 @@ final class FleetCase {
     int millis(int message, int instance, double second);
   }
 
+  /** Means that an instance cannot reach the service that its handler calls. */
+  static final class Outage extends RuntimeException {
+    private static final long serialVersionUID = 1;
+  }
+
   enum Action {
     JOIN,
     RESTART,

@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks.fleet;
 
+import io.floatvalve.benchmarks.Threads;
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.broker.Brokers;
 import java.io.IOException;

@@ -1,7 +1,9 @@
 package io.floatvalve.benchmarks.fleet;
 
+import io.floatvalve.benchmarks.Threads;
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.broker.QueueSettings;
+import io.floatvalve.benchmarks.library.Library;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -85,19 +87,19 @@ final class FleetRun implements Closeable {
     target.awaitConfirms();
   }
 
-  private void handle(int instance, List<byte[]> payloads) {
-    int first = Tally.messageOf(payloads.get(0));
+  private void handle(int instance, List<Integer> numbers) {
+    int first = numbers.get(0);
     if (first >= plan.unmeasured) {
       clock.start();
     }
     if (plan.refuses(instance, clock.now())) {
-      throw new Instance.Refusal();
+      throw new FleetCase.Outage();
     }
     if (plan.failsOnce && tally.attempt(first)) {
       throw new IllegalStateException("The first attempt fails");
     }
     clock.sleep(plan.work.millis(first, instance, clock.now()) / 1e3);
-    payloads.forEach(each -> handled(Tally.messageOf(each)));
+    numbers.forEach(this::handled);
   }
 
   void handled(int message) {
@@ -108,8 +110,8 @@ final class FleetRun implements Closeable {
   int countMissing() throws Exception {
     closeMembers();
     if (tally.missing() > 0) {
-      try (Instance reader = Instance.connect(Setting.PREFETCH_1000, broker.address())) {
-        reader.start(queueName, 1, all -> handled(Tally.messageOf(all.get(0))));
+      try (Library reader = Setting.PREFETCH_1000.connect(broker.address(), 1)) {
+        reader.startConsumer(queueName, all -> handled(all.get(0)));
         awaitTheRest();
       }
     }

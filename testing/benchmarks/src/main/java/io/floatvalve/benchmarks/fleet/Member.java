@@ -2,6 +2,7 @@ package io.floatvalve.benchmarks.fleet;
 
 import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.benchmarks.library.Library;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Objects;
@@ -15,10 +16,10 @@ final class Member implements Closeable {
   private final int number;
   private final Setting setting;
   private final String queue;
-  private final Instance.Handler handler;
+  private final Library.Handler handler;
   private final Broker.@Nullable Detour detour;
   private final Address address;
-  private Instance instance;
+  private Library instance;
 
   Member(
       FleetCase plan,
@@ -26,7 +27,7 @@ final class Member implements Closeable {
       Setting setting,
       Broker broker,
       String queue,
-      Instance.Handler handler)
+      Library.Handler handler)
       throws IOException {
     this.plan = plan;
     this.number = number;
@@ -40,7 +41,7 @@ final class Member implements Closeable {
       detour = null;
       address = broker.address();
     }
-    instance = Instance.connect(setting, address);
+    instance = setting.connect(address, plan.batch);
   }
 
   void startUnlessItJoins() throws IOException {
@@ -64,11 +65,11 @@ final class Member implements Closeable {
       case RESTART -> {
         instance.close();
         clock.sleep(RESTART_SECONDS);
-        instance = Instance.connect(setting, address);
+        instance = setting.connect(address, plan.batch);
         start();
       }
-      case PAUSE -> instance.pause();
-      case RESUME -> instance.resume();
+      case PAUSE -> instance.setPaused(true);
+      case RESUME -> instance.setPaused(false);
       case CUT_OFF -> Objects.requireNonNull(detour).proxy().stall();
       case RECONNECT -> Objects.requireNonNull(detour).proxy().unstall();
       case SIGSTOP, SIGCONT, SIGKILL ->
@@ -77,7 +78,7 @@ final class Member implements Closeable {
   }
 
   private void start() throws IOException {
-    instance.start(queue, plan.batch, handler);
+    instance.startConsumer(queue, handler);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.floatvalve.benchmarks.fleet;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.floatvalve.benchmarks.Threads;
 import io.floatvalve.benchmarks.broker.Address;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -100,12 +101,12 @@ final class Processes implements AutoCloseable {
     for (int i = 2; i < args.length; i++) {
       int run = i - 2;
       String[] parts = args[i].split("=", 2);
-      Instance.connect(Setting.valueOf(parts[0]), new Address(args[1], null))
-          .start(
+      Setting.valueOf(parts[0])
+          .connect(new Address(args[1], null), 1)
+          .startConsumer(
               parts[1],
-              1,
-              payloads -> {
-                int message = Tally.messageOf(payloads.get(0));
+              numbers -> {
+                int message = numbers.get(0);
                 clock.sleep(plan.work.millis(message, 0, 0) / 1e3);
                 System.out.println(run + " " + message);
               });

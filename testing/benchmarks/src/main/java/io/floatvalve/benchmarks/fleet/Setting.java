@@ -1,6 +1,14 @@
 package io.floatvalve.benchmarks.fleet;
 
+import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.benchmarks.library.Consuming;
+import io.floatvalve.benchmarks.library.FloatvalveLibrary;
+import io.floatvalve.benchmarks.library.Library;
+import io.floatvalve.benchmarks.library.PlainPulsar;
+import io.floatvalve.benchmarks.library.SpringRabbit;
+import io.floatvalve.benchmarks.library.Usage;
+import java.io.IOException;
 
 /** How the instances of a run consume. Each setting is a column of the results. */
 enum Setting {
@@ -22,6 +30,23 @@ enum Setting {
   Setting(String option, int prefetch) {
     this.option = option;
     this.prefetch = prefetch;
+  }
+
+  /** Creates the client of one instance, which does not consume yet. */
+  Library connect(Address address, int batch) throws IOException {
+    Usage usage =
+        new Usage()
+            .consuming(
+                batch == 1 ? Consuming.UNORDERED : Consuming.BATCHES, batch, FleetCase.BATCH_WAIT)
+            .workers(FleetCase.HANDLERS, FleetCase.RETRY_DELAY)
+            .prefetch(prefetch)
+            .backOffOn(FleetCase.Outage.class);
+    if (this != PEER) {
+      return new FloatvalveLibrary(address.connect(), usage);
+    }
+    return address.isPulsar()
+        ? new PlainPulsar(address, usage)
+        : SpringRabbit.forConsuming(address, usage);
   }
 
   String title(Broker.Kind broker) {

@@ -1,6 +1,6 @@
 package io.floatvalve.benchmarks.fleet;
 
-import java.nio.ByteBuffer;
+import io.floatvalve.benchmarks.library.Payloads;
 import java.util.Arrays;
 import java.util.BitSet;
 import org.HdrHistogram.Histogram;
@@ -24,11 +24,7 @@ final class Tally {
   }
 
   static byte[] payload(int message) {
-    return ByteBuffer.allocate(PAYLOAD_BYTES).putInt(message).array();
-  }
-
-  static int messageOf(byte[] payload) {
-    return ByteBuffer.wrap(payload).getInt();
+    return Payloads.of(message, PAYLOAD_BYTES);
   }
 
   /** Records an attempt, and returns whether it is the first one. */

@@ -1,6 +1,7 @@
 package io.floatvalve.benchmarks.fleet;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.floatvalve.benchmarks.Threads;
 import io.floatvalve.benchmarks.broker.Broker;
 import java.lang.management.ManagementFactory;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks.trouble;
 
+import io.floatvalve.benchmarks.library.Library;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -13,11 +14,6 @@ final class Traffic {
   static final int CALM_SECONDS = 5;
   static final int TROUBLE_SECONDS = 15;
   private static final long SECOND = 1_000_000_000L;
-
-  /** Publishes one message. The future says whether it was confirmed. */
-  interface Send {
-    CompletableFuture<Boolean> send() throws Exception;
-  }
 
   private final int perSecond;
   private final CyclicBarrier ready;
@@ -33,22 +29,23 @@ final class Traffic {
   }
 
   /** Returns when all messages have an outcome, or 35 s after the last one. */
-  void run(Send library) throws Exception {
-    library.send().get(1, TimeUnit.MINUTES);
+  Traffic run(Library.Sender sender) throws Exception {
+    sender.sendAsync(0).get(1, TimeUnit.MINUTES);
     ready.await(2, TimeUnit.MINUTES);
-    publishFor(CALM_SECONDS, library);
+    publishFor(CALM_SECONDS, sender);
     outcomes.clear();
     longestCall = 0;
     troubleBegins.await(2, TimeUnit.MINUTES);
-    publishFor(TROUBLE_SECONDS, library);
+    publishFor(TROUBLE_SECONDS, sender);
     CompletableFuture.allOf(outcomes.toArray(CompletableFuture<?>[]::new))
         .completeOnTimeout(null, 35, TimeUnit.SECONDS)
         .join();
     confirmed = outcomes.stream().filter(each -> each.getNow(false)).count();
+    return this;
   }
 
   /** After a call that waits, the thread catches up. What is left at the end is never published. */
-  private void publishFor(int seconds, Send library) throws Exception {
+  private void publishFor(int seconds, Library.Sender sender) throws Exception {
     long start = System.nanoTime();
     for (long i = 0; i < (long) seconds * perSecond; i++) {
       LockSupport.parkNanos(start + i * SECOND / perSecond - System.nanoTime());
@@ -56,7 +53,7 @@ final class Traffic {
       if (called - start > seconds * SECOND + SECOND / 10) {
         return;
       }
-      outcomes.add(library.send());
+      outcomes.add(sender.sendAsync(0));
       longestCall = Math.max(longestCall, System.nanoTime() - called);
     }
   }

@@ -5,6 +5,11 @@ import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.broker.Brokers;
 import io.floatvalve.benchmarks.broker.QueueSettings;
+import io.floatvalve.benchmarks.library.FloatvalveLibrary;
+import io.floatvalve.benchmarks.library.Library;
+import io.floatvalve.benchmarks.library.SpringPulsar;
+import io.floatvalve.benchmarks.library.SpringRabbit;
+import io.floatvalve.benchmarks.library.Usage;
 import io.floatvalve.testkit.ClusterTopic;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.PulsarCluster;
@@ -30,8 +35,26 @@ import picocli.CommandLine.Option;
     description = "Measures a steady publisher while the broker is slow, stalled or far away.",
     mixinStandardHelpOptions = true)
 public final class TroubleCommand implements Callable<Integer> {
-  private static final List<Library> COLUMNS =
-      List.of(Library.PLAIN, Library.SPRING, Library.FLOATVALVE);
+  /** Each library publishes asynchronously, with confirms and its defaults. */
+  private enum Column {
+    PLAIN,
+    SPRING,
+    FLOATVALVE;
+
+    Library connect(Address address) throws Exception {
+      Usage defaults = new Usage();
+      return switch (this) {
+        case PLAIN -> Library.plain(address, defaults);
+        case SPRING ->
+            address.isPulsar()
+                ? new SpringPulsar(address, defaults, false)
+                : SpringRabbit.forSending(address, defaults);
+        case FLOATVALVE -> new FloatvalveLibrary(address.connect(), defaults);
+      };
+    }
+  }
+
+  private static final List<Column> COLUMNS = List.of(Column.values());
   private static final int LIBRARIES = COLUMNS.size();
   private static final int STALL_SECONDS = 8;
 
@@ -149,15 +172,16 @@ public final class TroubleCommand implements Callable<Integer> {
     List<Future<Traffic>> runs = new ArrayList<>();
     for (Row row : rows) {
       for (int i = 0; i < LIBRARIES; i++) {
-        Library library = COLUMNS.get(i);
+        Column column = COLUMNS.get(i);
         Address address = row.addresses.get(i);
         String queue = row.queues.get(i);
         Traffic traffic = new Traffic(row.perSecond, ready, troubleBegins);
         runs.add(
             threads.submit(
                 () -> {
-                  library.publish(address, queue, traffic);
-                  return traffic;
+                  try (Library library = column.connect(address)) {
+                    return library.whileSending(() -> traffic.run(library.openSender(queue)));
+                  }
                 }));
       }
     }

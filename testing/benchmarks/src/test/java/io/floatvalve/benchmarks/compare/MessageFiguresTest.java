@@ -3,6 +3,7 @@ package io.floatvalve.benchmarks.compare;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.benchmarks.library.Consuming;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -43,7 +44,7 @@ final class MessageFiguresTest {
 
   @Test
   void messageThatIsStillInTheBroker_isNotLost_butDoubledIfItWasHandled() throws IOException {
-    Row row = row(4).consume(Row.Consuming.UNORDERED, 0);
+    Row row = row(4).consume(Consuming.UNORDERED, 0);
     Journal journal = journal(row);
     IntStream.of(1, 0).forEach(each -> journal.recordHandled(each, 10));
 
@@ -56,8 +57,7 @@ final class MessageFiguresTest {
 
   @Test
   void failingKey_isNeitherTimedNorOvertakenByOtherKeys() throws IOException {
-    Row row =
-        row(2).keys(Keys.EVEN).consume(Row.Consuming.BY_KEY, 0).trouble(Row.Trouble.FAILING_KEY);
+    Row row = row(2).keys(Keys.EVEN).consume(Consuming.BY_KEY, 0).trouble(Row.Trouble.FAILING_KEY);
     Journal journal = journal(row);
 
     journal.recordHandled(1, 10);
@@ -69,7 +69,7 @@ final class MessageFiguresTest {
 
   @Test
   void order_isJudgedAcrossProcesses() throws IOException {
-    Row row = row(4).consume(Row.Consuming.ORDERED, 0);
+    Row row = row(4).consume(Consuming.ORDERED, 0);
 
     journal(row).recordHandled(1, 10);
     journal(row).recordHandled(0, 10);
@@ -79,7 +79,7 @@ final class MessageFiguresTest {
 
   @Test
   void forwardedMessage_isLostUnlessItIsFound() throws IOException {
-    Row row = row(2).consume(Row.Consuming.UNORDERED, 0).forward();
+    Row row = row(2).consume(Consuming.UNORDERED, 0).forward();
     Journal journal = journal(row);
     IntStream.of(0, 1).forEach(each -> journal.recordHandled(each, 10));
 
@@ -88,7 +88,7 @@ final class MessageFiguresTest {
 
   @Test
   void deadLetter_isNeitherLostNorTimed() throws IOException {
-    Row row = row(2).consume(Row.Consuming.ORDERED, 0);
+    Row row = row(2).consume(Consuming.ORDERED, 0);
     journal(row).recordHandled(1, 10);
     MessageFigures figures = new MessageFigures(row, journal(row));
 

@@ -1,4 +1,4 @@
-package io.floatvalve.benchmarks;
+package io.floatvalve.benchmarks.library;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -6,23 +6,35 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.Envelope;
+import com.rabbitmq.client.ShutdownSignalException;
+import io.floatvalve.benchmarks.Progress;
+import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.broker.ConfirmingChannel;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * RabbitMQ's Java client. For a fair comparison, it publishes as Floatvalve does: with the
- * mandatory flag, a header that identifies a returned message, and a future for each message. It
- * acknowledges several messages together.
+ * RabbitMQ's Java client. For a fair comparison of top speeds, it publishes as Floatvalve does:
+ * with the mandatory flag, a header that identifies a returned message, and a future for each
+ * message. It acknowledges several messages together. As a service, it has automatic recovery and a
+ * pool of threads for the handlers.
  */
-final class PlainRabbit implements Client {
+final class PlainRabbit implements Library {
+  private final Usage usage;
   private final Connection connection;
+  private final PlainHandlers handlers;
+  private final List<ConfirmingChannel> senders = new ArrayList<>();
 
-  PlainRabbit(String uri) throws Exception {
+  PlainRabbit(Address address, Usage usage) throws Exception {
+    this.usage = usage;
+    handlers = new PlainHandlers(usage);
     ConnectionFactory factory = new ConnectionFactory();
-    factory.setUri(uri);
+    factory.setUri(address.url());
     connection = factory.newConnection();
   }
 
@@ -82,7 +94,43 @@ final class PlainRabbit implements Client {
   }
 
   @Override
+  public Sender openSender(String queue) throws IOException {
+    ConfirmingChannel channel = new ConfirmingChannel(connection, queue);
+    senders.add(channel);
+    return number -> channel.publish(usage.key(number), usage.payload(number));
+  }
+
+  @Override
+  public void startConsumer(String queue, Handler handler) throws IOException {
+    Channel channel = connection.createChannel();
+    channel.basicQos(handlers.prefetch());
+    channel.basicConsume(
+        queue,
+        false,
+        (tag, delivery) ->
+            handlers.submit(
+                handler,
+                delivery.getBody(),
+                succeeded -> settle(channel, delivery.getEnvelope().getDeliveryTag(), succeeded)),
+        tag -> {});
+  }
+
+  private static void settle(Channel channel, long tag, boolean succeeded) {
+    try {
+      if (succeeded) {
+        channel.basicAck(tag, false);
+      } else {
+        channel.basicReject(tag, true);
+      }
+    } catch (IOException | ShutdownSignalException e) {
+      // The connection is lost, so the broker delivers the message again.
+    }
+  }
+
+  @Override
   public void close() {
+    handlers.close();
+    senders.forEach(each -> each.flush(CLOSE_SECONDS));
     connection.abort();
   }
 

@@ -1,6 +1,5 @@
-package io.floatvalve.benchmarks.compare;
+package io.floatvalve.benchmarks.library;
 
-import io.floatvalve.benchmarks.compare.Row.Consuming;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.ByteBuffer;
@@ -26,18 +25,18 @@ final class PlainHandlers {
   private record Received(
       Library.Handler handler, int number, ByteBuffer payload, Consumer<Boolean> settle) {}
 
-  private final Row row;
+  private final Usage usage;
   private final List<BlockingQueue<Received>> queues;
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final CountDownLatch open = new CountDownLatch(1);
 
-  PlainHandlers(Row row) {
-    this.row = row;
+  PlainHandlers(Usage usage) {
+    this.usage = usage;
     queues =
         Stream.<BlockingQueue<Received>>generate(LinkedBlockingQueue::new)
-            .limit(row.consuming == Consuming.BY_KEY ? row.consuming.handlers : 1)
+            .limit(usage.consuming == Consuming.BY_KEY ? usage.consuming.handlers : 1)
             .toList();
-    for (int i = 0; i < row.consuming.handlers; i++) {
+    for (int i = 0; i < usage.consuming.handlers && usage.workers == 0; i++) {
       BlockingQueue<Received> queue = queues.get(i % queues.size());
       threads.execute(() -> work(queue));
     }
@@ -45,14 +44,14 @@ final class PlainHandlers {
 
   /** Returns the default of spring-rabbit, or what fills all batches. */
   int prefetch() {
-    return Math.max(250, row.consuming.handlers * row.batchSize);
+    return Math.max(250, usage.consuming.handlers * usage.batchSize);
   }
 
   /** {@code settle} is told whether the call has succeeded. */
   void submit(Library.Handler handler, byte[] payload, Consumer<Boolean> settle) {
-    int number = Row.numberOf(payload);
+    int number = Payloads.numberOf(payload);
     // The keys of one partition have the same remainder, so their hash is spread first.
-    int hash = (Objects.hashCode(row.key(number)) * 0x9E3779B9) >>> 16;
+    int hash = (Objects.hashCode(usage.key(number)) * 0x9E3779B9) >>> 16;
     queues
         .get(Math.floorMod(hash, queues.size()))
         .add(new Received(handler, number, ByteBuffer.wrap(payload), settle));
@@ -75,7 +74,7 @@ final class PlainHandlers {
   private List<Received> nextBatch(BlockingQueue<Received> queue) throws InterruptedException {
     synchronized (queue) {
       return Batches.collect(
-          row, wait -> queue.poll(wait.toNanos(), TimeUnit.NANOSECONDS), this::isOpen);
+          usage, wait -> queue.poll(wait.toNanos(), TimeUnit.NANOSECONDS), this::isOpen);
     }
   }
 
@@ -87,7 +86,7 @@ final class PlainHandlers {
         batch.forEach(each -> each.settle.accept(true));
         return;
       } catch (IOException e) {
-        if (!row.promisesOrder() && !(e instanceof ConnectException)) {
+        if (!usage.promisesOrder() && !(e instanceof ConnectException)) {
           batch.forEach(each -> each.settle.accept(false));
           return;
         }

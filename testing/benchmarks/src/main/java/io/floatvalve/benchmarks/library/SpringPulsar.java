@@ -1,5 +1,8 @@
-package io.floatvalve.benchmarks;
+package io.floatvalve.benchmarks.library;
 
+import io.floatvalve.benchmarks.Progress;
+import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.broker.Broker;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -19,13 +22,15 @@ import org.springframework.pulsar.listener.PulsarRecordMessageListener;
 /**
  * spring-pulsar with cached producers, as in Spring Boot, and with a default or a tuned container.
  */
-public final class SpringPulsar implements Client {
+public final class SpringPulsar implements Library {
   private final PulsarClient client;
+  private final Usage usage;
   private final boolean tuned;
 
-  SpringPulsar(String serviceUrl, boolean tuned) throws PulsarClientException {
+  public SpringPulsar(Address address, Usage usage, boolean tuned) throws PulsarClientException {
     this.tuned = tuned;
-    client = PulsarClient.builder().serviceUrl(serviceUrl).build();
+    this.usage = usage;
+    client = address.configure(PulsarClient.builder().serviceUrl(address.url())).build();
   }
 
   public static CachingPulsarProducerFactory<byte[]> producers(
@@ -66,7 +71,7 @@ public final class SpringPulsar implements Client {
   public void consume(String topic, Progress progress) throws Exception {
     PulsarContainerProperties settings = new PulsarContainerProperties();
     settings.setTopics(Set.of(topic));
-    settings.setSubscriptionName(SUBSCRIPTION);
+    settings.setSubscriptionName(Broker.SUBSCRIPTION);
     settings.setSubscriptionType(SubscriptionType.Shared);
     settings.setSchema(Schema.BYTES);
     if (tuned) {
@@ -86,6 +91,13 @@ public final class SpringPulsar implements Client {
   @Override
   public int messagesToConsume(int usual) {
     return tuned ? usual : usual / 30;
+  }
+
+  @Override
+  public Sender openSender(String topic) {
+    PulsarTemplate<byte[]> template = new PulsarTemplate<>(producers(client, each -> {}));
+    return number ->
+        template.sendAsync(topic, usage.payload(number), Schema.BYTES).handle((id, e) -> e == null);
   }
 
   @Override

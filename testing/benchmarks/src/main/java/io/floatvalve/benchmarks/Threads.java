@@ -1,22 +1,22 @@
-package io.floatvalve.benchmarks.fleet;
+package io.floatvalve.benchmarks;
 
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /** Runs blocking work, each piece on a thread of its own. */
-final class Threads {
-  interface Task {
+public final class Threads {
+  public interface Task {
     void run() throws Exception;
   }
 
-  interface TaskFor<T> {
+  public interface TaskFor<T> {
     void run(T item) throws Exception;
   }
 
   private Threads() {}
 
-  static CompletableFuture<Void> start(Task task) {
+  public static CompletableFuture<Void> start(Task task) {
     return CompletableFuture.runAsync(
         () -> {
           try {
@@ -25,11 +25,11 @@ final class Threads {
             throw new CompletionException(e);
           }
         },
-        work -> new Thread(work, "fleet").start());
+        work -> new Thread(work, "benchmark").start());
   }
 
   /** Waits for all items, also if one fails. */
-  static <T> void forEach(Collection<T> items, TaskFor<T> task) {
+  public static <T> void forEach(Collection<T> items, TaskFor<T> task) {
     CompletableFuture.allOf(
             items.stream()
                 .map(each -> start(() -> task.run(each)))

@@ -1,4 +1,4 @@
-package io.floatvalve.benchmarks.compare;
+package io.floatvalve.benchmarks.library;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,13 +17,13 @@ final class Batches {
   private Batches() {}
 
   /** Returns when the batch is full, has waited long enough, or the service closes. */
-  static <T> List<T> collect(Row row, Source<T> source, BooleanSupplier isOpen)
+  static <T> List<T> collect(Usage usage, Source<T> source, BooleanSupplier isOpen)
       throws InterruptedException {
     List<T> batch = new ArrayList<>();
     long firstNanos = 0;
-    while (batch.size() < row.batchSize
+    while (batch.size() < usage.batchSize
         && isOpen.getAsBoolean()
-        && (batch.isEmpty() || System.nanoTime() - firstNanos < row.batchWait.toNanos())) {
+        && (batch.isEmpty() || System.nanoTime() - firstNanos < usage.batchWait.toNanos())) {
       T next = source.poll(POLL);
       if (next != null) {
         firstNanos = batch.isEmpty() ? System.nanoTime() : firstNanos;

@@ -1,7 +1,8 @@
-package io.floatvalve.benchmarks;
+package io.floatvalve.benchmarks.library;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.ConnectionFactory;
+import io.floatvalve.benchmarks.Progress;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.rabbitmq.ConsumeOptions;
@@ -10,15 +11,14 @@ import reactor.rabbitmq.RabbitFlux;
 import reactor.rabbitmq.Receiver;
 import reactor.rabbitmq.ReceiverOptions;
 import reactor.rabbitmq.SendOptions;
-import reactor.rabbitmq.Sender;
 import reactor.rabbitmq.SenderOptions;
 
 /** reactor-rabbitmq with publisher confirms and manual acknowledgements. */
-final class ReactorRabbit implements Client {
+public final class ReactorRabbit implements Library {
   private static final AMQP.BasicProperties PERSISTENT =
       new AMQP.BasicProperties.Builder().deliveryMode(2).build();
 
-  private final Sender sender;
+  private final reactor.rabbitmq.Sender sender;
   private final Receiver receiver;
 
   private static final class NumberedMessage extends OutboundMessage {
@@ -30,7 +30,7 @@ final class ReactorRabbit implements Client {
     }
   }
 
-  ReactorRabbit(String uri) throws Exception {
+  public ReactorRabbit(String uri) throws Exception {
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(uri);
     sender = RabbitFlux.createSender(new SenderOptions().connectionFactory(factory));

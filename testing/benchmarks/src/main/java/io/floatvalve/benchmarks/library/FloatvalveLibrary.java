@@ -1,0 +1,203 @@
+package io.floatvalve.benchmarks.library;
+
+import io.floatvalve.Codec;
+import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.Delivery;
+import io.floatvalve.Message;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.MessageHandler;
+import io.floatvalve.Messaging;
+import io.floatvalve.PublishException;
+import io.floatvalve.PublishOutcome;
+import io.floatvalve.Publisher;
+import io.floatvalve.PublisherBuilder;
+import io.floatvalve.PullConsumer;
+import io.floatvalve.benchmarks.Progress;
+import io.floatvalve.benchmarks.broker.Broker;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Floatvalve with its defaults. This class also runs on releases, so it uses only their API. */
+public final class FloatvalveLibrary implements Library {
+
+  private final Usage usage;
+  private final Messaging messaging;
+  private final List<CompletableFuture<Void>> pollers = new ArrayList<>();
+  private @Nullable MessageConsumer latest;
+  private volatile boolean closing;
+
+  public FloatvalveLibrary(Messaging messaging, Usage usage) {
+    this.messaging = messaging;
+    this.usage = usage;
+  }
+
+  @Override
+  public void publish(String queue, byte[] payload, Progress progress) throws Exception {
+    try (Publisher<byte[]> publisher = messaging.publisher(queue).open()) {
+      for (int i = 0; i < progress.total(); i++) {
+        int message = i;
+        progress.awaitPlannedTime(i);
+        var unused =
+            publisher
+                .publishAsync(payload)
+                .thenAccept(
+                    outcome -> {
+                      if (outcome.kind() == PublishOutcome.Kind.CONFIRMED) {
+                        progress.countMessage(message);
+                      }
+                    });
+      }
+      progress.awaitAllMessages();
+    }
+  }
+
+  @Override
+  public void consume(String queue, Progress progress) throws Exception {
+    MessageConsumer consumer =
+        messaging
+            .consumer(queue)
+            .subscription(Broker.SUBSCRIPTION)
+            .start(delivery -> progress.countMessage(0));
+    progress.awaitAllMessages();
+    consumer.close();
+  }
+
+  @Override
+  public Sender openSender(String queue) {
+    PublisherBuilder<Integer> builder = messaging.publisher(queue, new NumberCodec(usage));
+    if (usage.blocksIfQueueFull != null) {
+      builder.blockIfQueueFull(usage.blocksIfQueueFull);
+    }
+    return new PublisherSender(builder.open());
+  }
+
+  private ConsumerBuilder<Integer> consumer(String queue) {
+    ConsumerBuilder<Integer> builder =
+        messaging.consumer(queue, new NumberCodec(usage)).subscription(Broker.SUBSCRIPTION);
+    if (usage.deadLetters != null) {
+      builder.deadLetter(usage.deadLetters);
+    }
+    if (usage.outage != null) {
+      builder.backOffOn(usage.outage);
+    }
+    if (usage.workers > 0) {
+      builder.concurrency(usage.workers).retryDelays(usage.retryDelay);
+    }
+    return usage.prefetch > 0 ? builder.prefetch(usage.prefetch) : builder;
+  }
+
+  @Override
+  public void startConsumer(String queue, Handler handler) {
+    ConsumerBuilder<Integer> builder = consumer(queue);
+    MessageHandler<Integer> single = delivery -> handler.handle(List.of(delivery.value()));
+    switch (usage.consuming) {
+      case NONE -> throw new IllegalStateException("The service has no consumer");
+      case UNORDERED -> latest = builder.start(single);
+      case ORDERED -> latest = builder.ordered().start(single);
+      case BY_KEY -> latest = builder.orderedBy(Message::key).start(single);
+      case BATCHES ->
+          latest =
+              builder.startBatch(
+                  usage.batchSize,
+                  usage.batchWait,
+                  batch -> handler.handle(batch.stream().map(Delivery::value).toList()));
+      case PULL -> {
+        PullConsumer<Integer> consumer = builder.pull();
+        pollers.add(
+            CompletableFuture.runAsync(
+                () -> poll(consumer, handler), task -> new Thread(task, "poller").start()));
+      }
+    }
+  }
+
+  @Override
+  public void startIdleConsumer(String queue) {
+    messaging.consumer(queue).subscription(Broker.SUBSCRIPTION).start(delivery -> {});
+  }
+
+  @Override
+  public void setPaused(boolean paused) {
+    MessageConsumer consumer = Objects.requireNonNull(latest);
+    if (paused) {
+      consumer.pause(Duration.ofSeconds(5));
+    } else {
+      consumer.resume();
+    }
+  }
+
+  private void poll(PullConsumer<Integer> consumer, Handler handler) {
+    try {
+      while (!closing) {
+        List<Delivery<Integer>> batch = Batches.collect(usage, consumer::poll, () -> !closing);
+        if (batch.isEmpty()) {
+          continue;
+        }
+        try {
+          handler.handle(batch.stream().map(Delivery::value).toList());
+          batch.forEach(Delivery::ack);
+        } catch (IOException e) {
+          batch.forEach(Delivery::retry);
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  @Override
+  public void close() {
+    closing = true;
+    pollers.forEach(CompletableFuture::join);
+    messaging.close();
+  }
+
+  private record NumberCodec(Usage usage) implements Codec<Integer> {
+    @Override
+    public Message encode(Integer number) {
+      Message.Builder message = Message.builder(usage.payload(number));
+      String key = usage.key(number);
+      return (key == null ? message : message.key(key)).build();
+    }
+
+    @Override
+    public Integer decode(Message message) {
+      return Payloads.numberOf(message.payload());
+    }
+  }
+
+  private record PublisherSender(Publisher<Integer> publisher) implements Sender {
+    @Override
+    public CompletableFuture<Boolean> sendAsync(int number) {
+      return publisher.publishAsync(number).thenApply(PublishOutcome.Confirmed.class::isInstance);
+    }
+
+    @Override
+    public boolean send(int number) {
+      try {
+        publisher.publish(number);
+        return true;
+      } catch (PublishException e) {
+        return false;
+      }
+    }
+
+    @Override
+    public Set<Integer> sendAll(List<Integer> numbers) {
+      try {
+        publisher.publishAll(numbers);
+        return Set.of();
+      } catch (PublishException e) {
+        return e.unconfirmed().stream()
+            .map(each -> Payloads.numberOf(each.message().payload()))
+            .collect(Collectors.toSet());
+      }
+    }
+  }
+}

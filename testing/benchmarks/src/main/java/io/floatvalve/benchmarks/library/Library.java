@@ -1,0 +1,91 @@
+package io.floatvalve.benchmarks.library;
+
+import io.floatvalve.benchmarks.Progress;
+import io.floatvalve.benchmarks.broker.Address;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * A client library with its own connection, used as its documentation says. {@link #publish} and
+ * {@link #consume} measure its top speed. The other methods act like a service with a {@link
+ * Usage}, and know each message by its number. A library throws for what no benchmark does with it.
+ */
+public interface Library extends Closeable {
+  interface Sender {
+    /** The future says whether the message was confirmed. */
+    CompletableFuture<Boolean> sendAsync(int number);
+
+    /** Returns whether the message was confirmed. */
+    default boolean send(int number) {
+      return sendAsync(number).join();
+    }
+
+    /** Returns the messages that were not confirmed. */
+    default Set<Integer> sendAll(List<Integer> numbers) {
+      List<CompletableFuture<Boolean>> outcomes = numbers.stream().map(this::sendAsync).toList();
+      return IntStream.range(0, numbers.size())
+          .filter(i -> !outcomes.get(i).join())
+          .mapToObj(numbers::get)
+          .collect(Collectors.toSet());
+    }
+  }
+
+  /** The code of the application. It throws to have the messages delivered again. */
+  interface Handler {
+    void handle(List<Integer> numbers) throws IOException, InterruptedException;
+  }
+
+  /** How long a service on a plain client waits for its calls or confirms when it closes. */
+  int CLOSE_SECONDS = 20;
+
+  /** The limit on unconfirmed or unacknowledged messages at top speed, if a library needs one. */
+  int WINDOW = 1_000;
+
+  /** Returns the client of the broker's makers. */
+  static Library plain(Address address, Usage usage) throws Exception {
+    return address.isPulsar() ? new PlainPulsar(address, usage) : new PlainRabbit(address, usage);
+  }
+
+  /**
+   * Publishes {@code progress.total()} messages, each at its planned time, and waits for the
+   * confirms.
+   */
+  void publish(String queue, byte[] payload, Progress progress) throws Exception;
+
+  /** Consumes {@code progress.total()} messages. */
+  void consume(String queue, Progress progress) throws Exception;
+
+  /** Returns how many messages a run consumes. A very slow client gets fewer than the others. */
+  default int messagesToConsume(int usual) {
+    return usual;
+  }
+
+  default Sender openSender(String queue) throws IOException {
+    throw new UnsupportedOperationException();
+  }
+
+  /** Runs a task that sends many messages from the calling thread. */
+  default <T> T whileSending(Callable<T> task) throws Exception {
+    return task.call();
+  }
+
+  default void startConsumer(String queue, Handler handler) throws IOException {
+    throw new UnsupportedOperationException();
+  }
+
+  /** Starts a consumer with default settings on a queue that stays empty. */
+  default void startIdleConsumer(String queue) throws IOException {
+    startConsumer(queue, numbers -> {});
+  }
+
+  /** Pauses or resumes the consumer that was started last. */
+  default void setPaused(boolean paused) {
+    throw new UnsupportedOperationException();
+  }
+}

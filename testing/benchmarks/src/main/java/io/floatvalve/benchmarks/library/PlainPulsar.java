@@ -1,0 +1,163 @@
+package io.floatvalve.benchmarks.library;
+
+import io.floatvalve.benchmarks.Progress;
+import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.broker.Broker;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.apache.pulsar.client.api.Consumer;
+import org.apache.pulsar.client.api.Message;
+import org.apache.pulsar.client.api.Producer;
+import org.apache.pulsar.client.api.ProducerBuilder;
+import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.SubscriptionInitialPosition;
+import org.apache.pulsar.client.api.SubscriptionType;
+import org.apache.pulsar.client.api.TypedMessageBuilder;
+import org.jspecify.annotations.Nullable;
+
+/** Pulsar's client. A listener passes messages to a pool of threads, unless there are workers. */
+public final class PlainPulsar implements Library {
+  private final Usage usage;
+  private final PulsarClient client;
+  private final PlainHandlers handlers;
+  private final Semaphore space;
+  private final List<Producer<byte[]>> producers = new ArrayList<>();
+  private @Nullable PulsarWorkers workers;
+
+  public PlainPulsar(Address address, Usage usage) throws IOException {
+    this.usage = usage;
+    handlers = new PlainHandlers(usage);
+    // Only keys need messages beyond those of the running calls, to reach all threads.
+    space =
+        new Semaphore(
+            usage.consuming == Consuming.BY_KEY
+                ? handlers.prefetch()
+                : usage.consuming.handlers * usage.batchSize);
+    client = address.configure(PulsarClient.builder().serviceUrl(address.url())).build();
+  }
+
+  @Override
+  public void publish(String topic, byte[] payload, Progress progress) throws Exception {
+    try (Producer<byte[]> producer =
+        client
+            .newProducer()
+            .topic(topic)
+            .maxPendingMessages(WINDOW)
+            .blockIfQueueFull(true)
+            .sendTimeout(0, TimeUnit.SECONDS)
+            .create()) {
+      for (int i = 0; i < progress.total(); i++) {
+        int message = i;
+        progress.awaitPlannedTime(i);
+        var unused = producer.sendAsync(payload).thenAccept(id -> progress.countMessage(message));
+      }
+      progress.awaitAllMessages();
+    }
+  }
+
+  @Override
+  public void consume(String topic, Progress progress) throws Exception {
+    try (Consumer<byte[]> consumer =
+        client
+            .newConsumer()
+            .topic(topic)
+            .subscriptionName(Broker.SUBSCRIPTION)
+            .subscriptionType(SubscriptionType.Shared)
+            .subscriptionInitialPosition(SubscriptionInitialPosition.Earliest)
+            .receiverQueueSize(WINDOW)
+            .subscribe()) {
+      for (int i = 0; i < progress.total(); i++) {
+        Message<byte[]> message = consumer.receive();
+        progress.countMessage(i);
+        var unused = consumer.acknowledgeAsync(message);
+      }
+    }
+  }
+
+  @Override
+  public Sender openSender(String topic) throws IOException {
+    ProducerBuilder<byte[]> builder = client.newProducer().topic(topic);
+    if (usage.blocksIfQueueFull != null) {
+      builder.blockIfQueueFull(usage.blocksIfQueueFull);
+    }
+    Producer<byte[]> producer = builder.create();
+    producers.add(producer);
+    return number -> {
+      TypedMessageBuilder<byte[]> message = producer.newMessage().value(usage.payload(number));
+      String key = usage.key(number);
+      return (key == null ? message : message.key(key)).sendAsync().handle((id, e) -> e == null);
+    };
+  }
+
+  @Override
+  public void startConsumer(String topic, Handler handler) throws IOException {
+    if (usage.workers > 0) {
+      workers = new PulsarWorkers(client, topic, usage, handler);
+      return;
+    }
+    subscribe(
+        topic,
+        handler,
+        switch (usage.consuming) {
+          case ORDERED -> SubscriptionType.Failover;
+          case BY_KEY -> SubscriptionType.Key_Shared;
+          case NONE, UNORDERED, BATCHES, PULL -> SubscriptionType.Shared;
+        });
+  }
+
+  @Override
+  public void startIdleConsumer(String topic) throws IOException {
+    subscribe(topic, numbers -> {}, SubscriptionType.Shared);
+  }
+
+  @Override
+  public void setPaused(boolean paused) {
+    Objects.requireNonNull(workers).setPaused(paused);
+  }
+
+  private void subscribe(String topic, Handler handler, SubscriptionType type) throws IOException {
+    client
+        .newConsumer()
+        .topic(topic)
+        .subscriptionName(Broker.SUBSCRIPTION)
+        .subscriptionType(type)
+        .negativeAckRedeliveryDelay(1, TimeUnit.SECONDS) // like Floatvalve's first retry
+        .messageListener(
+            (consumer, message) -> {
+              space.acquireUninterruptibly();
+              handlers.submit(
+                  handler,
+                  message.getData(),
+                  succeeded -> {
+                    if (succeeded) {
+                      var unused = consumer.acknowledgeAsync(message);
+                    } else {
+                      consumer.negativeAcknowledge(message);
+                    }
+                    space.release();
+                  });
+            })
+        .subscribe();
+  }
+
+  @Override
+  public void close() throws IOException {
+    handlers.close();
+    for (Producer<byte[]> each : producers) {
+      each.flushAsync()
+          .handle((done, e) -> true)
+          .completeOnTimeout(false, CLOSE_SECONDS, TimeUnit.SECONDS)
+          .join();
+    }
+    space.release(1 << 24); // The client waits for its listeners.
+    try (client) {
+      if (workers != null) {
+        workers.stop();
+      }
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package io.floatvalve.benchmarks.library;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** How a service uses its {@link Library}. What is null or 0 keeps the default of the library. */
+public final class Usage {
+  public interface KeyFunction {
+    @Nullable String keyOf(int number);
+  }
+
+  private int bytes = 100;
+  private KeyFunction keys = number -> null;
+  @Nullable Boolean blocksIfQueueFull;
+  Consuming consuming = Consuming.NONE;
+  int batchSize = 1;
+  Duration batchWait = Duration.ZERO;
+  int workers;
+  Duration retryDelay = Duration.ZERO;
+
+  // Only Floatvalve uses these.
+  int prefetch;
+  @Nullable String deadLetters;
+  @Nullable Class<? extends Exception> outage;
+
+  public Usage messages(int bytes, KeyFunction keys) {
+    this.bytes = bytes;
+    this.keys = keys;
+    return this;
+  }
+
+  public Usage blockIfQueueFull(boolean blocks) {
+    blocksIfQueueFull = blocks;
+    return this;
+  }
+
+  public Usage consuming(Consuming consuming, int batchSize, Duration batchWait) {
+    this.consuming = consuming;
+    this.batchSize = batchSize;
+    this.batchWait = batchWait;
+    return this;
+  }
+
+  /** Sets how many calls run at once. In other libraries, each worker then receives for itself. */
+  public Usage workers(int workers, Duration retryDelay) {
+    this.workers = workers;
+    this.retryDelay = retryDelay;
+    return this;
+  }
+
+  public Usage prefetch(int messages) {
+    prefetch = messages;
+    return this;
+  }
+
+  public Usage deadLetters(String queue) {
+    deadLetters = queue;
+    return this;
+  }
+
+  public Usage backOffOn(Class<? extends Exception> exception) {
+    outage = exception;
+    return this;
+  }
+
+  boolean promisesOrder() {
+    return consuming == Consuming.ORDERED || consuming == Consuming.BY_KEY;
+  }
+
+  @Nullable String key(int number) {
+    return keys.keyOf(number);
+  }
+
+  byte[] payload(int number) {
+    return Payloads.of(number, bytes);
+  }
+}
