@@ -17,6 +17,9 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <!-- Surefire runs the tests with these tags, as plain ./check does. -->
+    <groups>contract | !(rabbit | pulsar | slow)</groups>
+    <test.excluded>long</test.excluded>
     <test.timeout>5m</test.timeout>
     <!-- The test classes that a module leaves out, as a regular expression without "Test". -->
     <test.omitted>None</test.omitted>
@@ -134,6 +137,7 @@
         <version>3.5.6</version>
         <configuration>
           <argLine>-Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
+          <excludedGroups>${test.excluded}</excludedGroups>
           <forkedProcessTimeoutInSeconds>1500</forkedProcessTimeoutInSeconds>
           <!-- In its own thread, a test fails in time even if it ignores the interrupt. -->
           <properties>
@@ -148,6 +152,18 @@
     </plugins>
   </build>
   <profiles>
+    <!-- Runs all tests instead of the quick ones. A test that -Dtest names runs in any case. -->
+    <profile>
+      <id>all-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <groups/>
+      </properties>
+    </profile>
     <profile>
       <id>analysis</id>
       <activation>

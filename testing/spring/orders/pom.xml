@@ -16,6 +16,8 @@
     <java.version>17</java.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <!-- Surefire runs the tests with these tags, as plain ./check does. -->
+    <groups>contract | !(rabbit | pulsar | slow)</groups>
     <test.timeout>5m</test.timeout>
     <test.unanalysed>OrdersServiceTest|Service</test.unanalysed>
   </properties>
@@ -89,6 +91,18 @@
     </plugins>
   </build>
   <profiles>
+    <!-- Runs all tests instead of the quick ones. A test that -Dtest names runs in any case. -->
+    <profile>
+      <id>all-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <groups/>
+      </properties>
+    </profile>
     <profile>
       <id>analysis</id>
       <activation>
