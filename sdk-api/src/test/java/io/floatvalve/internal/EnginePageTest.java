@@ -1,0 +1,72 @@
+package io.floatvalve.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks that the classes and packages in {@code docs/internals/engine.md} exist. */
+final class EnginePageTest {
+  private static final Path ROOT = Path.of("..");
+
+  /** Matches {@code Dispatcher}, {@code consume/Dispatcher} and {@code PublishLink.Listener}. */
+  private static final String IN_TEXT = "`((?:[a-z]+/)*[A-Z][a-z]\\w*)[`.]";
+
+  private static final String IN_DIAGRAM = "\\b((?:[A-Z][a-z]+)+)\\b";
+  private static final Set<String> NESTED = Set.of("Unknown");
+
+  private final String page;
+  private final List<String> paths = new ArrayList<>();
+
+  EnginePageTest() throws IOException {
+    page = Files.readString(ROOT.resolve("docs/internals/engine.md"));
+    for (String module : List.of("sdk-api", "sdk-rabbit", "sdk-pulsar", "sdk-spring", "cli")) {
+      try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src"))) {
+        files.forEach(each -> paths.add(each.toUri().getPath()));
+      }
+    }
+  }
+
+  @Test
+  void classes_exist() {
+    String diagram = page.split("```", -1)[1];
+
+    assertThat(Stream.concat(find(IN_TEXT, page), find(IN_DIAGRAM, diagram)))
+        .isNotEmpty()
+        .filteredOn(name -> !NESTED.contains(name) && !exists("/" + name + ".java"))
+        .isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "on RabbitMQ, rabbitmq",
+    "on Pulsar, pulsar",
+    "of the starter, spring",
+    "of the command, cli"
+  })
+  void tableOfPackages_listsThoseThatExist(String title, String parent) {
+    int start = page.indexOf("| package " + title);
+    String table = page.substring(start, page.indexOf("\n\n", start));
+    String folder = "/main/java/io/floatvalve/" + parent + "/internal/(\\w+)/\\w";
+
+    assertThat(find("(?m)^\\| `(\\w+)`", table))
+        .hasSameElementsAs(find(folder, String.join("\n", paths)).toList());
+  }
+
+  private boolean exists(String ending) {
+    return paths.stream().anyMatch(each -> each.endsWith(ending));
+  }
+
+  private static Stream<String> find(String regex, String text) {
+    return Pattern.compile(regex).matcher(text).results().map(each -> each.group(1)).distinct();
+  }
+}
