@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.util.Daemons;
-import io.floatvalve.internal.util.HttpProbe;
 import io.floatvalve.internal.util.TlsFailure;
 import io.floatvalve.internal.util.TlsProbe;
 import java.io.IOException;
@@ -144,6 +143,7 @@ public final class ConnectionCheck {
   /** The broker counts as unreachable, because a proxy may answer HTTP only while it is down. */
   private void failIfAllAreWebPorts(CompletableFuture<?> opening) {
     if (!settings.isHttp()
+        && !settings.isTls()
         && isStillOpening(opening)
         && settings.addresses().stream().allMatch(this::answersHttp)) {
       var unused =
@@ -151,17 +151,9 @@ public final class ConnectionCheck {
     }
   }
 
+  /** Uses a ping, because a broker that is only slow would log an HTTP request as an error. */
   private boolean answersHttp(URI address) {
-    try {
-      SSLContext tls = settings.isTls() ? new TlsContexts(settings).fromPemFiles() : null;
-      return HttpProbe.answers(
-          tls == null ? null : tls.getSocketFactory(),
-          address.getHost(),
-          ServiceUrl.port(address),
-          probeTimeout());
-    } catch (GeneralSecurityException | IOException e) {
-      return false;
-    }
+    return !answersPing(address, probeTimeout()) && pingMetHttp;
   }
 
   /** Returns the time that is enough for a broker that is not slow. */
