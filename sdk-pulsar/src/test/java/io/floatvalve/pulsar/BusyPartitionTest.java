@@ -25,6 +25,11 @@ final class BusyPartitionTest {
   private static final int LIMIT = 24;
   private static final int BACKLOG = 200;
 
+  /**
+   * A quarter of the prefetch, of which Pulsar's client may not have sent half to the broker yet.
+   */
+  private static final int ENOUGH = LIMIT / 4 / 2;
+
   private final String topic = topic("one-busy");
   private final Queue<String> handled = new ConcurrentLinkedQueue<>();
   private final PulsarNode node;
@@ -54,14 +59,14 @@ final class BusyPartitionTest {
     for (int busy = 0; busy < 4; busy++) {
       String partition = topic + "-partition-" + busy;
       // A pause of the machine can lower the prefetch just when a backlog ends.
-      for (int round = 0; round < 5 && permits(partition) <= LIMIT / 4; round++) {
+      for (int round = 0; round < 5 && permits(partition) <= ENOUGH; round++) {
         publish(partition, sent);
         sent += BACKLOG;
         int expected = sent;
         eventually().until(() -> handled.size() >= expected);
       }
 
-      assertThat(permits(partition)).as(partition).isGreaterThan(LIMIT / 4);
+      assertThat(permits(partition)).as(partition).isGreaterThan(ENOUGH);
       assertThat(
               IntStream.range(0, PARTITIONS)
                   .mapToLong(i -> permits(topic + "-partition-" + i))

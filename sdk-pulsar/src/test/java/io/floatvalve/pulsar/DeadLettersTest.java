@@ -254,7 +254,7 @@ final class DeadLettersTest {
         for (int i = 0; i < 20; i++) {
           next(consumer).deadLetter("bad");
         }
-        eventually().until(() -> backlog(node, dead, "s") == 20);
+        eventually().ignoreExceptions().until(() -> backlog(node, dead, "s") == 20);
       }
       node.rest().send("POST", "namespaces/" + namespace + "/maxProducersPerTopic", "1");
 

@@ -40,7 +40,9 @@ final class HttpServiceUrlTest {
 
       assertThat(second.value()).isEqualTo("order");
       second.deadLetter("bad");
-      eventually().until(() -> BrokerFixture.backlog(node, topic + "-dead") == 1);
+      eventually()
+          .ignoreExceptions()
+          .until(() -> BrokerFixture.backlog(node, topic + "-dead") == 1);
       assertThat(findings(messaging))
           .doesNotContain("not-connected", "restricted", "retries-in-process");
     }

@@ -64,7 +64,7 @@ final class NonDurableTest {
           .deadLetter(dead)
           .start(each -> each.deadLetter("bad"));
       send(node, orders, 0, 1);
-      eventually().until(() -> BrokerFixture.backlog(node, dead) == 1);
+      eventually().ignoreExceptions().until(() -> BrokerFixture.backlog(node, dead) == 1);
 
       assertThatThrownBy(messaging.deadLetters(dead).subscription("s")::replay)
           .isInstanceOf(MessagingException.class)

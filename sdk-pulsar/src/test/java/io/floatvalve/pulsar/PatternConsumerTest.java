@@ -170,7 +170,9 @@ final class PatternConsumerTest {
               }
             });
     eventually().until(() -> handled.size() > 1);
-    eventually().until(() -> node.rest().topicStats(eu + "-s-RETRY").has("subscriptions", "s"));
+    eventually()
+        .ignoreExceptions()
+        .until(() -> node.rest().topicStats(eu + "-s-RETRY").has("subscriptions", "s"));
 
     node.rest().deleteTopic(eu);
 

@@ -201,7 +201,7 @@ final class QuotaTest {
         producer.send("order");
       }
 
-      eventually().until(() -> backlog(node, topic + "-dead") == 64);
+      eventually().ignoreExceptions().until(() -> backlog(node, topic + "-dead") == 64);
 
       assertThat(node.rest().topicStats(topic + "-dead").size("publishers")).isOne();
     }
