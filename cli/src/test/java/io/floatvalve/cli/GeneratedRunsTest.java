@@ -169,6 +169,14 @@ final class GeneratedRunsTest {
   }
 
   @Test
+  void relapseAfterALongRecovery_isListed() throws IOException {
+    service.callMillis = (instance, second) -> second < 1_800 || second >= 3_000 ? 1_500 : 100;
+
+    assertThat(ListedIncident.in(report()))
+        .anyMatch(each -> Math.abs(each.start() - START - 3_000) <= 15);
+  }
+
+  @Test
   void failuresInMostOfTheLog_areListedFromTheirStart() throws IOException {
     service.seconds = 3 * 3_600;
     service.perSecond = second -> 5;

@@ -226,7 +226,6 @@ final class HandlerRules {
     long factor = now.count() >= 5 ? SLOWER_FACTOR : Math.max(SLOWER_FACTOR, Math.min(5, spread));
     return before.count() >= (now.p50().compareTo(LONG_HANDLING) >= 0 ? 10 : MIN_EARLIER_SAMPLES)
         && now.count() > 0
-        && hasHigherMean(now, before)
         && now.p50().compareTo(MIN_SLOWER_HANDLING) >= 0
         && now.p50().compareTo(s.handlingBefore().p50().multipliedBy(factor)) >= 0;
   }

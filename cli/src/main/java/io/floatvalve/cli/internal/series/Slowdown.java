@@ -29,6 +29,7 @@ record Slowdown(Span span, Totals during, Totals usual) {
   private static final double LONGEST_CALLS = 3;
   private static final double SLOW_CALLS = 6;
   private static final double SEVERE_FACTOR = 5;
+  private static final int LEVEL_SECONDS = 1_800;
   private static final int USUAL_STEPS = 60;
   private static final int USUAL_CALLS = 300;
 
@@ -108,8 +109,9 @@ record Slowdown(Span span, Totals during, Totals usual) {
     for (int next = 0; next < samples.size(); ) {
       double limit = Math.max(least, 1.4 * usual.mean());
       if (samples.get(next).totals.mean() > limit) {
-        limit =
-            Math.max(limit, 1.4 * medianMillis(healthy)); // the end of a quick time is no slowdown
+        // The end of a few quick minutes is no slowdown.
+        int first = Math.max(0, healthy.size() - (int) (LEVEL_SECONDS / calls.stepSeconds()));
+        limit = Math.max(limit, 1.4 * medianMillis(healthy.subList(first, healthy.size())));
       }
       // The first calls to end are the short ones, so a baseline needs the time of many calls.
       boolean hasBaseline =

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true)
 public final class IncidentsCommand implements Callable<Integer> {
   /** With 17 runs on two cores, Pulsar is so slow that no run is healthy. */
-  private static final int AT_ONCE = 7;
+  private static final int AT_ONCE = 8;
 
   @Parameters(
       arity = "0..1",
