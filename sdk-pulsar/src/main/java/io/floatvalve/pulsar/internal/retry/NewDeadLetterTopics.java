@@ -1,7 +1,7 @@
 package io.floatvalve.pulsar.internal.retry;
 
 import io.floatvalve.pulsar.internal.client.TopicNames;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -10,20 +10,23 @@ import java.util.concurrent.ConcurrentHashMap;
  * after such a start must wait, or it would miss the subscription, or find it in use. Thread-safe.
  */
 public final class NewDeadLetterTopics {
-  private final Map<CompletableFuture<Void>, String> creating = new ConcurrentHashMap<>();
+  private record Creation(String topic, CompletableFuture<Void> end) {}
+
+  private final Set<Creation> running = ConcurrentHashMap.newKeySet();
 
   /** Adds a creation, which must end within a few seconds. */
-  public void add(String topic, CompletableFuture<Void> creation) {
-    creating.put(creation, TopicNames.full(topic));
-    var unused = creation.thenRun(() -> creating.remove(creation));
+  public void add(String topic, CompletableFuture<Void> end) {
+    Creation creation = new Creation(TopicNames.full(topic), end);
+    running.add(creation);
+    var unused = end.thenRun(() -> running.remove(creation));
   }
 
   /** Returns a future that is already complete if nobody is creating this topic. */
   public CompletableFuture<Void> whenCreated(String topic) {
     return CompletableFuture.allOf(
-        creating.entrySet().stream()
-            .filter(each -> each.getValue().equals(TopicNames.full(topic)))
-            .map(Map.Entry::getKey)
+        running.stream()
+            .filter(each -> each.topic.equals(TopicNames.full(topic)))
+            .map(Creation::end)
             .toArray(CompletableFuture[]::new));
   }
 }
