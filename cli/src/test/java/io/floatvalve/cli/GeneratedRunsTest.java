@@ -36,7 +36,7 @@ final class GeneratedRunsTest {
 
   @ParameterizedTest
   @MethodSource("days")
-  @ValueSource(longs = 231) // several rare, long jobs fall into one minute
+  @ValueSource(longs = {231, 351, 364}) // long jobs that end together, or quick first calls
   void healthyDay_hasNoIncident_andNoAdvice(long seed) throws IOException {
     assertThat(logs.output(GeneratedService.healthyDay(seed).writeTo(logs.folder())))
         .containsPattern("No incident in \\d+ h\\.")

@@ -63,7 +63,8 @@ record Slowdown(Span span, Totals during, Totals usual) {
    * In a burst, batches are larger, confirms wait for each other, and the long calls end together.
    */
   private boolean belongsToABurst(Timeline calls) {
-    boolean lasts = span.seconds() >= Math.max(45, 5 * during.max() / 1e3);
+    double secondsWithCalls = calls.steps(span).size() * calls.stepSeconds();
+    boolean lasts = secondsWithCalls >= Math.max(45, 5 * during.max() / 1e3);
     return !(lasts && factor() >= SEVERE_FACTOR)
         && calls.isBurst(new Step(span, during.max()).wholeWait());
   }
@@ -215,7 +216,9 @@ record Slowdown(Span span, Totals during, Totals usual) {
     return span.seconds() >= 5
         && ((count >= 5 && factor() >= 50 && during.mean() >= 2_000)
             || (isSpread && count >= 20 && factor() >= SEVERE_FACTOR)
-            || (isSpread && count >= 50 && factor() >= (work.isOfPublisher() ? 3 : 1.5)))
+            || (isSpread
+                && Math.min(count, usual.count()) >= 50
+                && factor() >= (work.isOfPublisher() ? 3 : 1.5)))
         && riseMillis() >= STANDARD_ERRORS * error
         && riseMillis() * count >= LONGEST_CALLS * during.max();
   }
