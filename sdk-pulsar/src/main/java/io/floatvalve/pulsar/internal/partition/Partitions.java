@@ -39,6 +39,7 @@ public final class Partitions {
   private int permits; // 0 until `setPrefetch` is called
   private int polled;
   private int buffered;
+  private int highestTotal;
   private List<PartitionConsumer> toReclaim = List.of();
   private long reclaimedNanos = System.nanoTime() - RECLAIM_EVERY_NANOS;
   private boolean paused;
@@ -160,11 +161,17 @@ public final class Partitions {
     // The queues fill again while the engine polls, so the part of the prefetch that is meant for
     // blocked messages needs no permits.
     int total = Math.max(1, Math.min(subscription.maxPrefetch(), permits - polled - buffered));
+    highestTotal = Math.max(highestTotal, total);
     int fitting =
         (int) Math.min(subscription.maxPrefetch(), subscription.maxBytes() / messageBytes);
     var shares =
         new PrefetchShares(
-            loads, total, maxUnacknowledged != Integer.MAX_VALUE, fitting, subscription.maxBytes());
+            loads,
+            total,
+            highestTotal,
+            maxUnacknowledged != Integer.MAX_VALUE,
+            fitting,
+            subscription.maxBytes());
     for (int i = 0; i < all.length; i++) {
       all[i].setPrefetch(shares.of(i));
     }

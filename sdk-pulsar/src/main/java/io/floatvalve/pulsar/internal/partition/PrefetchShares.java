@@ -54,18 +54,20 @@ final class PrefetchShares {
    * Calculates the shares.
    *
    * @param total the prefetch
+   * @param highest the highest prefetch so far, whose permits idle partitions may still have
    * @param fixed whether the consumer has a limit of unacknowledged messages
    * @param fitting the most messages that the receive queues may hold together
    * @param maxBytes the memory limit
    */
-  PrefetchShares(List<Load> loads, int total, boolean fixed, int fitting, long maxBytes) {
+  PrefetchShares(
+      List<Load> loads, int total, int highest, boolean fixed, int fitting, long maxBytes) {
     this.loads = loads;
     this.total = total;
     this.equalShare = total / Math.max(1, (int) loads.stream().filter(Load::active).count());
     this.shares = new int[loads.size()];
     giveBasicShares(fixed || loads.stream().noneMatch(Load::hasMessages));
     long extra = Math.max((long) (SMALL_SHARE * total), maxBytes / BYTES_PER_EXTRA_PERMIT);
-    int ceiling = (int) Math.min(fitting, total + extra);
+    int ceiling = (int) Math.min(fitting, highest + extra);
     giveExtraPermits(fixed ? total : Math.max(total, ceiling));
   }
 
