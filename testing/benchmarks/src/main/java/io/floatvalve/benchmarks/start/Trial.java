@@ -77,8 +77,8 @@ record Trial(Broker broker, boolean floatvalve, String name) {
         if (millisSince(begin) > 1e3 * LIMIT_SECONDS) {
           throw new TimeoutException("no message has arrived in " + missing.keySet());
         }
-        missing.values().forEach(each -> trySend(each, payload));
         Thread.sleep(50);
+        missing.values().forEach(each -> trySend(each, payload));
       }
       detour.withRoundTrip(Duration.ZERO);
       return List.of(millisSince(begin) / 1e3);
