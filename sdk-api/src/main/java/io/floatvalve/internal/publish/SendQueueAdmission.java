@@ -116,7 +116,8 @@ final class SendQueueAdmission {
     pending.sharesPayload =
         notSent == null
             && !mayBlock()
-            && memory.tryShare(message.payload(), engine.publishers().broker().copiesPayloads());
+            && !engine.publishers().broker().copiesPayloads()
+            && memory.tryShare(message.payload());
     if (isChained()) {
       reservedForBytes = maxBytes(true);
     } else if (notSent == null) {

@@ -18,7 +18,6 @@ public final class HeapBudget {
   private final long heap;
   private final AtomicLong published;
   private final AtomicLong blocked = new AtomicLong();
-  private final AtomicLong uncounted = new AtomicLong(); // because the payloads are shared
   private final SharedPayloads publishedPayloads = new SharedPayloads();
   private final SharedPayloads blockedPayloads = new SharedPayloads();
   private final Set<OfPublisher> publishers = new HashSet<>(); // guarded by this
@@ -118,14 +117,10 @@ public final class HeapBudget {
      * Counts a payload only once if several messages have the same array. That is not worth the
      * work for a few small messages.
      *
-     * @param isCopied whether the client library copies each message into direct memory, which is
-     *     by default as large as the heap. At most a quarter of that size then stays uncounted
      * @return whether {@link #release} must follow
      */
-    public boolean tryShare(byte[] payload, boolean isCopied) {
-      if (!limit.isDefault()
-          || counted + payload.length <= heap / 1024
-          || (isCopied && uncounted.get() >= heap / 4)) {
+    public boolean tryShare(byte[] payload) {
+      if (!limit.isDefault() || counted + payload.length <= heap / 1024) {
         return false;
       }
       leaveOut(publishedPayloads.add(payload));
@@ -138,7 +133,6 @@ public final class HeapBudget {
 
     private void leaveOut(long bytes) {
       if (bytes != 0) {
-        uncounted.addAndGet(bytes);
         published.addAndGet(-bytes);
       }
     }

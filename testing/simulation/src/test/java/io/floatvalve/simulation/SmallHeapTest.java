@@ -96,7 +96,7 @@ final class SmallHeapTest {
   @CsvSource({
     "RABBITMQ, 20, 150, 100000, 3000, 3000",
     "RABBITMQ, 60, 5, 2000000, 300, 300",
-    "PULSAR, 20, 150, 100000, 1600, 1750"
+    "PULSAR, 20, 150, 100000, 950, 1050"
   })
   void broadcastOverPublishersThatNeverBlock_countsEachPayloadOnce_andBoundsTheCopies(
       Style style, int publishers, int messages, int size, int least, int most) {
