@@ -57,7 +57,8 @@ final class FleetCases {
               .steady(200, 18)
               .at(3, SIGSTOP, 0)
               .at(13, SIGCONT, 0)
-              .at(15, SIGKILL, 1),
+              .at(15, SIGKILL, 1)
+              .oneSettingAtATime(),
           new FleetCase("rolling-restart", "200 a second of 50 ms; all restart, 4 s apart")
               .steady(200, 18)
               .millis(50)
