@@ -371,50 +371,28 @@ class QuorumPrefetchTest {
     assertThat(handled).containsExactly(0, 1, 2, 3);
   }
 
-  @Test
-  void deadLetteredBacklog_staysBelowTheCeiling_althoughItLooksRequeued() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 600})
+  void deadLettersOfAClassicQueue_areCollectedAndSorted_afterAnInterruptedStart(int rejected)
+      throws Exception {
     String queue = queueWithLimit(false, 20, 0);
     String earlier =
         fixture.queue(
-            "quorum", Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue));
-    fixture.publish(earlier, 0, 600);
+            "classic", Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue));
+    fixture.publish(earlier, 0, rejected);
     try (var rejecting = new PlainQuorumConsumer(fixture.node, earlier)) {
-      read(fixture, earlier, 600);
-      rejecting.subscribe("rejecting", 600, 0).await(600);
-      rejecting.channel.basicNack(600, true, false);
-      awaitReady(queue, 600);
+      rejecting.subscribe("rejecting", rejected, 0).await(rejected);
+      rejecting.channel.basicNack(rejected, true, false);
+      awaitReady(queue, rejected);
     }
+    fixture.publish(queue, rejected, 601);
+    read(fixture, queue, 300);
+    read(fixture, queue, 6);
+    failing = false;
 
-    try (var consumer = fixture.messaging.consumer(queue).ordered().pull()) {
-      Delivery<byte[]> first = ConsumerFixture.next(consumer);
-      assertThat(600 - fixture.ready(queue)).isLessThanOrEqualTo(250);
-      first.ack();
-    }
-  }
+    start(queue);
 
-  @Test
-  void requeuedMessagesFromADelayQueue_areAllCollected_andKeepTheirOrder() throws Exception {
-    String queue = queueWithLimit(false, 20, 0);
-    String delay =
-        fixture.queue(
-            "classic",
-            Map.of(
-                "x-message-ttl",
-                0,
-                "x-dead-letter-exchange",
-                "",
-                "x-dead-letter-routing-key",
-                queue));
-    fixture.publish(delay, 0, 400);
-    awaitReady(queue, 400);
-    List<Integer> before = read(fixture, queue, 400);
-
-    try (var consumer = fixture.messaging.consumer(queue).ordered().pull()) {
-      assertThat(ConsumerFixture.next(consumer)).isNotNull();
-    }
-
-    awaitReady(queue, 400);
-    assertThat(read(fixture, queue, 400)).isEqualTo(before);
+    assertHandledOnceAndInOrder(601);
   }
 
   @Test

@@ -67,10 +67,6 @@ public final class OrderedDemand {
     return Math.max(1, Math.min(prefetch, ceiling.value() - staying));
   }
 
-  boolean reachesCeilingOfDeliveryLimit(int held) {
-    return held >= ceiling.forDeliveryLimit();
-  }
-
   /** Returns whether further messages would be at risk if the consumer were restarted soon. */
   boolean mustFallAtOnce() {
     return ceiling.hasLowDeliveryLimit();

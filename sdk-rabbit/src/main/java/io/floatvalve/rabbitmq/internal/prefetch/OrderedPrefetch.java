@@ -111,7 +111,7 @@ public final class OrderedPrefetch {
     }
     int held = parts.deliveries().outstanding();
     int further = sizes.furtherRequeued(held, requeued.bytes(), requeued.requeuesOfFirst());
-    if (further == 0 || (requeued.mayBeNew() && sizes.reachesCeilingOfDeliveryLimit(held))) {
+    if (further == 0) {
       requeued.release(true);
       parts.startStep(onRelease::run);
     } else {

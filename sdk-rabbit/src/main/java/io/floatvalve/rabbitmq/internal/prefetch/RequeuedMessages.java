@@ -13,8 +13,11 @@ import java.util.Map;
  * it has taken back 1 to 40, and a channel receives 1 to 6 and ends, the next one gets 7 to 40 and
  * then 1 to 6. But the queue also counts each requeue. A message can get behind a younger one only
  * by being requeued more often, and a younger one never gets a higher count. So a stable sort by
- * that count finds the original order. That does not hold for dead-lettered messages, which bring
- * the count of their earlier queue along, so they stay in the order of their arrival.
+ * that count finds the original order.
+ *
+ * <p>A message that another quorum queue has dead-lettered can look requeued at its first delivery,
+ * and has the count of that queue. So the sorting ends at the last message that is known to be
+ * requeued.
  *
  * <p>Guarded by the lock of the subscription, except {@link #isCollecting}.
  */
@@ -23,8 +26,7 @@ final class RequeuedMessages {
   private final WaitingMessages waiting;
   private volatile boolean collecting;
   private boolean sorts = true;
-  private boolean anyDeadLettered;
-  private boolean lastWasRejected;
+  private boolean atStart = true;
   private boolean tooMany; // whether the queue has more of them than the channel can receive
 
   RequeuedMessages(ConsumedQueue queue, WaitingMessages waiting) {
@@ -36,28 +38,36 @@ final class RequeuedMessages {
   void received(ReceivedMessage message) {
     if (message.redelivered()) {
       collecting |= sorts && !tooMany;
-      Object deaths = message.header("x-death");
-      anyDeadLettered |= deaths != null;
-      lastWasRejected =
-          deaths instanceof List<?> all && !all.stream().allMatch(RequeuedMessages::isExpiry);
     } else {
-      release(false);
+      release(false, atStart ? deathsOf(message) : List.of());
     }
-  }
-
-  private static boolean isExpiry(Object death) {
-    return death instanceof Map<?, ?> fields
-        && "expired".equals(String.valueOf(fields.get("reason")));
   }
 
   /** Lets the handlers have the messages that have arrived. */
   void release(boolean othersRemain) {
+    release(othersRemain, List.of());
+  }
+
+  /** A new message has {@code deathsWithoutCount}, so others from there bring no count either. */
+  private void release(boolean othersRemain, List<String> deathsWithoutCount) {
     tooMany = othersRemain;
-    if (collecting && !anyDeadLettered) {
-      waiting.sort(Comparator.comparingLong(queue::requeuesOf).reversed());
+    if (collecting) {
+      waiting.sortUpToLast(
+          each -> each.redelivered() && deathsWithoutCount.containsAll(deathsOf(each)),
+          Comparator.comparingLong(queue::requeuesOf).reversed());
     }
-    anyDeadLettered = false;
+    atStart = false;
     collecting = false;
+  }
+
+  private static List<String> deathsOf(ReceivedMessage message) {
+    return message.header("x-death") instanceof List<?> all
+        ? all.stream()
+            .map(
+                each ->
+                    each instanceof Map<?, ?> it ? it.get("reason") + " in " + it.get("queue") : "")
+            .toList()
+        : List.of();
   }
 
   /** Must be called if a failed message is requeued. Sorting would put it first again and again. */
@@ -67,11 +77,6 @@ final class RequeuedMessages {
 
   boolean isCollecting() {
     return collecting;
-  }
-
-  /** A message that was rejected elsewhere can be marked as redelivered at its first delivery. */
-  boolean mayBeNew() {
-    return lastWasRejected;
   }
 
   long requeuesOfFirst() {

@@ -53,9 +53,14 @@ public final class WaitingMessages {
     return removed;
   }
 
-  /** Messages that the comparator finds equal keep their order. */
-  void sort(Comparator<ReceivedMessage> order) {
-    List<ReceivedMessage> sorted = messages.stream().sorted(order).toList();
+  /** Sorts up to the last message that matches. Equal messages keep their order. */
+  void sortUpToLast(Predicate<ReceivedMessage> matches, Comparator<ReceivedMessage> order) {
+    List<ReceivedMessage> sorted = new ArrayList<>(messages);
+    int end = sorted.size();
+    while (end > 0 && !matches.test(sorted.get(end - 1))) {
+      end--;
+    }
+    sorted.subList(0, end).sort(order);
     messages.clear();
     messages.addAll(sorted);
   }
