@@ -49,6 +49,7 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
   boolean timeoutRestarts; // whenever an earlier message is confirmed; see PublishTimeouts
   boolean hidden; // the application never sees this future, so it has no callbacks
   boolean sharesPayload; // see HeapBudget.OfPublisher.tryShare
+  boolean hasCopy; // see HeapBudget.OfPublisher.addCopied
   boolean callerWaits; // it comes from the blocking `publish`
   boolean awaited; // whether a thread waits or has waited for the outcome
   volatile @Nullable Waiter waiter; // changed under the lock
@@ -100,6 +101,17 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
     outcome = newOutcome;
     if (sharesPayload) {
       owner.memory().release(message.payload());
+    }
+    if (hasCopy) {
+      owner.memory().addCopied(-bytes);
+    }
+  }
+
+  /** Must be called when the message is passed to the client library. */
+  void countCopy() {
+    if (sharesPayload && !hasCopy && owner.publishers().broker().copiesPayloads()) {
+      hasCopy = true;
+      owner.memory().addCopied(bytes);
     }
   }
 

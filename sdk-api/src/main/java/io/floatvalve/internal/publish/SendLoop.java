@@ -142,7 +142,8 @@ final class SendLoop {
         && !rateLimited
         && !waitsForPartition
         && engine.state().sends()
-        && current.hasSpace(next);
+        && current.hasSpace(next)
+        && (!next.sharesPayload || engine.memory().mayCopy(current.inFlight().bytes()));
   }
 
   /**
@@ -169,6 +170,7 @@ final class SendLoop {
         return;
       }
       engine.dequeue();
+      next.countCopy();
       long sequence = current.add(next, now);
       if (batchSize == 0) {
         firstSequence = sequence;

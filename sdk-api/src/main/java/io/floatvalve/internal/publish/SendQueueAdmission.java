@@ -113,11 +113,7 @@ final class SendQueueAdmission {
       return new NotSent(message, Reason.TOO_LARGE, detail);
     }
     NotSent notSent = waitOrReject(pending);
-    pending.sharesPayload =
-        notSent == null
-            && !mayBlock()
-            && !engine.publishers().broker().copiesPayloads()
-            && memory.tryShare(message.payload());
+    pending.sharesPayload = notSent == null && !mayBlock() && memory.tryShare(message.payload());
     if (isChained()) {
       reservedForBytes = maxBytes(true);
     } else if (notSent == null) {

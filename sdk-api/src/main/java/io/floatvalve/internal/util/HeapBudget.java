@@ -15,9 +15,12 @@ public final class HeapBudget {
   /** Smaller changes are not counted, so that busy publishers do not contend for the counter. */
   private static final long STEP_BYTES = 16 << 10;
 
+  private static final int REGION_BYTES = 1 << 20; // of the collector G1, in a heap of up to 2 GiB
+
   private final long heap;
   private final AtomicLong published;
   private final AtomicLong blocked = new AtomicLong();
+  private final AtomicLong copied = new AtomicLong();
   private final SharedPayloads publishedPayloads = new SharedPayloads();
   private final SharedPayloads blockedPayloads = new SharedPayloads();
   private final Set<OfPublisher> publishers = new HashSet<>(); // guarded by this
@@ -114,8 +117,8 @@ public final class HeapBudget {
     }
 
     /**
-     * Counts a payload only once if several messages have the same array. That is not worth the
-     * work for a few small messages.
+     * Counts what a payload really takes of the heap: only once if several messages have the same
+     * array, and with its padding. That is not worth the work for a few small messages.
      *
      * @return whether {@link #release} must follow
      */
@@ -123,18 +126,37 @@ public final class HeapBudget {
       if (!limit.isDefault() || counted + payload.length <= heap / 1024) {
         return false;
       }
-      leaveOut(publishedPayloads.add(payload));
+      correct(publishedPayloads.add(payload) > 0 ? -payload.length : padding(payload));
       return true;
     }
 
     public void release(byte[] payload) {
-      leaveOut(-publishedPayloads.remove(payload));
+      correct(publishedPayloads.remove(payload) > 0 ? payload.length : -padding(payload));
     }
 
-    private void leaveOut(long bytes) {
+    private void correct(long bytes) {
       if (bytes != 0) {
-        published.addAndGet(-bytes);
+        published.addAndGet(bytes);
       }
+    }
+
+    /** An array of half a region or more takes whole regions, and needs space for its header. */
+    private static int padding(byte[] payload) {
+      return payload.length < REGION_BYTES / 2 ? 0 : REGION_BYTES - payload.length % REGION_BYTES;
+    }
+
+    /** Counts the client library's copy of a payload for which {@link #tryShare} was true. */
+    public void addCopied(int bytes) {
+      copied.addAndGet(bytes);
+    }
+
+    /**
+     * Returns whether another such message may be sent. The copies are in direct memory, which is
+     * by default as large as the heap. A publisher that must wait has unconfirmed messages, so
+     * their confirms make it ask again.
+     */
+    public boolean mayCopy(long unconfirmedBytes) {
+      return unconfirmedBytes <= heap / 512 || copied.get() < heap / 4;
     }
 
     /**

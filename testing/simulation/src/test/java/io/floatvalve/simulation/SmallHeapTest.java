@@ -93,13 +93,9 @@ final class SmallHeapTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "RABBITMQ, 20, 150, 100000, 3000, 3000",
-    "RABBITMQ, 60, 5, 2000000, 300, 300",
-    "PULSAR, 20, 150, 100000, 950, 1050"
-  })
-  void broadcastOverPublishersThatNeverBlock_countsEachPayloadOnce_andBoundsTheCopies(
-      Style style, int publishers, int messages, int size, int least, int most) {
+  @CsvSource({"RABBITMQ, 20, 150, 100000", "RABBITMQ, 60, 5, 2000000", "PULSAR, 20, 150, 100000"})
+  void broadcastOverPublishersThatNeverBlock_countsEachPayloadOnce(
+      Style style, int publishers, int messages, int size) {
     Instance instance = broker.style(style).connect();
     List<Sender> all = Stream.generate(() -> sender(instance, false)).limit(publishers).toList();
     instance.network.stall(1);
@@ -112,7 +108,45 @@ final class SmallHeapTest {
     }
     all.forEach(each -> each.publisher.close());
 
-    assertThat(broker.messages("orders").size()).isBetween(least, most);
+    assertThat(broker.messages("orders").size()).isEqualTo(publishers * messages);
+    assertThat(instance.budgetedBytes()).isZero();
+  }
+
+  @Test
+  void broadcastOnPulsar_givesTheClientCopiesOfAboutAQuarterOfTheHeap() {
+    Instance instance = broker.style(Style.PULSAR).connect();
+    List<Sender> all = Stream.generate(() -> sender(instance, false)).limit(50).toList();
+    Message message = Message.of(new byte[600_000]);
+
+    for (int round = 1; round <= 2; round++) {
+      all.forEach(each -> each.burst(20));
+      Time.sleep(10);
+      instance.network.stall(2);
+      for (int i = 0; i < 20 * all.size(); i++) {
+        var unused = all.get(i % all.size()).publisher.publishAsync(message);
+      }
+      Time.sleep(1);
+
+      assertThat(
+              instance.metrics().stream()
+                  .filter(each -> each.name().endsWith("in.flight"))
+                  .mapToLong(each -> (long) each.value())
+                  .sum())
+          .isBetween(110L, 165L);
+      Time.sleep(20);
+    }
+  }
+
+  @Test
+  void payloadsThatTheCollectorRoundsUp_stayWithinThreeEighths() {
+    Instance instance = broker.connect();
+    List<Sender> all = Stream.generate(() -> sender(instance, false)).limit(3).toList();
+    instance.network.stall(1);
+
+    all.forEach(each -> each.ofSize(530_000).burst(200));
+    all.forEach(each -> each.publisher.close());
+
+    assertThat(broker.messages("orders").size()).isBetween(90, 100);
     assertThat(instance.budgetedBytes()).isZero();
   }
 
