@@ -8,12 +8,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.floatvalve.internal.admin.Json;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarNode;
+import io.floatvalve.testkit.PulsarTap;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
+import org.apache.pulsar.client.api.SubscriptionType;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -75,6 +79,33 @@ final class BusyPartitionTest {
           .isLessThanOrEqualTo(LIMIT + PARTITIONS);
     }
     assertThat(handled).hasSize(sent).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void consumerByKey_staysSubscribed_whileAnotherHasUnacknowledgedMessages() throws Exception {
+    PulsarTap tap = new PulsarTap();
+    proxy.tap(tap);
+    start("by key");
+    var other =
+        pulsarClient(node)
+            .newConsumer()
+            .topic(topic)
+            .subscriptionName("s")
+            .subscriptionType(SubscriptionType.Key_Shared)
+            .messageListener((consumer, message) -> handled.add(message.getKey()))
+            .subscribe();
+    try (other) {
+      for (int round = 0; round < 6; round++) {
+        publish(topic + "-partition-" + round / 2, round * BACKLOG);
+        int expected = (round + 1) * BACKLOG;
+        eventually().until(() -> handled.size() >= expected);
+      }
+
+      assertThat(tap.frames(PulsarFrame.Subscribe.class))
+          .extracting(PulsarFrame.Subscribe::topic)
+          .filteredOn(each -> each.matches(".*-partition-[012]"))
+          .hasSize(3);
+    }
   }
 
   private void start(String kind) {

@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -25,7 +24,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Partitions {
   private static final Logger LOG = LoggerFactory.getLogger(Partitions.class);
-  private static final long RECLAIM_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final Subscription subscription;
   private final Consumer<ReceiveQueue> onArrival;
@@ -41,7 +39,7 @@ public final class Partitions {
   private int buffered;
   private int highestTotal;
   private List<PartitionConsumer> toReclaim = List.of();
-  private long reclaimedNanos = System.nanoTime() - RECLAIM_EVERY_NANOS;
+  private final PermitReclaimer reclaimer;
   private boolean paused;
   private long pausedNanos;
   private boolean handlersBusy;
@@ -57,6 +55,7 @@ public final class Partitions {
   public Partitions(Subscription subscription, Consumer<ReceiveQueue> onArrival) {
     this.subscription = subscription;
     this.onArrival = onArrival;
+    this.reclaimer = new PermitReclaimer(subscription);
   }
 
   public PartitionConsumer[] all() {
@@ -178,23 +177,9 @@ public final class Partitions {
     toReclaim = shares.toReclaim().stream().map(i -> all[i]).toList();
   }
 
-  /**
-   * Resubscribes to the idle partitions whose permits a busy one needs, because nothing else ends
-   * them. No message may be received meanwhile.
-   */
+  /** See {@link PermitReclaimer#reclaim}. */
   public synchronized void reclaimPermits(long now) {
-    if (toReclaim.isEmpty()
-        || now - reclaimedNanos < RECLAIM_EVERY_NANOS
-        || !subscription.mayReclaimPermits()) {
-      return;
-    }
-    for (PartitionConsumer each : toReclaim) {
-      if (each.unacknowledged() == 0 && each.depth() == 0 && each.resubscribe()) {
-        LOG.debug(
-            "{}: subscribing again, because a busy partition needs its permits", each.topic());
-        reclaimedNanos = now;
-      }
-    }
+    reclaimer.reclaim(toReclaim, now);
   }
 
   /** Sets the limit of unacknowledged messages. At this limit, no more messages are requested. */
