@@ -396,6 +396,23 @@ class QuorumPrefetchTest {
   }
 
   @Test
+  void messagesFromADelayQueue_areSorted_althoughNoNewOneFollows() throws Exception {
+    String queue = queue(false, 0);
+    Map<String, Object> delay =
+        Map.of(
+            "x-message-ttl", 0, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue);
+    fixture.publish(fixture.queue("classic", delay), 0, 60);
+    awaitReady(queue, 60);
+    read(fixture, queue, 60);
+    read(fixture, queue, 6);
+    failing = false;
+
+    start(queue);
+
+    assertHandledOnceAndInOrder(60);
+  }
+
+  @Test
   void deletedQueue_isNoticedAfterThePrefetchHasGrown() throws Exception {
     String queue = queue(true, 200);
     start(queue);

@@ -39,7 +39,7 @@ final class RequeuedMessages {
     if (message.redelivered()) {
       collecting |= sorts && !tooMany;
     } else {
-      release(false, atStart ? deathsOf(message) : List.of());
+      release(false, deathsOf(message));
     }
   }
 
@@ -48,16 +48,24 @@ final class RequeuedMessages {
     release(othersRemain, List.of());
   }
 
-  /** A new message has {@code deathsWithoutCount}, so others from there bring no count either. */
-  private void release(boolean othersRemain, List<String> deathsWithoutCount) {
+  private void release(boolean othersRemain, List<String> deathsOfNew) {
     tooMany = othersRemain;
     if (collecting) {
       waiting.sortUpToLast(
-          each -> each.redelivered() && deathsWithoutCount.containsAll(deathsOf(each)),
+          each -> each.redelivered() && hasOwnCount(each, deathsOfNew),
           Comparator.comparingLong(queue::requeuesOf).reversed());
     }
     atStart = false;
     collecting = false;
+  }
+
+  /**
+   * Requeued messages are likely only at a start. An expired message was rarely delivered before,
+   * and a new one that is not marked shows that its earlier queues pass no count on.
+   */
+  private boolean hasOwnCount(ReceivedMessage message, List<String> deathsOfNew) {
+    return deathsOf(message).stream()
+        .allMatch(each -> atStart && (each.startsWith("expired ") || deathsOfNew.contains(each)));
   }
 
   private static List<String> deathsOf(ReceivedMessage message) {
