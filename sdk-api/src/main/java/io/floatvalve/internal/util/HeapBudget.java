@@ -4,6 +4,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.IntUnaryOperator;
 
 /**
  * Divides the heap between the publishers and consumers that have no {@code memoryLimit} from the
@@ -15,9 +16,8 @@ public final class HeapBudget {
   /** Smaller changes are not counted, so that busy publishers do not contend for the counter. */
   private static final long STEP_BYTES = 16 << 10;
 
-  private static final int REGION_BYTES = 1 << 20; // of the collector G1, in a heap of up to 2 GiB
-
   private final long heap;
+  private final IntUnaryOperator padding;
   private final AtomicLong published;
   private final AtomicLong blocked = new AtomicLong();
   private final AtomicLong copied = new AtomicLong();
@@ -29,12 +29,19 @@ public final class HeapBudget {
 
   /** Creates the budget of one {@code Messaging}. Its publishers share with the whole process. */
   public HeapBudget() {
-    this(Runtime.getRuntime().maxMemory(), PUBLISHED_IN_PROCESS);
+    this(Runtime.getRuntime().maxMemory(), PUBLISHED_IN_PROCESS, ArrayPadding::inThisJvm);
   }
 
-  /** Creates a budget for an imagined heap, and counts the bytes of its publishers as given. */
+  /**
+   * Creates a budget for an imagined heap of G1, and counts the bytes of its publishers as given.
+   */
   public HeapBudget(long heap, AtomicLong published) {
+    this(heap, published, ArrayPadding::withG1);
+  }
+
+  private HeapBudget(long heap, AtomicLong published, IntUnaryOperator padding) {
     this.heap = heap;
+    this.padding = padding;
     this.published = published;
   }
 
@@ -126,23 +133,24 @@ public final class HeapBudget {
       if (!limit.isDefault() || counted + payload.length <= heap / 1024) {
         return false;
       }
-      correct(publishedPayloads.add(payload) > 0 ? -payload.length : padding(payload));
+      correct(
+          publishedPayloads.add(payload) > 0
+              ? -payload.length
+              : padding.applyAsInt(payload.length));
       return true;
     }
 
     public void release(byte[] payload) {
-      correct(publishedPayloads.remove(payload) > 0 ? payload.length : -padding(payload));
+      correct(
+          publishedPayloads.remove(payload) > 0
+              ? payload.length
+              : -padding.applyAsInt(payload.length));
     }
 
     private void correct(long bytes) {
       if (bytes != 0) {
         published.addAndGet(bytes);
       }
-    }
-
-    /** An array of half a region or more takes whole regions, and needs space for its header. */
-    private static int padding(byte[] payload) {
-      return payload.length < REGION_BYTES / 2 ? 0 : REGION_BYTES - payload.length % REGION_BYTES;
     }
 
     /** Counts the client library's copy of a payload for which {@link #tryShare} was true. */
