@@ -413,6 +413,31 @@ class QuorumPrefetchTest {
   }
 
   @Test
+  void requeuedMessagesFromADelayQueue_areAllCollected_andKeepTheirOrder() throws Exception {
+    String queue = queueWithLimit(false, 20, 0);
+    String delay =
+        fixture.queue(
+            "classic",
+            Map.of(
+                "x-message-ttl",
+                0,
+                "x-dead-letter-exchange",
+                "",
+                "x-dead-letter-routing-key",
+                queue));
+    fixture.publish(delay, 0, 400);
+    awaitReady(queue, 400);
+    List<Integer> before = read(fixture, queue, 400);
+
+    try (var consumer = fixture.messaging.consumer(queue).ordered().pull()) {
+      assertThat(ConsumerFixture.next(consumer)).isNotNull();
+    }
+
+    awaitReady(queue, 400);
+    assertThat(read(fixture, queue, 400)).isEqualTo(before);
+  }
+
+  @Test
   void deletedQueue_isNoticedAfterThePrefetchHasGrown() throws Exception {
     String queue = queue(true, 200);
     start(queue);
