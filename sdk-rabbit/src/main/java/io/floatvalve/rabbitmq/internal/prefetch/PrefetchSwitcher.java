@@ -376,8 +376,11 @@ public final class PrefetchSwitcher {
     if (queue.isOrderedQuorum()) {
       return subscription.firstOrderedPrefetch();
     }
-    return demand.first(queue.needsHighFirstPrefetch())
-        - (demand.isLimited() ? deliveries.outstanding() : 0);
+    int first = demand.first(queue.needsHighFirstPrefetch());
+    if (queue.isSingleActive() && !queue.classic() && replacement != ConsumerReplacement.NEVER) {
+      first = demand.underDeliveryLimit(first);
+    }
+    return first - (demand.isLimited() ? deliveries.outstanding() : 0);
   }
 
   private void replaceIfNeeded(ChannelConsumer consumer) {
