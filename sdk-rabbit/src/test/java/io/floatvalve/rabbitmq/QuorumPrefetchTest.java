@@ -396,6 +396,29 @@ class QuorumPrefetchTest {
   }
 
   @Test
+  void deadLettersOfAQuorumQueue_areSortedAfterAnInterruptedStart_on43() throws Exception {
+    assumeTrue(fixture.node.isAtLeast("4.3"), "4.2 does not show which queue has counted");
+    String queue = queue(false, 0);
+    String earlier =
+        fixture.queue(
+            "quorum", Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue));
+    fixture.publish(earlier, 0, 60);
+    read(fixture, earlier, 60);
+    try (var rejecting = new PlainQuorumConsumer(fixture.node, earlier)) {
+      rejecting.subscribe("rejecting", 60, 0).await(60);
+      rejecting.channel.basicNack(60, true, false);
+      awaitReady(queue, 60);
+    }
+    assertThat(read(fixture, queue, 40)).isSorted();
+    read(fixture, queue, 6);
+    failing = false;
+
+    start(queue);
+
+    assertHandledOnceAndInOrder(60);
+  }
+
+  @Test
   void messagesFromADelayQueue_areSorted_althoughNoNewOneFollows() throws Exception {
     String queue = queue(false, 0);
     Map<String, Object> delay =

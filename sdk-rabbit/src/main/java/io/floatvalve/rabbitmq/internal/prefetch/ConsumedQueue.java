@@ -55,6 +55,14 @@ public record ConsumedQueue(
     return message.redelivered() && count instanceof Number number ? number.longValue() : 0;
   }
 
+  /** On 4.3, a count that comes from an earlier queue is in both headers until a requeue. */
+  boolean showsOwnRequeues(ReceivedMessage message) {
+    return version43
+        && message.header("x-acquired-count") instanceof Number acquired
+        && message.header("x-delivery-count") instanceof Number failed
+        && acquired.longValue() != failed.longValue();
+  }
+
   public boolean stream() {
     return properties.type() == QueueType.STREAM;
   }

@@ -64,6 +64,9 @@ final class RequeuedMessages {
    * and a new one that is not marked shows that its earlier queues pass no count on.
    */
   private boolean hasOwnCount(ReceivedMessage message, List<String> deathsOfNew) {
+    if (queue.showsOwnRequeues(message)) {
+      return true;
+    }
     return deathsOf(message).stream()
         .allMatch(each -> atStart && (each.startsWith("expired ") || deathsOfNew.contains(each)));
   }
