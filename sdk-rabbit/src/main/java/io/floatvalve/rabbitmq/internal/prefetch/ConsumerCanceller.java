@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,10 +77,19 @@ public final class ConsumerCanceller {
         switcher.subscribed().forEach(each -> deliveries.suspend(each.deliveries()));
       }
     }
-    Threads.join(
-        Threads.start("floatvalve-rabbit-cancel", this::cancelAll),
-        Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
+    AtomicBoolean done = new AtomicBoolean();
+    Threads.run(
+        "floatvalve-rabbit-cancel",
+        () -> {
+          cancelAll();
+          synchronized (lock) {
+            done.set(true);
+            lock.notifyAll();
+          }
+        });
     synchronized (lock) {
+      // If another thread closes the channel meanwhile, the client may never end the cancel.
+      switcher.await(done::get, deadline - System.nanoTime());
       switcher.subscribed().forEach(each -> deliveries.resume(each.deliveries()));
     }
   }
