@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class PrefetchCeiling {
   private static final int NONE = PrefetchCalculator.MAX_PREFETCH;
   private static final int LOWEST = 64;
-  static final int UNDER_DELIVERY_LIMIT = 240;
+  private static final int UNDER_DELIVERY_LIMIT = 240;
 
   private final boolean quorum;
   private final boolean timesOut;

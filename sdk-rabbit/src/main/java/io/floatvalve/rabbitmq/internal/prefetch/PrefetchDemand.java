@@ -46,8 +46,6 @@ public final class PrefetchDemand {
   private int maxUnacknowledged = Integer.MAX_VALUE;
   private int ceiling = PrefetchCalculator.MAX_PREFETCH;
   private int lastWanted; // when the newest consumer was started
-  private boolean lowDeliveryLimit;
-  private int lowFirst; // the first prefetch if the delivery limit has lowered it, or 0
 
   /**
    * Creates the object for one consumer.
@@ -98,10 +96,6 @@ public final class PrefetchDemand {
   /** Sets the value of the {@link PrefetchCeiling}. A prefetch of the application may exceed it. */
   public void setCeiling(int messages) {
     ceiling = messages;
-  }
-
-  public void setLowDeliveryLimit(boolean low) {
-    lowDeliveryLimit = low;
   }
 
   private int belowCeiling(int prefetch) {
@@ -156,17 +150,6 @@ public final class PrefetchDemand {
     int messages =
         isLimited() ? maxWaiting : PrefetchCalculator.fixedWaiting(waiting, maxWaiting, handlers);
     return Math.min(wanted(messages), fitting(peakBytes));
-  }
-
-  /**
-   * Lowers a high first prefetch that can be raised later, because each restart brings all its
-   * messages nearer to a low delivery limit. One message still waits for each one in the handlers.
-   */
-  int underDeliveryLimit(int first) {
-    int low = Math.max(PrefetchCeiling.UNDER_DELIVERY_LIMIT, wanted(Math.max(waiting, handlers)));
-    boolean canGrow = !isLimited() && 2 * handlers < maxWaiting;
-    lowFirst = lowDeliveryLimit && canGrow && low < first ? low : 0;
-    return lowFirst > 0 ? lowFirst : first;
   }
 
   /**
@@ -243,11 +226,6 @@ public final class PrefetchDemand {
       return draining == 0 ? fitting() : 0;
     }
     int high = wanted(Math.max(waiting, Math.min(MAX_COSTLY_RAISE, COSTLY_RAISE_FACTOR * waiting)));
-    int usualFirst = wanted(PrefetchCalculator.fixedWaiting(1, maxWaiting, handlers));
-    if (current == lowFirst && needed() <= usualFirst) {
-      // The engine asks for two messages for each handler even if no handler has had to wait.
-      high = waiting > 2 * handlers ? usualFirst : 0;
-    }
     int next = Math.min(belowCeiling(high), fitting() - current) - draining;
     boolean tooSmall = Math.min(maxUnacknowledged, waiting + handlers) > current + draining;
     return tooSmall && next > (1 + RESIZE_BY) * current ? next : 0;

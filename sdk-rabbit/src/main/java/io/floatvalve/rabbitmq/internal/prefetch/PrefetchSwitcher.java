@@ -376,11 +376,8 @@ public final class PrefetchSwitcher {
     if (queue.isOrderedQuorum()) {
       return subscription.firstOrderedPrefetch();
     }
-    int first = demand.first(queue.needsHighFirstPrefetch());
-    if (queue.isSingleActive() && !queue.classic() && replacement != ConsumerReplacement.NEVER) {
-      first = demand.underDeliveryLimit(first);
-    }
-    return first - (demand.isLimited() ? deliveries.outstanding() : 0);
+    return demand.first(queue.needsHighFirstPrefetch())
+        - (demand.isLimited() ? deliveries.outstanding() : 0);
   }
 
   private void replaceIfNeeded(ChannelConsumer consumer) {

@@ -376,7 +376,6 @@ public final class QueueSubscription
 
   public void updateCeiling(Duration handlerTime, ConsumedQueueLimits limits) {
     synchronized (lock) {
-      demand.setLowDeliveryLimit(limits.mayHaveLowDeliveryLimit());
       if (ceiling.update(handlerTime, limits.consumerTimeout(), limits.mayHaveLowDeliveryLimit())) {
         demand.setCeiling(ceiling.value());
         continuePrefetchChange();
