@@ -75,7 +75,6 @@ public final class PrefetchSwitcher {
   private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
   // The longest time for which a full consumer waits for its handlers before it is replaced.
   private static final long MAX_DRAIN_NANOS = 4_000_000_000L;
-  private static final long SHORT_DRAIN_NANOS = 1_000_000_000L;
   private static final int REQUEUED_FOR_NEW_CONSUMER = 8;
 
   /**
@@ -483,24 +482,10 @@ public final class PrefetchSwitcher {
   /** Replaces the single active consumer of a quorum queue. Called without the lock. */
   private void overtake(ChannelConsumer oldConsumer, ChannelConsumer newConsumer)
       throws IOException {
-    if (!awaitCancellable(oldConsumer, false)) {
-      return;
+    if (awaitCancellable(oldConsumer, false)) {
+      consume(newConsumer, Map.of(ConsumedQueue.PRIORITY, 1));
+      cancel(oldConsumer, newConsumer);
     }
-    boolean mayHandOver = false;
-    // On 4.3, the queue stops if the channel is lost while a higher priority waits. The priority is
-    // not needed once all messages are handled, because another process may then take over.
-    if (queue.version43()) {
-      synchronized (lock) {
-        await(() -> stopped || demand.blocked() > 0 || isAllHandled(), SHORT_DRAIN_NANOS);
-        if (stopped) {
-          deliveries.resume(oldConsumer.deliveries());
-          return;
-        }
-        mayHandOver = isAllHandled();
-      }
-    }
-    consume(newConsumer, mayHandOver ? Map.of() : Map.of(ConsumedQueue.PRIORITY, 1));
-    cancel(oldConsumer, newConsumer);
   }
 
   /** Makes one attempt to end the time with two consumers. Called without the lock. */
