@@ -395,9 +395,9 @@ class QuorumPrefetchTest {
     assertHandledOnceAndInOrder(601);
   }
 
+  /** RabbitMQ 4.2 does not show which queue has counted the deliveries. */
   @Test
-  void deadLettersOfAQuorumQueue_areSortedAfterAnInterruptedStart_on43() throws Exception {
-    assumeTrue(fixture.node.isAtLeast("4.3"), "4.2 does not show which queue has counted");
+  void deadLettersOfAQuorumQueue_surviveAnInterruptedStart_andAreSortedOn43() throws Exception {
     String queue = queue(false, 0);
     String earlier =
         fixture.queue(
@@ -415,7 +415,11 @@ class QuorumPrefetchTest {
 
     start(queue);
 
-    assertHandledOnceAndInOrder(60);
+    awaitHandled(60);
+    assertThat(handled).hasSize(60).doesNotHaveDuplicates();
+    if (fixture.node.isAtLeast("4.3")) {
+      assertHandledOnceAndInOrder(60);
+    }
   }
 
   @Test
