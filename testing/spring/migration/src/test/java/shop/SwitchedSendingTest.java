@@ -13,14 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.AmqpRejectAndDontRequeueException;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** A listener sends messages while Spring's connection or Floatvalve's fails. */
 @NeedsRabbit
@@ -71,17 +68,22 @@ final class SwitchedSendingTest extends SwitchFixture {
 
   @ParameterizedTest
   @CsvSource({
-    "false,true,classic,1",
-    "true,true,classic,1",
-    "true,true,quorum,1",
-    "true,true,quorum,4",
-    "true,false,classic,1"
+    "false,true,classic,1,250",
+    "true,true,classic,1,250",
+    "true,true,classic,1,10",
+    "true,true,quorum,1,250",
+    "true,true,quorum,4,250",
+    "true,true,quorum,4,50",
+    "true,false,classic,1,250"
   })
   void stalledConnection_losesNoForwardedMessage(
-      boolean switched, boolean springs, String type, int concurrency) throws Exception {
+      boolean switched, boolean springs, String type, int concurrency, int prefetch)
+      throws Exception {
     queue = client.newQueue(type);
     client.send(queue, ALL);
-    var service = behindProxies(switched).with(SIMPLE + "concurrency=" + concurrency);
+    var service =
+        behindProxies(switched)
+            .with(SIMPLE + "concurrency=" + concurrency, SIMPLE + "prefetch=" + prefetch);
     FaultProxy proxy = springs ? ofSpring : ofConsumer;
     service.start(
         queue,
@@ -204,22 +206,6 @@ final class SwitchedSendingTest extends SwitchFixture {
       ofSpring.unstall();
     }
     assertWorks(service);
-  }
-
-  @Test
-  @ExtendWith(OutputCaptureExtension.class)
-  void smallPrefetch_takesNoRoundTrips_andWarnsOfTheRisk(CapturedOutput log) throws Exception {
-    client.send(queue, ALL);
-    try {
-      behindProxies(true)
-          .with(SIMPLE + "prefetch=10")
-          .start(queue, body -> record(body, ofSpring::stall));
-
-      awaitCalls(ALL.size());
-    } finally {
-      ofSpring.unstall();
-    }
-    assertThat(log).contains("'" + queue + "' has a prefetch of 10", "can be lost");
   }
 
   record Echo(ListenerService.Work work) {
