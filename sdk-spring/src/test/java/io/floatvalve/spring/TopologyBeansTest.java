@@ -25,6 +25,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Primary;
 
 @NeedsRabbit
@@ -106,6 +107,43 @@ final class TopologyBeansTest {
                 context.addBeanFactoryPostProcessor(
                     new LazyInitializationBeanFactoryPostProcessor()))
         .run(context -> assertThat(publishAndCount()).isEqualTo(1));
+  }
+
+  static class DeclaredByPublisher {
+    final List<String> received = new CopyOnWriteArrayList<>();
+
+    @Bean
+    Publisher<String> orders(Messaging messaging, @Value("${name}") String name) {
+      messaging.declare(name);
+      return messaging.publisher(name, Codec.text()).open();
+    }
+
+    @Bean
+    @Lazy
+    Publisher<String> neverUsed() {
+      throw new AssertionError("a bean with @Lazy was created");
+    }
+
+    @FloatvalveListener("${name}")
+    void on(String text) {
+      received.add(text);
+    }
+  }
+
+  @Test
+  void lazyApplication_letsAPublisherDeclareTheQueueOfAListener() {
+    application(DeclaredByPublisher.class)
+        .withPropertyValues("spring.main.lazy-initialization=true")
+        .withInitializer(
+            context ->
+                context.addBeanFactoryPostProcessor(
+                    new LazyInitializationBeanFactoryPostProcessor()))
+        .run(
+            context -> {
+              context.getBean(Messaging.class).publisher(name, Codec.text()).open().publish("a");
+              eventually()
+                  .until(() -> context.getBean(DeclaredByPublisher.class).received.contains("a"));
+            });
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.MessagingException;
+import io.floatvalve.Publisher;
 import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.spring.FloatvalveListener;
 import io.floatvalve.spring.FloatvalveListeners;
@@ -27,12 +28,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.convert.DurationStyle;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.env.Environment;
@@ -43,6 +46,9 @@ import org.springframework.util.ClassUtils;
  * for each. The application uses it as {@link FloatvalveListeners} to stop and start them later.
  */
 public final class ListenerRegistry implements FloatvalveListeners {
+  private static final String USE_MEMORY =
+      "To test without a broker, define an InMemoryMessaging bean from floatvalve-test.";
+
   private final ConfigurableListableBeanFactory beans;
   private final Environment environment;
   private final SettingOverrides overrides;
@@ -66,12 +72,24 @@ public final class ListenerRegistry implements FloatvalveListeners {
         annotatedMethods(own).forEach((method, listener) -> add(name, own, method, listener));
       }
     }
-    for (Listener each : all) {
-      if (each.setting(ConsumerProperties::autoStartup).orElse(true)) {
-        each.start();
-      }
+    List<Listener> starting =
+        all.stream()
+            .filter(each -> each.setting(ConsumerProperties::autoStartup).orElse(true))
+            .toList();
+    if (!starting.isEmpty()) {
+      openLazyPublishers();
     }
+    starting.forEach(Listener::start);
     return all;
+  }
+
+  /** The bean of a publisher often declares the queue that a listener needs. */
+  private void openLazyPublishers() {
+    if (environment.getProperty("spring.main.lazy-initialization", Boolean.class, false)) {
+      Stream.of(beans.getBeanNamesForType(Publisher.class, false, false))
+          .filter(name -> beans.findAnnotationOnBean(name, Lazy.class) == null)
+          .forEach(beans::getBean);
+    }
   }
 
   @Override
@@ -149,13 +167,19 @@ public final class ListenerRegistry implements FloatvalveListeners {
     Supplier<MessageConsumer> starter =
         () -> {
           ConsumerBuilder<?> builder =
-              pattern.isPresent()
-                  ? consumerOf(pattern.get(), codec)
-                  : beans.getBean(Messaging.class).consumer(source, codec);
+              pattern.isPresent() ? consumerOf(pattern.get(), codec) : consumerOf(source, codec);
           attributes.applyTo(builder.name(name), setting -> true);
           return start.apply(builder);
         };
     return new Listener(name, source, settings, () -> explained(place, starter));
+  }
+
+  private ConsumerBuilder<?> consumerOf(String source, Codec<?> codec) {
+    ConsumerBuilder<?> builder = beans.getBean(Messaging.class).consumer(source, codec);
+    if (builder == null) {
+      throw new IllegalArgumentException("the Messaging bean seems to be a mock. " + USE_MEMORY);
+    }
+    return builder;
   }
 
   private ConsumerBuilder<?> consumerOf(Pattern topics, Codec<?> codec) {
@@ -165,7 +189,7 @@ public final class ListenerRegistry implements FloatvalveListeners {
       return own.consumer(topics, codec);
     }
     throw new IllegalArgumentException(
-        "topicPattern needs a Messaging that Floatvalve has created");
+        "topicPattern needs a Messaging that Floatvalve has created. " + USE_MEMORY);
   }
 
   private ConsumerProperties attributesOf(FloatvalveListener listener) {
