@@ -7,6 +7,7 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
@@ -16,6 +17,10 @@ import java.util.function.UnaryOperator;
  */
 final class DeadLetterHeaders {
   private static final String MAP = "map";
+
+  /** A replay removes these headers, so other tools may write them in any way. */
+  private static final Set<String> NOT_REPLAYED =
+      Set.of("x-floatvalve-failed-at", "x-floatvalve-attempts");
 
   private record Type(String name, Class<?> values, Function<String, Object> parser) {}
 
@@ -63,6 +68,9 @@ final class DeadLetterHeaders {
           try {
             headers.put(name.toString(), valueFromJson(value));
           } catch (IllegalArgumentException | DateTimeException e) {
+            if (NOT_REPLAYED.contains(name.toString())) {
+              return;
+            }
             throw new IllegalArgumentException(
                 "the header '"
                     + name

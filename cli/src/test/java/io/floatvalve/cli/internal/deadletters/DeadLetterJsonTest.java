@@ -123,6 +123,9 @@ final class DeadLetterJsonTest {
       strings = {
         "'failedAt':'2026-12-17 14:05','attempts':'5'",
         "'failedAt':1797516300000,'attempts':5.0",
+        "'headers':{'x-floatvalve-failed-at':{'time':'2026-12-17 14:05'}}",
+        "'headers':{'x-floatvalve-failed-at':{'time':1797516300}}",
+        "'headers':{'x-floatvalve-attempts':{'long':5.0}}",
         "'failed_at':'today','Attempts':5"
       })
   void timeAndAttempts_mayHaveAnySpelling(String fields) throws IOException {
