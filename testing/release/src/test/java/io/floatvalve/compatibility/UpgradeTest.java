@@ -46,9 +46,12 @@ final class UpgradeTest {
   private static final String SECOND_RELEASE = "cc727b10";
   private static final String THIRD_RELEASE = "29669aa0";
   private static final String FOURTH_RELEASE = "99949fab";
-  private static final String LAST_RELEASE = "ea48a140";
+  private static final String FIFTH_RELEASE = "ea48a140";
 
-  /** They also run on 0.2.0. {@link Format5Test} has programs that are compiled against 0.3.0. */
+  /** It stores messages as the fifth does, so only the main cases run with both. */
+  private static final String LAST_RELEASE = "782ec432";
+
+  /** They also run on 0.2.0. {@link Format5Test} and {@link Format6Test} use the later APIs. */
   private static final Programs programs =
       new Programs(
           FOURTH_RELEASE, AfterUpgrade.class, OutageBeforeUpgrade.class, OutageAfterUpgrade.class);
@@ -59,7 +62,14 @@ final class UpgradeTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, LAST_RELEASE})
+      strings = {
+        FIRST_RELEASE,
+        SECOND_RELEASE,
+        THIRD_RELEASE,
+        FOURTH_RELEASE,
+        FIFTH_RELEASE,
+        LAST_RELEASE
+      })
   @NeedsRabbit
   void defaultQueueOfARelease_isReadWhole(String release, RabbitNode node) throws Exception {
     changeVersion(release, CURRENT, Storage.DEFAULT_QUEUE, node.uri());
@@ -67,7 +77,7 @@ final class UpgradeTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, LAST_RELEASE})
+      strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, FIFTH_RELEASE})
   @NeedsRabbit
   void classicQueueOfARelease_isReadWhole(String release, RabbitNode node) throws Exception {
     changeVersion(release, CURRENT, Storage.CLASSIC_QUEUE, node.uri());
@@ -75,7 +85,14 @@ final class UpgradeTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, LAST_RELEASE})
+      strings = {
+        FIRST_RELEASE,
+        SECOND_RELEASE,
+        THIRD_RELEASE,
+        FOURTH_RELEASE,
+        FIFTH_RELEASE,
+        LAST_RELEASE
+      })
   @NeedsPulsar
   void topicOfARelease_isReadWhole(String release, PulsarNode node) throws Exception {
     changeVersion(release, CURRENT, Storage.TOPIC, node.serviceUrl());
@@ -88,8 +105,9 @@ final class UpgradeTest {
     THIRD_RELEASE + ", DEFAULT_QUEUE",
     FOURTH_RELEASE + ", DEFAULT_QUEUE",
     FOURTH_RELEASE + ", CLASSIC_QUEUE",
-    LAST_RELEASE + ", DEFAULT_QUEUE",
-    LAST_RELEASE + ", CLASSIC_QUEUE"
+    FIFTH_RELEASE + ", DEFAULT_QUEUE",
+    FIFTH_RELEASE + ", CLASSIC_QUEUE",
+    LAST_RELEASE + ", DEFAULT_QUEUE"
   })
   @NeedsRabbit
   void queueOfTheCurrentCode_isReadWholeByARelease(String release, Storage storage, RabbitNode node)
@@ -99,7 +117,14 @@ final class UpgradeTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, LAST_RELEASE})
+      strings = {
+        FIRST_RELEASE,
+        SECOND_RELEASE,
+        THIRD_RELEASE,
+        FOURTH_RELEASE,
+        FIFTH_RELEASE,
+        LAST_RELEASE
+      })
   @NeedsPulsar
   void topicOfTheCurrentCode_isReadWholeByARelease(String release, PulsarNode node)
       throws Exception {
@@ -138,8 +163,8 @@ final class UpgradeTest {
         Arguments.of(THIRD_RELEASE, CURRENT),
         Arguments.of(FOURTH_RELEASE, CURRENT),
         Arguments.of(CURRENT, FOURTH_RELEASE),
-        Arguments.of(LAST_RELEASE, CURRENT),
-        Arguments.of(CURRENT, LAST_RELEASE));
+        Arguments.of(FIFTH_RELEASE, CURRENT),
+        Arguments.of(CURRENT, FIFTH_RELEASE));
   }
 
   static Stream<Arguments> writersReadersAndQueues() {
@@ -186,7 +211,7 @@ final class UpgradeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {THIRD_RELEASE, FOURTH_RELEASE, LAST_RELEASE})
+  @ValueSource(strings = {THIRD_RELEASE, FOURTH_RELEASE, FIFTH_RELEASE})
   @NeedsPulsar
   void deadLettersThatNameTheirTopic_areReplayedWithoutThatName(String release, PulsarNode node)
       throws Exception {
