@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.PublishOutcome.Confirmed;
+import io.floatvalve.testkit.ChildProcesses;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarFrame;
@@ -135,7 +136,7 @@ final class OutageLogTest {
 
     @Override
     public void close() {
-      process.destroyForcibly().onExit().join();
+      ChildProcesses.kill(process);
     }
   }
 

@@ -1,5 +1,6 @@
 package services;
 
+import io.floatvalve.testkit.ChildProcesses;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -175,6 +176,6 @@ final class Service implements AutoCloseable {
   @Override
   public void close() {
     terminate();
-    process.onExit().orTimeout(2, TimeUnit.MINUTES).join();
+    ChildProcesses.awaitEnd(process);
   }
 }

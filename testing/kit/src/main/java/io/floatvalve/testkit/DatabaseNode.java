@@ -45,7 +45,7 @@ public final class DatabaseNode implements AutoCloseable {
   public static DatabaseNode start(DatabaseProduct product) throws IOException {
     DatabaseNode node = new DatabaseNode(product);
     try {
-      node.launch(product.createCommand(node.folder.resolve("data"))).onExit().join();
+      ChildProcesses.awaitEnd(node.launch(product.createCommand(node.folder.resolve("data"))));
       node.restart();
       return node;
     } catch (IOException | RuntimeException e) {
@@ -139,6 +139,6 @@ public final class DatabaseNode implements AutoCloseable {
   private static void signal(String name, Stream<ProcessHandle> targets) throws IOException {
     List<String> line = new ArrayList<>(List.of("sh", "-c", "kill -" + name + " \"$@\"", "sh"));
     targets.forEach(process -> line.add(String.valueOf(process.pid())));
-    new ProcessBuilder(line).start().onExit().join();
+    ChildProcesses.awaitEnd(new ProcessBuilder(line).start());
   }
 }

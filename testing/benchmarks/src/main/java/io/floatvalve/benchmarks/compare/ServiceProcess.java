@@ -2,6 +2,7 @@ package io.floatvalve.benchmarks.compare;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.floatvalve.testkit.ChildProcesses;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -80,6 +81,6 @@ final class ServiceProcess implements Closeable {
 
   @Override
   public void close() {
-    process.destroyForcibly().onExit().join();
+    ChildProcesses.kill(process);
   }
 }

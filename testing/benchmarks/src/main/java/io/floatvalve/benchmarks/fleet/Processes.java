@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.floatvalve.benchmarks.Threads;
 import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.testkit.ChildProcesses;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -87,7 +88,7 @@ final class Processes implements AutoCloseable {
 
   @Override
   public void close() {
-    processes.forEach(each -> each.destroyForcibly().onExit().join());
+    processes.forEach(ChildProcesses::kill);
     Runtime.getRuntime().removeShutdownHook(killAtExit);
   }
 
