@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq.internal.retry;
 
+import java.util.function.LongSupplier;
+
 /**
  * Chooses the prefetch for a retry queue, which is as high as the memory allows. The broker
  * delivers in the order of the queue and knows nothing about delays. So if the prefetch were filled
@@ -16,17 +18,17 @@ final class RetryPrefetch {
   private static final int FIRST = 32;
   private static final int MAX_GROWTH = 8;
 
-  private final long maxBytes;
+  private final LongSupplier memoryLimit;
 
   /** The size of the message that exceeded the memory limit, or 0. More like it may follow. */
   private long overflowBytes;
 
-  RetryPrefetch(long maxBytes) {
-    this.maxBytes = maxBytes;
+  RetryPrefetch(LongSupplier memoryLimit) {
+    this.memoryLimit = memoryLimit;
   }
 
   void received(long messageBytes, long allBytes) {
-    if (allBytes > maxBytes) {
+    if (allBytes > memoryLimit.getAsLong()) {
       overflowBytes = Math.max(overflowBytes, messageBytes);
     }
   }
@@ -43,6 +45,7 @@ final class RetryPrefetch {
    * @param bytes their size
    */
   int next(int current, int messages, long bytes) {
+    long maxBytes = memoryLimit.getAsLong();
     if (bytes > maxBytes && current != 1) {
       return 0;
     }
