@@ -31,7 +31,10 @@ record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life 
     FORWARD(Consuming.UNORDERED),
     PUBLISH(Consuming.NONE),
     PUBLISH_LISTS(Consuming.NONE),
-    NEVER_BLOCK(Consuming.NONE);
+    NEVER_BLOCK(Consuming.NONE),
+    KEPT_FUTURES(Consuming.NONE),
+    CALLBACKS_5MS(Consuming.NONE),
+    CALLBACKS_50MS(Consuming.NONE);
 
     final Consuming consuming;
 
@@ -54,7 +57,8 @@ record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life 
     FAR,
     SLOW_LINK,
     IDLE_CONSUMERS,
-    IDLE_PUBLISHERS
+    IDLE_PUBLISHERS,
+    SECOND_JOB
   }
 
   enum Heap {
@@ -71,7 +75,8 @@ record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life 
     ALARM,
     STALL,
     BROKER_OUTAGE,
-    HANDLER_OUTAGE
+    HANDLER_OUTAGE,
+    HANDOVER
   }
 
   private static final int ROWS_PER_SEED = 20;
@@ -79,11 +84,14 @@ record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life 
   /** How long the work takes if nothing goes wrong. */
   private static final int WORK_SECONDS = 5;
 
+  /** At half the usual rate, the instance that stays can catch up. */
+  private static final int HANDOVER_SECONDS = 2 * WORK_SECONDS;
+
   private static final int BATCH_SIZE = 10;
   private static final int IDLE = 20;
 
   static List<DrawnRow> draw(long seed) {
-    return Pairwise.choose(possible(), DrawnRow::values, seed, ROWS_PER_SEED);
+    return Pairwise.choose(possible(), DrawnRow::weightedValues, seed, ROWS_PER_SEED);
   }
 
   static Optional<Row> named(String name) {
@@ -129,12 +137,20 @@ record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life 
   /** A value is left out where it would change nothing, or where the API does not offer it. */
   private boolean isPossible() {
     boolean consumes = use.consuming != Consuming.NONE;
+    boolean publishes = !consumes || use == Use.FORWARD;
     boolean sourceFits =
         consumes || (source != Source.DELIVERY_LIMIT && source != Source.SINGLE_ACTIVE);
-    boolean placeFits = place != Place.SLOW_LINK || !consumes || use == Use.FORWARD;
+    boolean placeFits =
+        switch (place) {
+          case NEAR, FAR, IDLE_CONSUMERS, IDLE_PUBLISHERS -> true;
+          case SLOW_LINK -> publishes && !exceedsASmallHeap();
+          // The messages of the second job are as large as the others.
+          case SECOND_JOB -> publishes && work != Work.LARGE;
+        };
     boolean workFits =
         switch (work) {
-          case SMALL, LARGE, LIGHT -> true;
+          case LARGE -> true;
+          case SMALL, LIGHT -> use != Use.KEPT_FUTURES;
           case LONG_JOBS -> consumes;
           case THREE_KEYS -> use == Use.BY_KEY;
           // With ordered(), the time would be the sum of all retry delays.
@@ -146,12 +162,30 @@ record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life 
           case KILLS -> consumes;
           case RESTARTS_IN_OUTAGE, HANDLER_OUTAGE -> consumes && use != Use.PULL;
           case ALARM -> broker() == Broker.Kind.RABBIT;
+          case HANDOVER -> consumes && allowsTwoInstances();
         };
     return sourceFits && placeFits && workFits && lifeFits;
   }
 
+  /** On RabbitMQ, two instances keep an order only with a single active consumer. */
+  private boolean allowsTwoInstances() {
+    return (use != Use.ORDERED && use != Use.BY_KEY)
+        || source == Source.SINGLE_ACTIVE
+        || broker() == Broker.Kind.PULSAR;
+  }
+
+  /** Only so many bytes show whether futures or waiting callbacks hold on to their payloads. */
+  private boolean exceedsASmallHeap() {
+    return work == Work.LARGE && (use == Use.KEPT_FUTURES || use == Use.CALLBACKS_5MS);
+  }
+
   List<String> values() {
     return Stream.<Enum<?>>of(source, use, work, place, heap, life).map(Enum::name).toList();
+  }
+
+  /** Names the use twice, or a use that fits few other values would often not be drawn. */
+  private List<String> weightedValues() {
+    return Stream.concat(values().stream(), Stream.of("again " + use)).toList();
   }
 
   private Broker.Kind broker() {
@@ -169,7 +203,7 @@ record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life 
   private int messages() {
     return switch (work) {
       case SMALL, THREE_KEYS, RETRIES -> 1_000;
-      case LARGE -> 300;
+      case LARGE -> exceedsASmallHeap() ? 3_000 : 300;
       case LIGHT -> 100;
       case LONG_JOBS -> 3 * messagesAtOnce();
     };
@@ -198,6 +232,9 @@ record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life 
               .publishAt(number -> number / row.listSize * 1_000)
               .publish(Publishing.LIST);
       case NEVER_BLOCK -> row.neverBlock();
+      case KEPT_FUTURES -> row.keepFutures();
+      case CALLBACKS_5MS -> row.callbacks(5);
+      case CALLBACKS_50MS -> row.callbacks(50);
     };
   }
 
@@ -214,7 +251,7 @@ record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life 
   private Row withWork(Row row) {
     return switch (work) {
       case SMALL, LIGHT, LONG_JOBS -> row;
-      case LARGE -> row.bytes(100_000);
+      case LARGE -> (exceedsASmallHeap() ? row.busy() : row).bytes(100_000);
       case THREE_KEYS -> row.keys(Keys.THREE);
       case RETRIES -> row.trouble(Trouble.RETRIES);
     };
@@ -227,12 +264,13 @@ record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life 
       case SLOW_LINK -> row.link(work == Work.LARGE ? 3_000_000 : 50_000);
       case IDLE_CONSUMERS -> row.idleConsumers(IDLE);
       case IDLE_PUBLISHERS -> row.idlePublishers(IDLE);
+      case SECOND_JOB -> row.secondJob();
     };
   }
 
   private Row withLife(Row row) {
-    // Pulsar's client needs 2 s to close.
-    int restartSeconds = broker() == Broker.Kind.PULSAR ? 80 : 30;
+    // Pulsar's client needs 2 s to close. Many consumers can need as long to start and close.
+    int restartSeconds = broker() == Broker.Kind.PULSAR || place == Place.IDLE_CONSUMERS ? 80 : 30;
     return switch (life) {
       case UNDISTURBED -> row;
       case RESTARTS -> row.restarts(25).lasts(restartSeconds);
@@ -244,6 +282,10 @@ record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life 
       case STALL -> row.trouble(Trouble.STALL).lasts(10);
       case BROKER_OUTAGE -> row.trouble(Trouble.BROKER_OUTAGE).lasts(15);
       case HANDLER_OUTAGE -> row.trouble(Trouble.HANDLER_OUTAGE).lasts(15);
+      case HANDOVER ->
+          row.trouble(Trouble.HANDOVER)
+              .publishAt(number -> number * HANDOVER_SECONDS * 1_000 / row.messages)
+              .lasts(HANDOVER_SECONDS);
     };
   }
 }

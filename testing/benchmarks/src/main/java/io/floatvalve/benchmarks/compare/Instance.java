@@ -35,6 +35,8 @@ final class Instance {
   private final Library library;
   private final List<Library.Sender> senders = new ArrayList<>();
   private final Library.@Nullable Sender forwarder;
+  private final Callbacks callbacks;
+  private final @Nullable SecondJob secondJob;
   private final long openNanos;
   private volatile int firstCallMillis = Integer.MAX_VALUE;
   private volatile int lastCallMillis;
@@ -55,6 +57,8 @@ final class Instance {
     for (int i = 0; i < row.idlePublishers; i++) {
       var unused = library.openSender(names.empty());
     }
+    callbacks = new Callbacks(library, row.callbackMillis);
+    secondJob = row.hasSecondJob ? new SecondJob(library, names.secondJob()) : null;
     forwarder = row.forwards ? library.openSender(names.forwarded()) : null;
     if (row.publishing != Publishing.BACKLOG) {
       for (String queue : names.sources(row)) {
@@ -73,6 +77,9 @@ final class Instance {
     }
     journal.keepHighest(Figure.START, (openNanos + System.nanoTime() - begin) / 1_000_000);
     startMillis = journal.millis();
+    if (secondJob != null) {
+      secondJob.start();
+    }
   }
 
   /** Also returns when all messages are finished, after the row's limit, or after a close. */
@@ -130,10 +137,9 @@ final class Instance {
     if (row.publishing == Publishing.BLOCKING) {
       journal.recordOutcome(number, sender.send(number), journal.millis());
     } else {
-      var unused =
-          sender
-              .sendAsync(number)
-              .thenAccept(confirmed -> journal.recordOutcome(number, confirmed, journal.millis()));
+      callbacks.add(
+          sender.sendAsync(number),
+          confirmed -> journal.recordOutcome(number, confirmed, journal.millis()));
     }
     endCall(called);
   }
@@ -159,7 +165,7 @@ final class Instance {
       throw new IOException("The handler cannot process this message yet");
     }
     boolean hangs = ending == Ending.KILL && row.has(Trouble.OUTAGE_UNTIL_LAST_START);
-    TimeUnit.MILLISECONDS.sleep(hangs ? row.limit().toMillis() : row.handlerMillis);
+    TimeUnit.MILLISECONDS.sleep(hangs ? row.limit().toMillis() : row.callMillis(numbers.size()));
     if (forwarder != null && !numbers.stream().allMatch(forwarder::send)) {
       throw new IOException("The forwarded message was not confirmed");
     }
@@ -180,8 +186,12 @@ final class Instance {
 
   void close() throws IOException {
     closing = true;
+    if (secondJob != null) {
+      secondJob.cancel();
+    }
     int called = journal.millis();
     library.close();
+    callbacks.close();
     endCall(called);
   }
 

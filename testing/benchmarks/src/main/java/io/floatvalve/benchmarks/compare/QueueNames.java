@@ -18,6 +18,10 @@ record QueueNames(String prefix) {
     return prefix + ".forwarded";
   }
 
+  String secondJob() {
+    return prefix + ".second";
+  }
+
   String deadLetters() {
     return prefix + ".dead";
   }

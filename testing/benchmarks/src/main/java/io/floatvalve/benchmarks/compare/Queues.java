@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class Queues implements Closeable {
   private final List<Broker.Queue> queues = new ArrayList<>();
   private final Broker.@Nullable Queue deadLetters;
+  private final Broker.@Nullable Queue secondJob;
 
   Queues(Row row, QueueNames names, Broker broker) throws Exception {
     var settings = new QueueSettings(row.queueArguments, row.partitions, row.keys.batching());
@@ -35,6 +36,7 @@ final class Queues implements Closeable {
     if (row.forwards) {
       queues.add(broker.createQueue(names.forwarded(), others));
     }
+    secondJob = row.hasSecondJob ? broker.createQueue(names.secondJob(), others) : null;
     deadLetters =
         row.hasDeadLetters ? broker.createQueue(names.deadLetters(), QueueSettings.DEFAULT) : null;
   }
@@ -50,7 +52,8 @@ final class Queues implements Closeable {
 
   @Override
   public void close() throws IOException {
-    try (deadLetters) {
+    try (deadLetters;
+        secondJob) {
       for (Broker.Queue queue : queues) {
         queue.close();
       }

@@ -38,7 +38,9 @@ final class Row {
     /** A memory alarm, at whose end all connections are lost. */
     ALARM,
     /** SIGTERM, and SIGKILL after the grace period. A new process continues to consume. */
-    SIGTERM
+    SIGTERM,
+    /** The first of two instances closes while messages keep arriving. */
+    HANDOVER
   }
 
   /** When an outage begins and ends, counted from the first message. */
@@ -59,6 +61,9 @@ final class Row {
   Duration batchWait = Duration.ofMillis(200);
   int listSize;
   boolean blocksIfQueueFull = true;
+  boolean keepsFutures;
+  int callbackMillis;
+  boolean hasSecondJob;
   boolean forwards;
   boolean hasDeadLetters;
   private final Set<Trouble> troubles = EnumSet.noneOf(Trouble.class);
@@ -122,6 +127,22 @@ final class Row {
 
   Row neverBlock() {
     blocksIfQueueFull = false;
+    return this;
+  }
+
+  Row keepFutures() {
+    keepsFutures = true;
+    return this;
+  }
+
+  /** Lets the callback of each published message block before it records the outcome. */
+  Row callbacks(int millis) {
+    callbackMillis = millis;
+    return this;
+  }
+
+  Row secondJob() {
+    hasSecondJob = true;
     return this;
   }
 
@@ -265,6 +286,15 @@ final class Row {
     };
   }
 
+  /**
+   * Returns how long a call with this many messages takes. Usually a small batch takes as long as a
+   * full one, so that it shows in the time. With retries, each batch fails, and Floatvalve repeats
+   * it in single calls. The plain service does not, and would have only a fraction of the work.
+   */
+  int callMillis(int size) {
+    return has(Trouble.RETRIES) ? handlerMillis * size / batchSize : handlerMillis;
+  }
+
   boolean hasFailingKey(int number) {
     return has(Trouble.FAILING_KEY) && number % 10 == 0;
   }
@@ -283,6 +313,9 @@ final class Row {
             .messages(bytes, this::key)
             .blockIfQueueFull(blocksIfQueueFull)
             .consuming(consuming, batchSize, batchWait);
+    if (keepsFutures) {
+      usage.keepFutures();
+    }
     if (hasDeadLetters) {
       usage.deadLetters(names.deadLetters());
     }

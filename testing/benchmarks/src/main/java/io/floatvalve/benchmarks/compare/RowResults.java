@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  * differs, the row gets more runs, up to five for each side. With equal code, chance puts these in
  * such an order once in 126 times, and rarely exceeds the margin too.
  *
- * <p>This code is also held against the plain client, in the same way: it may neither lose more
- * messages, nor take more than twice as long. That wide margin needs only three runs.
+ * <p>This code is also held against the plain client, in the same way: it may not lose more
+ * messages, crash more often, stand still for longer in a handover, or take more than twice as
+ * long. Those wide margins need only three runs.
  */
 final class RowResults {
   enum Verdict {
@@ -102,7 +103,12 @@ final class RowResults {
     if (figure == Figure.TIME) {
       return isSlowerThanPlain(KnownPrice.of(row).map(KnownPrice::factor).orElse(PLAIN_FACTOR));
     }
-    return figure == Figure.LOST && isAbove(figure, THIS_CODE, PLAIN_CLIENT);
+    // Under steady traffic, a late handover does not show in the time of the last message.
+    boolean counts =
+        figure == Figure.LOST
+            || figure == Figure.CRASHES
+            || (figure == Figure.STANDSTILL && row.has(Row.Trouble.HANDOVER));
+    return counts && isAbove(figure, THIS_CODE, PLAIN_CLIENT);
   }
 
   /** Returns the price without which this row would fail. */

@@ -5,17 +5,26 @@ import io.floatvalve.benchmarks.compare.Row.Trouble;
 import io.floatvalve.benchmarks.library.Library;
 import java.io.IOException;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
 
-/** The life of a service within one process: its restarts, and the work between them. */
+/**
+ * The life of a service within one process: its restarts or its handover, and the work between
+ * them.
+ */
 final class Service {
   /** How long an instance works before a quick restart. */
   private static final int RESTART_AFTER_MILLIS = 200;
+
+  private static final int HANDOVER_MILLIS = 2_000;
 
   private final Row row;
   private final QueueNames names;
   private final Callable<Library> connect;
   private final Journal journal;
   private final Ending lastEnding;
+  private final @Nullable Instance predecessor;
   private int restartsLeft;
   private volatile Instance instance;
 
@@ -32,6 +41,8 @@ final class Service {
     this.journal = journal;
     lastEnding = process < row.kills ? Ending.KILL : Ending.LAST_MESSAGE;
     restartsLeft = process == 0 ? row.restarts : 0;
+    // It subscribes first, so that it is the active consumer where only one can be.
+    predecessor = row.has(Trouble.HANDOVER) ? open() : null;
     instance = open();
   }
 
@@ -46,6 +57,10 @@ final class Service {
 
   /** Returns when the work is done, when it is time for a kill, or after {@link #close}. */
   void run() throws Exception {
+    if (predecessor != null) {
+      takeOverFrom(predecessor);
+      return;
+    }
     while (restartsLeft > 0 && !journal.isComplete()) {
       instance.workUntil(() -> instance.hasWorkedFor(RESTART_AFTER_MILLIS));
       restartsLeft--;
@@ -57,6 +72,20 @@ final class Service {
     }
     instance.workUntil(
         () -> awaitsAKill() ? instance.hasWorkedFor(row.killAfterMillis) : instance.isStuck());
+  }
+
+  /** The instance that stays publishes all messages, so the traffic continues during the close. */
+  private void takeOverFrom(Instance leaving) throws InterruptedException, ExecutionException {
+    instance.workUntil(() -> journal.millis() >= HANDOVER_MILLIS);
+    FutureTask<Boolean> closing =
+        new FutureTask<>(
+            () -> {
+              leaving.close();
+              return true;
+            });
+    new Thread(closing, "handover").start();
+    instance.workUntil(instance::isStuck);
+    closing.get();
   }
 
   boolean awaitsAKill() {

@@ -75,7 +75,12 @@ public final class FloatvalveLibrary implements Library {
     if (usage.blocksIfQueueFull != null) {
       builder.blockIfQueueFull(usage.blocksIfQueueFull);
     }
-    return new PublisherSender(builder.open());
+    return new PublisherSender(builder.open(), usage);
+  }
+
+  @Override
+  public boolean letsCallbacksBlock() {
+    return true;
   }
 
   private ConsumerBuilder<Integer> consumer(String queue) {
@@ -172,10 +177,12 @@ public final class FloatvalveLibrary implements Library {
     }
   }
 
-  private record PublisherSender(Publisher<Integer> publisher) implements Sender {
+  private record PublisherSender(Publisher<Integer> publisher, Usage usage) implements Sender {
     @Override
     public CompletableFuture<Boolean> sendAsync(int number) {
-      return publisher.publishAsync(number).thenApply(PublishOutcome.Confirmed.class::isInstance);
+      return usage
+          .keepIfWanted(publisher.publishAsync(number))
+          .thenApply(PublishOutcome.Confirmed.class::isInstance);
     }
 
     @Override

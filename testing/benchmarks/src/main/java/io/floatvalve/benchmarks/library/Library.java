@@ -70,6 +70,11 @@ public interface Library extends Closeable {
     throw new UnsupportedOperationException();
   }
 
+  /** Returns whether the library's documentation allows the callback of a future to block. */
+  default boolean letsCallbacksBlock() {
+    return false;
+  }
+
   /** Runs a task that sends many messages from the calling thread. */
   default <T> T whileSending(Callable<T> task) throws Exception {
     return task.call();

@@ -89,7 +89,9 @@ public final class PlainPulsar implements Library {
     return number -> {
       TypedMessageBuilder<byte[]> message = producer.newMessage().value(usage.payload(number));
       String key = usage.key(number);
-      return (key == null ? message : message.key(key)).sendAsync().handle((id, e) -> e == null);
+      return usage
+          .keepIfWanted((key == null ? message : message.key(key)).sendAsync())
+          .handle((id, e) -> e == null);
     };
   }
 

@@ -97,7 +97,7 @@ final class PlainRabbit implements Library {
   public Sender openSender(String queue) throws IOException {
     ConfirmingChannel channel = new ConfirmingChannel(connection, queue);
     senders.add(channel);
-    return number -> channel.publish(usage.key(number), usage.payload(number));
+    return number -> usage.keepIfWanted(channel.publish(usage.key(number), usage.payload(number)));
   }
 
   @Override

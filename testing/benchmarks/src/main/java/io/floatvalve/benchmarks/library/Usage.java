@@ -1,6 +1,10 @@
 package io.floatvalve.benchmarks.library;
 
 import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /** How a service uses its {@link Library}. What is null or 0 keeps the default of the library. */
@@ -11,6 +15,7 @@ public final class Usage {
 
   private int bytes = 100;
   private KeyFunction keys = number -> null;
+  private @Nullable Queue<Future<?>> keptFutures;
   @Nullable Boolean blocksIfQueueFull;
   Consuming consuming = Consuming.NONE;
   int batchSize = 1;
@@ -31,6 +36,12 @@ public final class Usage {
 
   public Usage blockIfQueueFull(boolean blocks) {
     blocksIfQueueFull = blocks;
+    return this;
+  }
+
+  /** Keeps the future of each published message, as a job does that waits for all at its end. */
+  public Usage keepFutures() {
+    keptFutures = new ConcurrentLinkedQueue<>();
     return this;
   }
 
@@ -61,6 +72,14 @@ public final class Usage {
   public Usage backOffOn(Class<? extends Exception> exception) {
     outage = exception;
     return this;
+  }
+
+  /** Must get the library's own future, because one that is derived from it holds less. */
+  <T> CompletableFuture<T> keepIfWanted(CompletableFuture<T> future) {
+    if (keptFutures != null) {
+      keptFutures.add(future);
+    }
+    return future;
   }
 
   boolean promisesOrder() {

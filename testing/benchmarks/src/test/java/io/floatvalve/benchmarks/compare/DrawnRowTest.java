@@ -43,6 +43,7 @@ final class DrawnRowTest {
         "pulsar/topic/pull/small/near/heap-1gb/alarm",
         "pulsar/quorum/pull/small/near/heap-1gb/stall",
         "rabbit/quorum/pull/tiny/near/heap-1gb/stall",
+        "rabbit/quorum/ordered/small/near/heap-1gb/handover",
         "rabbit/quorum/pull"
       })
   void impossibleName_matchesNothing(String name) {

@@ -17,12 +17,15 @@ final class PlainClientRuleTest {
     "rabbit/consume/retries, TIME, 6100, 3000, 1, BEHIND THE PLAIN CLIENT",
     "rabbit/consume/retries, LOST, 250, 250, 0, Behind the plain client: 0",
     "rabbit/consume/retries, LOST, 251, 250, 1, BEHIND THE PLAIN CLIENT",
+    "rabbit/consume/retries, CRASHES, 1, 0, 1, BEHIND THE PLAIN CLIENT",
+    "rabbit/consume/retries, STANDSTILL, 6000, 300, 0, Behind the plain client: 0",
+    "rabbit/quorum/pull/light/near/heap-1gb/handover, STANDSTILL, 6000, 300, 1, BEHIND THE PLAIN",
     "rabbit/consume/retries, CPU, 9000, 3000, 0, Behind the plain client: 0",
     "pulsar/publish/all-different-keys, TIME, 9000, 3000, 0, known price: Floatvalve batches by key",
     "pulsar/publish/all-different-keys, TIME, 90000, 3000, 1, BEHIND THE PLAIN CLIENT",
     "pulsar/publish/all-different-keys, LOST, 1, 0, 1, BEHIND THE PLAIN CLIENT"
   })
-  void row_failsWithMoreLossesOrTwiceTheTime(
+  void row_failsIfItIsBehindThePlainClient(
       String row, Figure figure, long ours, long plain, int exitCode, String text) {
     Summary summary = measure(row, Map.of(figure, ours), Map.of(figure, plain));
 
