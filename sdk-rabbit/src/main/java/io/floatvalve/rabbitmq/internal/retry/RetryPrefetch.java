@@ -1,7 +1,5 @@
 package io.floatvalve.rabbitmq.internal.retry;
 
-import java.util.function.LongSupplier;
-
 /**
  * Chooses the prefetch for a retry queue, which is as high as the memory allows. The broker
  * delivers in the order of the queue and knows nothing about delays. So if the prefetch were filled
@@ -18,17 +16,17 @@ final class RetryPrefetch {
   private static final int FIRST = 32;
   private static final int MAX_GROWTH = 8;
 
-  private final LongSupplier memoryLimit;
+  private final long maxBytes;
 
   /** The size of the message that exceeded the memory limit, or 0. More like it may follow. */
   private long overflowBytes;
 
-  RetryPrefetch(LongSupplier memoryLimit) {
-    this.memoryLimit = memoryLimit;
+  RetryPrefetch(long maxBytes) {
+    this.maxBytes = maxBytes;
   }
 
   void received(long messageBytes, long allBytes) {
-    if (allBytes > memoryLimit.getAsLong()) {
+    if (allBytes > maxBytes) {
       overflowBytes = Math.max(overflowBytes, messageBytes);
     }
   }
@@ -45,7 +43,6 @@ final class RetryPrefetch {
    * @param bytes their size
    */
   int next(int current, int messages, long bytes) {
-    long maxBytes = memoryLimit.getAsLong();
     if (bytes > maxBytes && current != 1) {
       return 0;
     }

@@ -19,7 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 
-/** Counts the handlers that run at once with large messages, in a heap of 128 MiB. */
+/** Counts the handlers that run at once with messages of 1 MiB, in a heap of 128 MiB. */
 final class LargeMessagesTest {
   @Test
   @NeedsRabbit
@@ -73,9 +73,6 @@ final class LargeMessagesTest {
           assertHandlers(backlog(messaging, 16), 16, 16);
           assertHandlers(backlog(messaging, 5).concurrency(5), 5, 5);
           assertHandlers(backlog(messaging, 16), 7, 10); // its own 4, and a third of the eighth
-          if (messaging instanceof RabbitMessaging) {
-            assertRetriesBorrowToo(messaging);
-          }
         } finally {
           END.release(1_000);
         }
@@ -83,36 +80,15 @@ final class LargeMessagesTest {
     }
 
     private static ConsumerBuilder<byte[]> backlog(Messaging messaging, int messages) {
-      return backlog(messaging, messages, 1 << 20);
-    }
-
-    private static ConsumerBuilder<byte[]> backlog(Messaging messaging, int messages, int bytes) {
       String queue = "images-" + UUID.randomUUID();
       messaging.declare(queue);
       if (messaging instanceof PulsarMessaging pulsar) {
         pulsar.declareSubscription(queue, "s");
       }
       try (var publisher = messaging.publisher(queue).open()) {
-        publisher.publishAll(Collections.nCopies(messages, new byte[bytes]));
+        publisher.publishAll(Collections.nCopies(messages, new byte[1 << 20]));
       }
       return messaging.consumer(queue).subscription("s");
-    }
-
-    /** The default limit of this heap would keep the retry queue at its first prefetch of 32. */
-    private static void assertRetriesBorrowToo(Messaging messaging) {
-      Semaphore running = new Semaphore(0);
-      backlog(messaging, 64, 50_000)
-          .concurrency(160)
-          .start(
-              delivery -> {
-                if (delivery.attempt() == 1) {
-                  delivery.retryAfter(Duration.ofMillis(10));
-                } else {
-                  running.release();
-                  END.acquire();
-                }
-              });
-      eventually().untilAsserted(() -> assertThat(running.availablePermits()).isEqualTo(64));
     }
 
     private static void assertPullsAll(ConsumerBuilder<byte[]> builder, int messages)
