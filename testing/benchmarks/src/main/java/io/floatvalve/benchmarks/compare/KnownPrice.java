@@ -20,11 +20,7 @@ record KnownPrice(Predicate<Row> rows, int factor, String reason) {
           new KnownPrice(
               row -> row.name.equals("pulsar/publish/burst-after-quiet"),
               4,
-              "late confirms look like a quota, so the window grows slowly"),
-          new KnownPrice(
-              row -> row.broker == Broker.Kind.RABBIT && row.idleConsumers > 0 && row.restarts > 0,
-              4,
-              "at each start, every consumer also checks its queue and subscribes to its retry queue"));
+              "late confirms look like a quota, so the window grows slowly"));
 
   static Optional<KnownPrice> of(Row row) {
     return ALL.stream().filter(each -> each.rows.test(row)).findFirst();
