@@ -109,6 +109,14 @@ final class TopologyBeansTest {
         .run(context -> assertThat(publishAndCount()).isEqualTo(1));
   }
 
+  @Lazy
+  static class LazyPublishers {
+    @Bean
+    Publisher<String> ofLazyClass() {
+      throw new AssertionError("a bean of a class with @Lazy was created");
+    }
+  }
+
   static class DeclaredByPublisher {
     final List<String> received = new CopyOnWriteArrayList<>();
 
@@ -132,7 +140,7 @@ final class TopologyBeansTest {
 
   @Test
   void lazyApplication_letsAPublisherDeclareTheQueueOfAListener() {
-    application(DeclaredByPublisher.class)
+    application(DeclaredByPublisher.class, LazyPublishers.class)
         .withPropertyValues("spring.main.lazy-initialization=true")
         .withInitializer(
             context ->

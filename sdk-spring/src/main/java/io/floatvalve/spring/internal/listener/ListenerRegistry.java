@@ -87,9 +87,18 @@ public final class ListenerRegistry implements FloatvalveListeners {
   private void openLazyPublishers() {
     if (environment.getProperty("spring.main.lazy-initialization", Boolean.class, false)) {
       Stream.of(beans.getBeanNamesForType(Publisher.class, false, false))
-          .filter(name -> beans.findAnnotationOnBean(name, Lazy.class) == null)
+          .filter(name -> !isAnnotatedLazy(name))
           .forEach(beans::getBean);
     }
+  }
+
+  private boolean isAnnotatedLazy(String name) {
+    String configuration =
+        beans.containsBeanDefinition(name)
+            ? beans.getBeanDefinition(name).getFactoryBeanName()
+            : null;
+    return beans.findAnnotationOnBean(name, Lazy.class) != null
+        || (configuration != null && isAnnotatedLazy(configuration));
   }
 
   @Override
