@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 public interface Interceptor {
   /**
    * Called for each message to publish. The implementation publishes it by calling {@code next}.
+   *
+   * <p>If it returns a future of its own, the publish timeout applies to that too. The outcome is
+   * then {@code Unknown}, or a {@link MessagingException} if the broker has confirmed the message.
    */
   default CompletableFuture<PublishOutcome> publish(
       String destination,

@@ -134,9 +134,13 @@ public interface Messaging extends AutoCloseable {
    * Stops the consumers and waits for running handlers, then waits for the outcomes of published
    * messages, and then closes the connections. So a handler can publish until it returns. Messages
    * that are not confirmed by the timeout become {@code Unknown} or {@code NotSent}, even if
-   * another thread is closing with a later deadline. Their callbacks get one more second.
+   * another thread is closing with a later deadline.
    *
-   * @return false if handlers are still running or messages have no outcome after the timeout
+   * <p>This method also waits for the callbacks of publish futures and replies, and for event
+   * listeners. After the timeout, it still waits for callbacks until none has ended for a second.
+   *
+   * @return false if handlers or callbacks are still running, or messages have no outcome after the
+   *     timeout
    */
   boolean close(Duration timeout);
 

@@ -33,6 +33,16 @@ import java.util.function.Consumer;
  * <p>{@link #publish(Object)} waits for one confirm at a time. To send many messages quickly from
  * one thread, use {@link #publishAll} or {@link #publishAsync(Object)}.
  *
+ * <p><b>Callbacks</b> of futures run on a thread of Floatvalve, one after the other, in the order
+ * of this publisher's outcomes. They may block, but one that takes over 20 ms can overlap with the
+ * next. If most take that long, about 16 run at the same time. So use {@code thenAcceptAsync} with
+ * an executor for real work. {@link #flush} and {@link #close} wait for callbacks, but not for your
+ * executor. As with any {@code CompletableFuture}, a callback can also run on a thread that adds it
+ * to a complete future, or that waits in {@code join} or {@code get}.
+ *
+ * <p>To handle any failure to publish, catch {@link MessagingException}. Besides {@link
+ * PublishException}, it covers a codec or an interceptor that fails.
+ *
  * @param <T> the type of the values that the {@link Codec} turns into messages
  */
 public interface Publisher<T> extends AutoCloseable {
@@ -63,9 +73,9 @@ public interface Publisher<T> extends AutoCloseable {
   void publishAll(Iterable<? extends T> values);
 
   /**
-   * Puts a message in the send queue, and returns a future of its outcome. Its callbacks run on a
-   * background thread of Floatvalve, unless the future is already complete when they are added.
-   * They may block.
+   * Puts a message in the send queue, and returns a future of its outcome. See {@link Publisher}
+   * for how its callbacks run. The message keeps the JVM alive until it has an outcome, unless it
+   * comes from a daemon thread, such as a virtual thread or that of a callback.
    *
    * <p><b>The future also completes normally if the message was not confirmed.</b> So check the
    * outcome, or put {@code thenApply(PublishOutcome::orThrow)} before a step such as {@code
@@ -114,6 +124,7 @@ public interface Publisher<T> extends AutoCloseable {
   /**
    * Accepts no more messages, and waits for the outcomes of earlier ones. If you have set a
    * timeout, it waits at most that long. Otherwise it gives up after 30 seconds without a confirm.
+   * Then it waits for the remaining callbacks, until none has ended for a second.
    */
   @Override
   void close();

@@ -2,6 +2,7 @@ package io.floatvalve.internal;
 
 import io.floatvalve.Event;
 import io.floatvalve.internal.event.Printable;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -95,13 +96,17 @@ final class EventLog implements Consumer<Event> {
     }
   }
 
+  boolean isCalledByListener() {
+    return listener.isCalledByListener();
+  }
+
   /**
-   * Waits up to one second until all events are logged, and then up to one second until the
-   * listener has received them.
+   * Waits until all events are logged, and the listener has received them. Each of the two gets a
+   * second even after the deadline, which is a {@link System#nanoTime}.
    */
-  void close() {
+  void close(long deadline) {
     logSummaries();
-    log.close();
-    listener.close();
+    log.close(Duration.ofNanos(deadline - System.nanoTime()));
+    listener.close(Duration.ofNanos(deadline - System.nanoTime()));
   }
 }

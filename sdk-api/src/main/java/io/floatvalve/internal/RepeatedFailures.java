@@ -19,7 +19,7 @@ final class RepeatedFailures {
   private static final Set<Event.Type> TYPES =
       Set.of(Event.Type.HANDLER_FAILED, Event.Type.DEAD_LETTERED, Event.Type.DISCARDED);
 
-  private record Kind(Event.Type type, String source, String exception) {}
+  private record Kind(Event.Type type, String source, @Nullable String exception) {}
 
   private record Repeats(long count, Event last) {}
 
@@ -28,10 +28,11 @@ final class RepeatedFailures {
   /** Returns what to log now for an event, or null if it is left to a summary. */
   @Nullable Event add(Event event) {
     Throwable cause = event.cause();
-    if (cause == null || !TYPES.contains(event.type()) || kinds.size() >= MAX_KINDS) {
+    if (!TYPES.contains(event.type()) || kinds.size() >= MAX_KINDS) {
       return event;
     }
-    Kind kind = new Kind(event.type(), event.source(), cause.getClass().getName());
+    Kind kind =
+        new Kind(event.type(), event.source(), cause == null ? null : cause.getClass().getName());
     Repeats before = kinds.putIfAbsent(kind, new Repeats(0, event));
     if (before == null) {
       return event;
@@ -60,8 +61,8 @@ final class RepeatedFailures {
                   kind.type,
                   kind.source,
                   repeats.count
-                      + (repeats.count == 1 ? " more failure with " : " more failures with ")
-                      + kind.exception
+                      + (repeats.count == 1 ? " more failure" : " more failures")
+                      + (kind.exception == null ? "" : " with " + kind.exception)
                       + "; the last: "
                       + repeats.last.text()));
           return new Repeats(0, repeats.last);

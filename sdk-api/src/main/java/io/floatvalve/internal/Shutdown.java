@@ -3,6 +3,7 @@ package io.floatvalve.internal;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.publish.Publishers;
 import io.floatvalve.internal.spi.Broker;
+import io.floatvalve.internal.spi.RequesterShutdown;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -11,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes a {@code Messaging}: waits for running handlers, then closes publishers, consumers and
- * connections, in this order. So a handler can publish until it returns.
+ * Closes a {@code Messaging}: waits for running handlers and the callbacks of replies, then closes
+ * publishers, consumers and connections, in this order. So both can publish until they return.
  */
 final class Shutdown {
   private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
@@ -46,14 +47,14 @@ final class Shutdown {
   /**
    * Returns false if received messages are still unacknowledged, or published messages have no
    * outcome. A second call waits for the first, and cuts it short at its own deadline. It returns
-   * at once if it comes from a handler or callback, for which the first call waits.
+   * at once if it comes from a handler, callback or event listener, for which the first call waits.
    */
   boolean closeWithin(Duration timeout) {
     boolean interrupted = Thread.interrupted(); // an interrupt does not stop closing
     try {
       if (!closing.getAndSet(true)) {
         closeAll(timeout);
-      } else if (!consumers.isCalledByHandler() && !publishers.isInCallback()) {
+      } else if (!isCallerAwaited()) {
         awaitClosed(timeout);
       }
       return complete;
@@ -73,17 +74,35 @@ final class Shutdown {
       if (!handled && deadline - System.nanoTime() <= 0) {
         consumers.giveUpHandlers();
       }
+      publishers.requesters().forEach(each -> each.drain(deadline));
       boolean published = publishers.closeWithin(timeUntil(deadline));
       consumers.closeWithin(timeUntil(deadline));
       broker.close(timeUntil(deadline));
+      boolean replied = closeRequesters(deadline);
       closeMonitoring.run();
-      log.close();
-      complete = handled && published && !cutShort;
+      log.close(deadline);
+      complete = handled && published && replied && !cutShort;
     } finally {
       waitForCallbacksAgain.run();
       waitForHandlersAgain.run();
       closed.countDown();
     }
+  }
+
+  private boolean closeRequesters(long deadline) {
+    publishers.requesters().forEach(RequesterShutdown::failOpenRequests);
+    boolean ended = true;
+    for (RequesterShutdown each : publishers.requesters()) {
+      ended &= each.awaitCallbacks(deadline);
+    }
+    return ended;
+  }
+
+  private boolean isCallerAwaited() {
+    return consumers.isCalledByHandler()
+        || publishers.isInCallback()
+        || publishers.requesters().stream().anyMatch(RequesterShutdown::isInCallback)
+        || log.isCalledByListener();
   }
 
   private static Duration timeUntil(long deadline) {

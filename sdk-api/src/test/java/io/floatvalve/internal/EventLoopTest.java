@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Event;
 import io.floatvalve.internal.event.Events;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -33,7 +34,7 @@ class EventLoopTest {
     }
 
     await().until(() -> received.size() == 5);
-    loop.close();
+    loop.close(Duration.ZERO);
   }
 
   @Test
@@ -59,6 +60,6 @@ class EventLoopTest {
 
     assertThat(loop.dropped()).isBetween(998L, 1_000L);
     await().until(() -> received.size() + loop.dropped() == 11_000);
-    loop.close();
+    loop.close(Duration.ZERO);
   }
 }

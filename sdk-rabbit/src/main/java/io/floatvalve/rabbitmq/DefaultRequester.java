@@ -6,37 +6,38 @@ import io.floatvalve.PublishException;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.event.Printable;
+import io.floatvalve.internal.spi.RequesterShutdown;
 import io.floatvalve.rabbitmq.RequestException.Reason;
-import io.floatvalve.rabbitmq.internal.connection.Threads;
+import io.floatvalve.rabbitmq.internal.request.ReplyCallbacks;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Publishes requests, and turns their replies and outcomes into results. */
-final class DefaultRequester<T, R> implements Requester<T, R> {
-  /** Keeps codecs and callbacks of the application away from reader and timer threads. */
-  private static final Executor CALLBACKS = Executors.newCachedThreadPool(Threads::daemon);
-
+final class DefaultRequester<T, R> implements Requester<T, R>, RequesterShutdown {
   private final Publisher<T> publisher;
   private final Codec<R> replyCodec;
   private final OpenRequests requests;
   private final Runnable closeReplyQueue;
-  private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
+  private final Consumer<RequesterShutdown> onClosed;
+  private final ReplyCallbacks callbacks = new ReplyCallbacks();
 
   DefaultRequester(
       Publisher<T> publisher,
       Codec<R> replyCodec,
       OpenRequests requests,
-      Runnable closeReplyQueue) {
+      Runnable closeReplyQueue,
+      Consumer<RequesterShutdown> onClosed) {
     this.publisher = publisher;
     this.replyCodec = replyCodec;
     this.requests = requests;
     this.closeReplyQueue = closeReplyQueue;
+    this.onClosed = onClosed;
   }
 
   @Override
@@ -67,18 +68,28 @@ final class DefaultRequester<T, R> implements Requester<T, R> {
   @Override
   public CompletableFuture<R> requestAsync(T value, Consumer<Message.Builder> properties) {
     CompletableFuture<Message> reply = send(value, properties);
-    CompletableFuture<R> result =
-        reply.handleAsync(
-            (message, failure) -> {
-              Thread.currentThread().setContextClassLoader(loader);
-              if (failure != null) {
-                throw requests.failure(failure);
-              }
-              return decode(message);
-            },
-            CALLBACKS);
-    var unused = result.whenComplete((decoded, failure) -> reply.cancel(false));
+    CompletableFuture<R> result = new CompletableFuture<>();
+    Executor executor = callbacks.forRequest();
+    // Not handleAsync: it would skip the executor if the application has cancelled the result.
+    var unused =
+        reply.whenComplete(
+            (message, failure) -> executor.execute(() -> complete(result, message, failure)));
+    var unusedToo = result.whenComplete((decoded, failure) -> reply.cancel(false));
     return result;
+  }
+
+  private void complete(CompletableFuture<R> result, Message reply, @Nullable Throwable failure) {
+    if (result.isDone()) {
+      return;
+    }
+    try {
+      if (failure != null) {
+        throw requests.failure(failure);
+      }
+      result.complete(decode(reply));
+    } catch (Throwable e) {
+      result.completeExceptionally(new CompletionException(e));
+    }
   }
 
   private CompletableFuture<Message> send(T value, Consumer<Message.Builder> properties) {
@@ -140,9 +151,32 @@ final class DefaultRequester<T, R> implements Requester<T, R> {
   }
 
   @Override
+  public void drain(long deadline) {
+    callbacks.drain(deadline);
+  }
+
+  @Override
+  public void failOpenRequests() {
+    requests.abort("Messaging was closed");
+  }
+
+  @Override
+  public boolean awaitCallbacks(long deadline) {
+    return callbacks.awaitAll(deadline);
+  }
+
+  @Override
+  public boolean isInCallback() {
+    return callbacks.isInCallback();
+  }
+
+  @Override
   public void close() {
+    long deadline = requests.deadlineFromNow();
     requests.close();
     closeReplyQueue.run();
     publisher.close();
+    boolean unused = callbacks.awaitAll(deadline);
+    onClosed.accept(this);
   }
 }

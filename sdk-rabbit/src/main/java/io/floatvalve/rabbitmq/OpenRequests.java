@@ -39,7 +39,7 @@ final class OpenRequests implements ReplyQueue.Requests {
    * Waits for a free place and for the reply queue, without which the broker would drop the reply.
    */
   Request add() {
-    long deadline = System.nanoTime() + timeout.toNanos();
+    long deadline = deadlineFromNow();
     String id = UUID.randomUUID().toString();
     Request request;
     synchronized (lock) {
@@ -118,8 +118,21 @@ final class OpenRequests implements ReplyQueue.Requests {
     synchronized (lock) {
       closed = true;
       lock.notifyAll();
-      Threads.await(lock, open::isEmpty, System.nanoTime() + timeout.toNanos());
+      Threads.await(lock, open::isEmpty, deadlineFromNow());
     }
+  }
+
+  /** Accepts no further requests, and fails the open ones. */
+  void abort(String detail) {
+    synchronized (lock) {
+      closed = true;
+      lock.notifyAll();
+    }
+    queueLost(detail);
+  }
+
+  long deadlineFromNow() {
+    return System.nanoTime() + timeout.toNanos();
   }
 
   /** Converts what the future of a request has failed with. */

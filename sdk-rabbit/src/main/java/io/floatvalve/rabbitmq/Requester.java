@@ -26,7 +26,8 @@ public interface Requester<T, R> extends AutoCloseable {
 
   /**
    * Sends a request, and returns a future that yields the reply or fails with a {@link
-   * RequestException}. Its callbacks run on background threads, and may block. Cancelling it ends
+   * RequestException}. Its callbacks run on background threads, up to 64 at once and in no
+   * particular order. They may block, and further replies then wait in memory. Cancelling it ends
    * the wait, but does not recall the request.
    *
    * <p>The call blocks while {@code maxOpenRequests} are open, the broker is unreachable, or the
@@ -39,7 +40,10 @@ public interface Requester<T, R> extends AutoCloseable {
    */
   CompletableFuture<R> requestAsync(T value, Consumer<Message.Builder> properties);
 
-  /** Accepts no more requests, and waits until each open one has its reply or its timeout. */
+  /**
+   * Accepts no more requests, and waits until each open one has its reply or its timeout. Also
+   * waits for their callbacks: for the timeout, and then until none has ended for a second.
+   */
   @Override
   void close();
 

@@ -5,11 +5,13 @@ import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.RequesterShutdown;
 import io.floatvalve.internal.util.Bounds;
 import io.floatvalve.rabbitmq.internal.request.ReplyQueues;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
 
 /** The settings of a requester. */
 final class RequesterBuilder<T, R> implements Requester.Builder<T, R> {
@@ -61,11 +63,16 @@ final class RequesterBuilder<T, R> implements Requester.Builder<T, R> {
   @Override
   public Requester<T, R> open() {
     OpenRequests requests = new OpenRequests(address.toString(), maxOpenRequests, timeout);
-    ((AbstractPublisherBuilder<?, ?>) publisher).useTimeoutAsDeadline();
+    var builder = (AbstractPublisherBuilder<?, ?>) publisher;
+    builder.useTimeoutAsDeadline();
+    Set<RequesterShutdown> all = builder.owner().requesters();
     Publisher<T> opened = publisher.open();
     try {
-      return new DefaultRequester<>(
-          opened, replyCodec, requests, replyQueues.open(prefix, requests));
+      var requester =
+          new DefaultRequester<>(
+              opened, replyCodec, requests, replyQueues.open(prefix, requests), all::remove);
+      all.add(requester);
+      return requester;
     } catch (RuntimeException e) {
       opened.close();
       throw e;

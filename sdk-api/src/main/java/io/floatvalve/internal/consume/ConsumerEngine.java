@@ -72,6 +72,11 @@ final class ConsumerEngine {
     default NotStarted notStarted(long now) {
       return NotStarted.NONE;
     }
+
+    /** Returns whether slow callbacks of publish futures have recently delayed the handlers. */
+    default boolean waitsForCallbacks(long now) {
+      return false;
+    }
   }
 
   final ReentrantLock lock = new ReentrantLock();

@@ -195,6 +195,7 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
         failing,
         engine.reportedFindings(now),
         receiver == null ? NotStarted.NONE : receiver.notStarted(now),
+        receiver != null && receiver.waitsForCallbacks(now),
         Duration.ofNanos(timer.longestPause(now)),
         throttle,
         peaks,

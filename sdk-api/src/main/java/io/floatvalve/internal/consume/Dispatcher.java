@@ -2,6 +2,7 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.Event;
 import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
+import io.floatvalve.internal.util.CallbackThread;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -42,6 +43,7 @@ final class Dispatcher implements ConsumerEngine.Receiver {
   private static final double FAST_HANDLER_NANOS = 20_000;
   private static final long MAX_UNPOLLED_NANOS = 2_000_000;
   private static final long RETRY_NANOS = 100_000_000;
+  private static final long RECENTLY_NANOS = 5_000_000_000L;
 
   private final ConsumerEngine engine;
   private final int concurrency;
@@ -53,6 +55,8 @@ final class Dispatcher implements ConsumerEngine.Receiver {
   /** The message that the polling worker is handling, or null. */
   private final AtomicReference<@Nullable InboundDelivery> handledByPoller =
       new AtomicReference<>();
+
+  private volatile long delayedByCallbacksNanos = System.nanoTime() - RECENTLY_NANOS;
 
   // Guarded by the engine's lock.
   private int runningHandlers;
@@ -107,6 +111,11 @@ final class Dispatcher implements ConsumerEngine.Receiver {
   @Override
   public NotStarted notStarted(long now) {
     return threads.notStarted(now);
+  }
+
+  @Override
+  public boolean waitsForCallbacks(long now) {
+    return now - delayedByCallbacksNanos < RECENTLY_NANOS;
   }
 
   @Override
@@ -285,6 +294,9 @@ final class Dispatcher implements ConsumerEngine.Receiver {
 
   /** Called on any thread when the stage that a handler returned has completed. */
   private void stageCompleted(List<InboundDelivery> messages, @Nullable Throwable failure) {
+    if (Thread.currentThread() instanceof CallbackThread thread && thread.isBottleneck()) {
+      delayedByCallbacksNanos = System.nanoTime();
+    }
     settleAfterHandler(messages, failure);
     engine.lock.lock();
     try {

@@ -1,6 +1,10 @@
 package io.floatvalve.internal.event;
 
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,6 +13,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Printable {
   private static final int MAX_CAUSES = 16;
+  private static final int MAX_COPIES = 100;
+
+  /** An indented line cannot pass for a log entry. Jackson and PostgreSQL's driver write them. */
+  private static final Pattern HARMLESS_LINE_FEED = Pattern.compile("\\n(?:[ \\t]+|\\z)");
 
   private Printable() {}
 
@@ -24,17 +32,20 @@ public final class Printable {
 
   /**
    * Makes an exception safe for the log, because its text often contains data of a received
-   * message. If the exception and its causes need no escaping, returns the exception itself.
-   * Otherwise returns a copy with escaped texts and the same stack traces.
+   * message. If the exception and its causes need no escaping apart from indented lines and a final
+   * line feed, returns the exception itself. Otherwise returns a copy with escaped texts and the
+   * same stack traces.
    */
   public static @Nullable Throwable cause(@Nullable Throwable cause) {
-    return cause == null || isPrintable(cause, 0) ? cause : new PrintableCopy(cause, MAX_CAUSES);
+    return cause == null || isPrintable(cause, 0)
+        ? cause
+        : new PrintableCopy(cause, MAX_CAUSES, Collections.newSetFromMap(new IdentityHashMap<>()));
   }
 
   private static boolean isPrintable(Throwable cause, int depth) {
     try {
-      String text = cause.toString();
-      if (depth > MAX_CAUSES || text == null || !text(text).equals(text)) {
+      String text = HARMLESS_LINE_FEED.matcher(cause.toString()).replaceAll("");
+      if (depth > MAX_CAUSES || !text(text).equals(text)) {
         return false;
       }
       for (Throwable each : cause.getSuppressed()) {
@@ -70,8 +81,8 @@ public final class Printable {
   private static final class PrintableCopy extends Throwable {
     private static final long serialVersionUID = 1;
 
-    PrintableCopy(Throwable original, int depth) {
-      super(describe(original), copyOfCause(original, depth));
+    PrintableCopy(Throwable original, int depth, Set<Throwable> suppressed) {
+      super(describe(original), copyOfCause(original, depth, suppressed));
       try {
         setStackTrace(original.getStackTrace());
       } catch (Throwable e) {
@@ -79,12 +90,19 @@ public final class Printable {
         // anything.
         setStackTrace(new StackTraceElement[0]);
       }
+      for (Throwable each : original.getSuppressed()) {
+        // Exceptions can suppress each other.
+        if (depth > 0 && suppressed.size() < MAX_COPIES && suppressed.add(each)) {
+          addSuppressed(new PrintableCopy(each, depth - 1, suppressed));
+        }
+      }
     }
 
-    private static @Nullable Throwable copyOfCause(Throwable original, int depth) {
+    private static @Nullable Throwable copyOfCause(
+        Throwable original, int depth, Set<Throwable> suppressed) {
       try {
         Throwable cause = original.getCause();
-        return cause == null || depth == 0 ? null : new PrintableCopy(cause, depth - 1);
+        return cause == null || depth == 0 ? null : new PrintableCopy(cause, depth - 1, suppressed);
       } catch (Throwable e) {
         // The class of the exception can belong to the application, so its methods can throw
         // anything.

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param handlingBefore the earlier handling times, without those of the last seconds
  * @param overdue messages that have been in handlers for much longer than usual
  * @param reported problems that the engine or the adapter has noticed itself
+ * @param waitsForCallbacks whether slow callbacks of publish futures delay the stages of handlers
  * @param longestPause the longest pause of this process in the last seconds, such as a garbage
  *     collection; zero if there was none
  * @param throttle whether the broker seems to limit the rate of deliveries
@@ -34,6 +35,7 @@ public record ConsumerSnapshot(
     Failing failing,
     List<Finding> reported,
     NotStarted notStarted,
+    boolean waitsForCallbacks,
     Duration longestPause,
     Throttle throttle,
     @Nullable Peaks peaks,

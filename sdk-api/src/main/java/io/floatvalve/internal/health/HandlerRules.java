@@ -160,8 +160,11 @@ final class HandlerRules {
                     + time(recent.waited().p50())
                     + " each",
                 "messages have waited without a break for " + time(s.since().queueEmpty())),
-            "raise concurrency if handlers mostly wait for I/O; add consumers if they mostly use"
-                + " the CPU"));
+            s.waitsForCallbacks()
+                ? "the handlers wait for slow callbacks of publishAsync. Run that work with"
+                    + " thenAcceptAsync and an executor of your own"
+                : "raise concurrency if handlers mostly wait for I/O; add consumers if they mostly use"
+                    + " the CPU"));
   }
 
   /** Returns whether messages wait because the handlers are busy. */

@@ -160,4 +160,9 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
         maxMessageBytes(),
         nativeSettings());
   }
+
+  /** Returns the publishers of the {@code Messaging} that has created this builder. */
+  public final Publishers owner() {
+    return publishers;
+  }
 }

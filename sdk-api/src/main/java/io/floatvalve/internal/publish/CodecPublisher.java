@@ -136,7 +136,9 @@ final class CodecPublisher<T> implements Publisher<T> {
     }
     while (!some.isEmpty()) {
       List<PendingPublish> taken = engine.publishSome(some, deadline);
-      taken.forEach(each -> open.add(new Published(each.message, each)));
+      for (int i = 0; i < taken.size(); i++) {
+        open.add(new Published(some.get(i), taken.get(i)));
+      }
       some = some.subList(taken.size(), some.size());
     }
   }
@@ -192,7 +194,7 @@ final class CodecPublisher<T> implements Publisher<T> {
     if (interceptor == null) {
       return next.apply(message);
     }
-    InterceptedPublish call = new InterceptedPublish(engine, next);
+    InterceptedPublish call = new InterceptedPublish(engine, message, next);
     CompletableFuture<PublishOutcome> returned;
     try {
       returned =
@@ -201,7 +203,7 @@ final class CodecPublisher<T> implements Publisher<T> {
     } catch (RuntimeException e) {
       throw interceptorException(e);
     }
-    return call.withTimeout(message, returned);
+    return call.withTimeout(returned);
   }
 
   private MessagingException interceptorException(Throwable cause) {

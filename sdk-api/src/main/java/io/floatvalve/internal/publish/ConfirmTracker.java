@@ -252,7 +252,7 @@ final class ConfirmTracker implements PublishLink.Listener {
       PendingPublish pending, Reason reason, String detail) {
     // The outcome of a returned message is known without a confirm.
     Returned returned = pending.returned;
-    return returned == null ? new Unknown(pending.message, reason, detail) : returned;
+    return returned == null ? new Unknown(pending.message(), reason, detail) : returned;
   }
 
   // The client library calls the following methods. It does not hold the engine's lock.
@@ -382,7 +382,7 @@ final class ConfirmTracker implements PublishLink.Listener {
       end = receipt == null ? CONFIRMED : new Confirmed(receipt);
       engine.latencies().recordConfirmTime(now - pending.sentNanos);
     } else if (end == null) {
-      end = new Nacked(pending.message, reason == null ? "the broker gave no reason" : reason);
+      end = new Nacked(pending.message(), reason == null ? "the broker gave no reason" : reason);
       engine.throttling().checkForLimit(reason);
     }
     engine.decider().attemptEnded(pending, end, now);
@@ -441,7 +441,7 @@ final class ConfirmTracker implements PublishLink.Listener {
                 ? "no queue '" + routingKey + "'"
                 : "no queue for routing key '" + routingKey + "' at exchange '" + exchange + "'";
         String detail = replyCode + " " + replyText + ": " + where;
-        pending.returned = new Returned(pending.message, detail);
+        pending.returned = new Returned(pending.message(), detail);
       }
     } finally {
       engine.unlock();
@@ -475,7 +475,9 @@ final class ConfirmTracker implements PublishLink.Listener {
           engine
               .decider()
               .attemptEnded(
-                  pending, new NotSent(pending.message, reason, detail + size), System.nanoTime());
+                  pending,
+                  new NotSent(pending.message(), reason, detail + size),
+                  System.nanoTime());
         });
   }
 

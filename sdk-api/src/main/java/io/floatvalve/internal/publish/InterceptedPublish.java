@@ -1,9 +1,11 @@
 package io.floatvalve.internal.publish;
 
 import io.floatvalve.Message;
+import io.floatvalve.MessagingException;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Unknown;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -22,10 +24,16 @@ final class InterceptedPublish implements Function<Message, CompletableFuture<Pu
   private final PublisherEngine engine;
   private final Function<Message, CompletableFuture<PublishOutcome>> send;
   private volatile @Nullable PendingPublish first; // an interceptor may publish again without end
+  private volatile @Nullable Message
+      original; // until `first` has it, which drops it at the confirm
+  private boolean waitedForRunningCallback; // guarded by the engine's lock
 
   InterceptedPublish(
-      PublisherEngine engine, Function<Message, CompletableFuture<PublishOutcome>> send) {
+      PublisherEngine engine,
+      Message original,
+      Function<Message, CompletableFuture<PublishOutcome>> send) {
     this.engine = engine;
+    this.original = original;
     this.send = send;
   }
 
@@ -34,26 +42,23 @@ final class InterceptedPublish implements Function<Message, CompletableFuture<Pu
     CompletableFuture<PublishOutcome> outcome = send.apply(message);
     if (first == null && outcome instanceof PendingPublish pending) {
       first = pending;
+      original = null;
     }
     return outcome;
   }
 
   /** Returns the interceptor's future, or a copy of it if it needs a timeout. */
-  CompletableFuture<PublishOutcome> withTimeout(
-      Message message, CompletableFuture<PublishOutcome> returned) {
+  CompletableFuture<PublishOutcome> withTimeout(CompletableFuture<PublishOutcome> returned) {
     if (returned instanceof PendingPublish || returned.isDone()) {
       return returned;
     }
     CompletableFuture<PublishOutcome> result = new CompletableFuture<>();
-    forward(message, returned, result, engine.timeoutNanos());
+    forward(returned, result, engine.timeoutNanos());
     return result;
   }
 
   private void forward(
-      Message message,
-      CompletableFuture<PublishOutcome> from,
-      CompletableFuture<PublishOutcome> to,
-      long nanos) {
+      CompletableFuture<PublishOutcome> from, CompletableFuture<PublishOutcome> to, long nanos) {
     var unused =
         from.copy()
             .orTimeout(nanos + GRACE_NANOS, TimeUnit.NANOSECONDS)
@@ -62,7 +67,7 @@ final class InterceptedPublish implements Function<Message, CompletableFuture<Pu
                   if (failure == null) {
                     to.complete(outcome);
                   } else if (failure instanceof TimeoutException) {
-                    endOrWaitLonger(message, from, to);
+                    endOrWaitLonger(from, to);
                   } else {
                     to.completeExceptionally(
                         failure instanceof CompletionException && failure.getCause() != null
@@ -73,17 +78,28 @@ final class InterceptedPublish implements Function<Message, CompletableFuture<Pu
   }
 
   private void endOrWaitLonger(
-      Message message,
-      CompletableFuture<PublishOutcome> from,
-      CompletableFuture<PublishOutcome> to) {
+      CompletableFuture<PublishOutcome> from, CompletableFuture<PublishOutcome> to) {
     long left = engine.read(this::nanosLeft);
     if (left > 0) {
-      forward(message, from, to, left);
+      forward(from, to, left);
     } else {
-      String detail = "the interceptor returned no outcome within " + engine.settings().timeout();
       // This thread handles all timeouts of the JVM, so it must not run callbacks.
-      to.completeAsync(() -> new Unknown(message, Reason.TIMEOUT, detail));
+      to.completeAsync(() -> engine.read(this::outcomeAfterTimeout));
     }
+  }
+
+  /** A confirm is not reported as the outcome, because the interceptor may have more to send. */
+  private PublishOutcome outcomeAfterTimeout() {
+    String detail = "the interceptor returned no outcome within " + engine.settings().timeout();
+    Message message = original;
+    if (message == null) {
+      PendingPublish pending = Objects.requireNonNull(first);
+      if (pending.isConfirmed()) {
+        throw new MessagingException("the broker has confirmed the message, but " + detail, null);
+      }
+      message = pending.message();
+    }
+    return new Unknown(message, Reason.TIMEOUT, detail);
   }
 
   /** Confirms of earlier messages may have restarted the timeout, or be about to restart it. */
@@ -92,7 +108,14 @@ final class InterceptedPublish implements Function<Message, CompletableFuture<Pu
     if (pending == null) {
       return 0;
     }
+    if (pending.decided() && !pending.isDone()) {
+      return engine.timeoutNanos(); // the interceptor's callback still waits behind earlier ones
+    }
     long left = pending.deadlineNanos - System.nanoTime();
+    if (pending.decided() && !pending.callbacksDone() && !waitedForRunningCallback) {
+      waitedForRunningCallback = true; // it may have only just begun
+      return Math.max(1, left);
+    }
     return pending.timeoutRestarts && !pending.decided() ? Math.max(1, left) : left;
   }
 }

@@ -105,7 +105,8 @@ final class OutcomeDecider {
     while (queue.size() > 0) {
       PendingPublish pending =
           queue.first() == null ? Objects.requireNonNull(queue.removeDelayed()) : queue.remove();
-      setOutcome(pending, new PublishOutcome.NotSent(pending.message, Reason.CLOSED, detail), now);
+      setOutcome(
+          pending, new PublishOutcome.NotSent(pending.message(), Reason.CLOSED, detail), now);
     }
   }
 

@@ -1,8 +1,10 @@
 package io.floatvalve.internal.publish;
 
 import io.floatvalve.internal.event.Printable;
+import io.floatvalve.internal.util.CallbackThread;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -14,41 +16,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Completes the futures that {@code publishAsync} returned, in the order in which their outcomes
- * were decided. Uses its own threads, because completing a future runs code of the application: the
+ * Completes the futures that {@code publishAsync} returned, for each publisher in the order of its
+ * outcomes. Uses its own threads, because completing a future runs code of the application: the
  * callbacks that were added to it, such as with {@code thenAccept}. A future without callbacks for
  * which a thread already waits is completed by that thread instead.
  *
- * <p>One thread is active: it completes one future after the other. If a callback blocks, another
- * thread becomes the active one. This happens immediately if the callback waits for another publish
- * ({@link #aboutToBlock}). Otherwise {@link #checkProgress} notices that the callback is still
- * running. So a callback that blocks does not delay other outcomes for long, unless all of the at
- * most 1,000 threads are blocked. Threads are started on demand and end when they are idle.
+ * <p>Publishers take turns on one thread, so their callbacks run one after the other. Those whose
+ * {@link CallbackQueue} is slow take turns on 16 other threads instead.
+ *
+ * <p>If a callback blocks, its thread stops counting towards these limits. This happens immediately
+ * if the callback waits for another publish ({@link #aboutToBlock}). Otherwise {@link
+ * #checkProgress} notices that no callback can start. So a callback that blocks does not delay
+ * other outcomes for long, unless all of the at most 1,000 threads are blocked. Threads are started
+ * on demand and end when they are idle.
  */
 final class OutcomeDispatcher {
   private static final Logger LOG = LoggerFactory.getLogger(OutcomeDispatcher.class);
   private static final int MAX_WORKERS = 1_000;
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final int MAX_SLOW_CALLBACKS = 16;
+  private static final long WARN_EVERY_NANOS = TimeUnit.MINUTES.toNanos(10);
   private static final AtomicInteger NUMBERS = new AtomicInteger();
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition work = lock.newCondition();
   private final Consumer<String> onBlocked;
   private final Consumer<Thread> starter;
-  private @Nullable PendingPublish head; // guarded by lock, like all fields below
-  private @Nullable PendingPublish tail;
-  private @Nullable Worker active;
-  private @Nullable Worker watched;
-  private long watchedCount;
+
+  // guarded by lock
+  private final CallbackTurns<Worker> quick = new CallbackTurns<>(1);
+  private final CallbackTurns<Worker> slow = new CallbackTurns<>(MAX_SLOW_CALLBACKS);
   private final Set<Worker> running = new HashSet<>();
   private int idle;
+  private boolean waking; // a thread was woken or started, and has not looked for work yet
+  private long ended;
+  private long warnedNanos = System.nanoTime() - WARN_EVERY_NANOS;
   private boolean closed;
   private boolean maxWorkersLogged;
 
   /**
    * Creates a dispatcher without threads.
    *
-   * @param onBlocked called with the name of a thread in which a callback blocks
+   * @param onBlocked gets the warning that a callback blocks, at most every 10 minutes
    * @param starter starts a thread; may throw if the process cannot have more threads
    */
   OutcomeDispatcher(Consumer<String> onBlocked, Consumer<Thread> starter) {
@@ -75,20 +84,21 @@ final class OutcomeDispatcher {
   }
 
   /**
-   * Adds messages whose outcome is known. They are linked by {@code next}. Never blocks or throws.
+   * Adds decided messages of one publisher, which are linked by {@code next}. Never blocks or
+   * throws.
    */
   void add(PendingPublish first, PendingPublish last) {
     lock.lock();
     try {
-      if (tail == null) {
-        head = first;
-      } else {
-        tail.next = first;
+      CallbackQueue queue = first.owner.callbacks();
+      if (queue.isEmpty()) {
+        if (queue.isSlow()) {
+          queue.forgetOldCallbacks(System.nanoTime());
+        }
+        turnsOf(queue).add(queue);
       }
-      tail = last;
-      if (active == null) {
-        activateWorker();
-      }
+      queue.add(first, last);
+      wakeWorkerIfNeeded();
     } finally {
       lock.unlock();
     }
@@ -102,11 +112,7 @@ final class OutcomeDispatcher {
   void collectUnfinished(PublisherEngine owner, List<PendingPublish> into) {
     lock.lock();
     try {
-      for (PendingPublish p = head; p != null; p = p.next) {
-        if (p.owner == owner) {
-          into.add(p);
-        }
-      }
+      owner.callbacks().addAllTo(into);
       for (Worker worker : running) {
         PendingPublish p = worker.current;
         if (p != null && p.owner == owner) {
@@ -118,17 +124,38 @@ final class OutcomeDispatcher {
     }
   }
 
+  /** Returns whether futures of the publisher wait, and none of its callbacks is running. */
+  boolean waitsForItsTurn(PublisherEngine owner) {
+    lock.lock();
+    try {
+      return !owner.callbacks().isEmpty()
+          && running.stream()
+              .noneMatch(each -> each.current != null && each.current.owner == owner);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns for how many futures of all publishers the callbacks have ended. */
+  long endedCount() {
+    lock.lock();
+    try {
+      return ended;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /**
-   * Must be called before the calling thread waits for an outcome. If it is the active thread,
-   * another thread becomes active.
+   * Must be called before the calling thread waits for an outcome. If it runs a callback, another
+   * thread continues with the next ones.
    */
   void aboutToBlock() {
     if (Thread.currentThread() instanceof Worker worker && worker.owner() == this) {
       lock.lock();
       try {
-        if (active == worker) {
-          replaceActive();
-        }
+        worker.turns.release(worker);
+        wakeWorkerIfNeeded();
       } finally {
         lock.unlock();
       }
@@ -136,37 +163,30 @@ final class OutcomeDispatcher {
   }
 
   /**
-   * Called by the timer. If a callback has been running since the previous call, another thread
-   * becomes active. If a thread could not be started, this method tries again.
+   * Called by the timer. If no callback could start since the previous call, another thread
+   * continues. If a thread could not be started, this method tries again.
    *
    * @return whether futures wait
    */
-  boolean checkProgress() {
-    String name = null;
+  boolean checkProgress(long now) {
+    String warning = null;
     boolean waiting;
     lock.lock();
     try {
-      Worker now = active;
-      waiting = head != null;
-      if (now == null && head != null) {
-        activateWorker();
+      Worker ofQuick = quick.tick();
+      Worker ofSlow = slow.tick();
+      Worker blocked = ofQuick == null ? ofSlow : ofQuick;
+      if (blocked != null && now - warnedNanos >= WARN_EVERY_NANOS) {
+        warnedNanos = now;
+        warning = blocked.describeBlocking();
       }
-      if (now == null || head == null) {
-        watched = null;
-      } else if (now == watched && now.startedCompletions == watchedCount) {
-        if (replaceActive()) {
-          name = now.getName();
-          watched = null;
-        }
-      } else {
-        watched = now;
-        watchedCount = now.startedCompletions;
-      }
+      wakeWorkerIfNeeded();
+      waiting = quick.hasWaiting() || slow.hasWaiting();
     } finally {
       lock.unlock();
     }
-    if (name != null) {
-      onBlocked.accept(name);
+    if (warning != null) {
+      onBlocked.accept(warning);
     }
     return waiting;
   }
@@ -182,53 +202,62 @@ final class OutcomeDispatcher {
     }
   }
 
-  /**
-   * Makes another thread complete the next futures. Returns false if there are too many threads.
-   */
-  private boolean replaceActive() {
-    assert lock.isHeldByCurrentThread();
-    if (idle == 0 && running.size() >= MAX_WORKERS) {
-      if (!maxWorkersLogged) {
-        maxWorkersLogged = true;
-        LOG.error(
-            "All {} threads that complete publish futures are blocked by callbacks of the application."
-                + " Further futures wait. A thread dump shows what the callbacks wait for",
-            running.size());
-      }
-      return false;
-    }
-    maxWorkersLogged = false;
-    active = null;
-    if (head != null) {
-      activateWorker();
-    }
-    return true;
+  private CallbackTurns<Worker> turnsOf(CallbackQueue queue) {
+    return queue.isSlow() ? slow : quick;
   }
 
-  /** Wakes an idle thread, or starts one. */
-  private void activateWorker() {
+  private void recordCallback(CallbackQueue queue, long nanos, long now) {
+    CallbackTurns<Worker> before = turnsOf(queue);
+    before.recordCallback(queue, nanos);
+    queue.recordCallback(nanos, now);
+    if (turnsOf(queue) != before && before.remove(queue)) {
+      turnsOf(queue).add(queue);
+    }
+  }
+
+  /** Wakes or starts one thread, which does the same if it leaves work for another. */
+  private void wakeWorkerIfNeeded() {
     assert lock.isHeldByCurrentThread();
+    if (waking || !(quick.canStart() || slow.canStart())) {
+      return;
+    }
     if (idle > 0) {
+      waking = true;
+      maxWorkersLogged = false;
       work.signal();
     } else if (running.size() < MAX_WORKERS) {
-      Worker worker = new Worker();
-      try {
-        starter.accept(worker);
-      } catch (Throwable e) { // `checkProgress` tries again
-        LOG.warn(
-            "Publish futures are completed late, because no thread can be started. Floatvalve"
-                + " keeps trying. Check the memory and the thread limit of the process",
-            e);
-        return;
-      }
-      running.add(worker);
-      active = worker;
+      startWorker();
+    } else if (!maxWorkersLogged) {
+      maxWorkersLogged = true;
+      LOG.error(
+          "All {} threads that complete publish futures are blocked by callbacks of the application."
+              + " Further futures wait. A thread dump shows what the callbacks wait for",
+          running.size());
     }
   }
 
-  private final class Worker extends Thread {
-    private long startedCompletions; // guarded by lock
+  private void startWorker() {
+    try {
+      Worker worker = new Worker();
+      starter.accept(worker);
+      running.add(worker);
+      waking = true;
+      maxWorkersLogged = false;
+    } catch (Throwable e) { // `checkProgress` tries again
+      LOG.warn(
+          "Publish futures are completed late, because no thread can be started. Floatvalve"
+              + " keeps trying. Check the memory and the thread limit of the process",
+          e);
+    }
+  }
+
+  private final class Worker extends Thread implements CallbackThread {
     private @Nullable PendingPublish current; // written by this thread under lock
+
+    // used by this thread only
+    private CallbackTurns<Worker> turns = quick; // from which it has taken `current`
+    private boolean hadCallbacks;
+    private long beganNanos;
 
     Worker() {
       super("floatvalve-completion-" + NUMBERS.incrementAndGet());
@@ -240,61 +269,80 @@ final class OutcomeDispatcher {
     }
 
     @Override
+    public boolean isBottleneck() {
+      return turns == slow || turns.isSaturated();
+    }
+
+    String describeBlocking() {
+      return "a callback of a publish future blocks thread "
+          + getName()
+          + ", and delays other futures. It belongs to "
+          + Objects.requireNonNull(current).owner
+          + ". Run slow work with thenAcceptAsync and an executor of your own";
+    }
+
+    @Override
     public void run() {
-      PendingPublish next = awaitNext();
-      while (next != null) {
+      for (PendingPublish next = awaitNext(); next != null; next = awaitNext()) {
+        hadCallbacks = next.getNumberOfDependents() > 0;
+        beganNanos = hadCallbacks ? System.nanoTime() : 0;
         try {
           next.completeWithOutcome();
         } catch (Throwable e) { // an Error in a callback
           LOG.error("A callback of a publish future failed", Printable.cause(e));
         }
         boolean unused = Thread.interrupted(); // a callback may have interrupted this thread
-        next = awaitNext();
       }
     }
 
     /** Waits for the next message. Returns null if this thread is no longer needed. */
     private @Nullable PendingPublish awaitNext() {
+      long now = hadCallbacks ? System.nanoTime() : 0;
       lock.lock();
       try {
-        current = null;
-        long left = IDLE_NANOS;
-        while (true) {
-          PendingPublish first = head;
-          if (first != null && (active == null || active == this)) {
-            active = this;
-            startedCompletions++;
-            head = first.next;
-            if (head == null) {
-              tail = null;
-            }
-            first.next = null;
-            current = first;
-            return first;
-          }
-          if (active == this) {
-            active = null;
-          }
-          if (left <= 0 || closed) {
-            running.remove(this);
-            return null;
-          }
-          idle++;
-          left = work.awaitNanos(left);
-          idle--;
+        if (current == null) {
+          waking = false; // this thread has just started
+        } else {
+          finish(current, now);
         }
-      } catch (InterruptedException e) {
-        // The application has interrupted this thread. So this thread ends, and another one
-        // replaces it.
-        idle--;
-        running.remove(this);
-        if (head != null && active == null) {
-          activateWorker();
+        if (awaitWork()) {
+          turns = quick.canStart() ? quick : slow;
+          current = turns.start(this);
+          wakeWorkerIfNeeded();
+        } else {
+          running.remove(this);
         }
-        return null;
+        return current;
       } finally {
         lock.unlock();
       }
+    }
+
+    private void finish(PendingPublish done, long now) {
+      current = null;
+      ended++;
+      turns.release(this);
+      if (hadCallbacks) {
+        recordCallback(done.owner.callbacks(), now - beganNanos, now);
+      }
+    }
+
+    private boolean awaitWork() {
+      long left = IDLE_NANOS;
+      while (!quick.canStart() && !slow.canStart()) {
+        if (left <= 0 || closed) {
+          return false;
+        }
+        idle++;
+        try {
+          left = work.awaitNanos(left);
+        } catch (InterruptedException e) {
+          left = 0; // the application wants this thread to end
+        }
+        idle--;
+        waking = false;
+      }
+      return true;
     }
   }
 }

@@ -4,6 +4,7 @@ import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -33,7 +34,7 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
 
   static final int NO_PARTITION = -1;
 
-  final Message message;
+  private @Nullable Message message; // until its confirm, because the future can live much longer
   final int bytes;
 
   /** The intended publish time. Latencies are measured from it. */
@@ -49,7 +50,7 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
   boolean timeoutRestarts; // whenever an earlier message is confirmed; see PublishTimeouts
   boolean hidden; // the application never sees this future, so it has no callbacks
   boolean sharesPayload; // see HeapBudget.OfPublisher.tryShare
-  boolean hasCopy; // see HeapBudget.OfPublisher.addCopied
+  boolean keepsJvmAlive; // see JvmKeepAlive
   boolean callerWaits; // it comes from the blocking `publish`
   boolean awaited; // whether a thread waits or has waited for the outcome
   volatile @Nullable Waiter waiter; // changed under the lock
@@ -76,6 +77,11 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
     this.owner = owner;
   }
 
+  /** Must not be called after the confirm. */
+  Message message() {
+    return Objects.requireNonNull(message, "already confirmed");
+  }
+
   /** Returns how much of its timeout a message has left that is not sent yet. */
   long nanosLeft(long now) {
     restartTimeoutAt(owner.decider().progressNanos());
@@ -100,19 +106,16 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
     }
     outcome = newOutcome;
     if (sharesPayload) {
-      owner.memory().release(message.payload());
+      owner.memory().release(message().payload());
     }
-    if (hasCopy) {
-      owner.memory().addCopied(-bytes);
+    if (isConfirmed()) {
+      message = null;
+      failedAttempts = null;
     }
   }
 
-  /** Must be called when the message is passed to the client library. */
-  void countCopy() {
-    if (sharesPayload && !hasCopy && owner.publishers().broker().copiesPayloads()) {
-      hasCopy = true;
-      owner.memory().addCopied(bytes);
-    }
+  boolean isConfirmed() {
+    return outcome instanceof PublishOutcome.Confirmed;
   }
 
   boolean decided() {
@@ -203,6 +206,22 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
       nanos = Math.max(0, nanos - (System.nanoTime() - start));
     }
     return super.get(nanos, TimeUnit.NANOSECONDS);
+  }
+
+  /**
+   * Waits until the future is complete, or until a {@link System#nanoTime}. Unlike {@code get}, it
+   * takes no callback away from the thread that completes the future. Such a callback would run
+   * beside the next one, and could keep the caller beyond its deadline.
+   */
+  void awaitCompletion(long deadline) throws InterruptedException {
+    if (!isDone() && !awaitAndComplete(Math.max(0, deadline - System.nanoTime()))) {
+      throw new InterruptedException();
+    }
+    if (!isDone() && deadline - System.nanoTime() > 0) {
+      CountDownLatch done = new CountDownLatch(1);
+      var unused = whenComplete((value, failure) -> done.countDown());
+      boolean unusedToo = done.await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+    }
   }
 
   @Override

@@ -60,7 +60,7 @@ final class PublishTimeouts {
   }
 
   private void decideNotSent(PendingPublish pending, long now) {
-    engine.decider().setOutcome(pending, delayCause.outcomeAfterTimeout(pending.message), now);
+    engine.decider().setOutcome(pending, delayCause.outcomeAfterTimeout(pending.message()), now);
     engine.admission().wakeIfHalfEmpty();
   }
 }

@@ -3,14 +3,8 @@ package io.floatvalve.internal.publish;
 import io.floatvalve.Event;
 import io.floatvalve.PublishOutcome.Reason;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,25 +14,23 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Closing first stops accepting messages, then waits up to its timeout, and then closes the
  * channel. Messages that still have no outcome get one now, usually with the reason {@code CLOSED},
- * so no future stays incomplete. An interrupt ends a flush, but does not stop closing. If several
- * threads close, the earliest deadline applies.
+ * so no future stays incomplete. Callbacks are awaited for as long as they keep ending. An
+ * interrupt ends a flush, but does not stop closing. If several threads close, the earliest
+ * deadline applies.
  */
 final class PublisherCloser {
   private static final Logger LOG = LoggerFactory.getLogger(PublisherCloser.class);
   private static final long MIN_CLOSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-  private static final long COMPLETE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final PublisherEngine engine;
   private final Publishers publishers;
-  private final SendQueue queue;
   private final OutcomeCounter outcomes;
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean complete = true;
 
-  PublisherCloser(PublisherEngine engine, SendQueue queue, OutcomeCounter outcomes) {
+  PublisherCloser(PublisherEngine engine, OutcomeCounter outcomes) {
     this.engine = engine;
     this.publishers = engine.publishers();
-    this.queue = queue;
     this.outcomes = outcomes;
   }
 
@@ -59,50 +51,7 @@ final class PublisherCloser {
   }
 
   private long flushUntil(long deadline) {
-    List<PendingPublish> unfinished = new ArrayList<>();
-    engine.lock();
-    try {
-      unfinished.addAll(engine.recovery().latest().undecided());
-      queue.addAllTo(unfinished);
-      publishers.outcomes().collectUnfinished(engine, unfinished);
-    } finally {
-      engine.unlock();
-    }
-    long left = 0;
-    boolean interrupted = Thread.currentThread().isInterrupted();
-    for (PendingPublish pending : unfinished) {
-      if (!interrupted) {
-        interrupted = !awaitFinished(pending, deadline);
-      }
-      if (!pending.callbacksDone()) {
-        left++;
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
-    return left;
-  }
-
-  /**
-   * Waits until the callbacks of a future have run, or the deadline has passed. Returns false if
-   * interrupted.
-   */
-  private static boolean awaitFinished(PendingPublish pending, long deadline) {
-    try {
-      pending.get(Math.max(0, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException e) {
-      return false;
-    } catch (TimeoutException | ExecutionException | CancellationException e) {
-      // The application may have cancelled the future. The loop below checks the callbacks.
-    }
-    while (!pending.callbacksDone() && deadline - System.nanoTime() > 0) {
-      LockSupport.parkNanos(100_000); // wait for a callback that is still running
-      if (Thread.currentThread().isInterrupted()) {
-        return false;
-      }
-    }
-    return true;
+    return engine.unfinished().await(deadline);
   }
 
   /**
@@ -144,11 +93,11 @@ final class PublisherCloser {
       complete = false;
     }
     boolean first = closeChannel(deadline);
-    interrupted |= flushUninterrupted(System.nanoTime() + COMPLETE_NANOS);
+    interrupted |= awaitCallbacks();
     if (first) {
       publishers.unregister(engine); // only now, so that a closing Messaging awaits the callbacks
     } else {
-      interrupted |= awaitClosed(deadline + MIN_CLOSE_NANOS + COMPLETE_NANOS);
+      interrupted |= awaitClosed(deadline + MIN_CLOSE_NANOS + UnfinishedPublishes.SILENCE_NANOS);
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
@@ -163,6 +112,16 @@ final class PublisherCloser {
   private boolean flushUninterrupted(long deadline) {
     boolean interrupted = false;
     while (flushUntil(deadline) > 0 && Thread.interrupted()) {
+      interrupted = true;
+    }
+    return interrupted;
+  }
+
+  /** Returns whether the thread was interrupted, which does not end the wait. */
+  private boolean awaitCallbacks() {
+    UnfinishedPublishes unfinished = engine.unfinished();
+    boolean interrupted = false;
+    while (unfinished.awaitWhileCallbacksEnd() > 0 && Thread.interrupted()) {
       interrupted = true;
     }
     return interrupted;

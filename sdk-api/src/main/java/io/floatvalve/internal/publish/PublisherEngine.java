@@ -71,6 +71,7 @@ public final class PublisherEngine implements AutoCloseable {
   private final PublishLatency latency = new PublishLatency(lock);
   private final PublisherHistory watch;
   private final Ticker.Entry ticks;
+  private final CallbackQueue callbacks = new CallbackQueue();
 
   // all fields below are guarded by lock
   private final SendQueue queue = new SendQueue();
@@ -111,7 +112,7 @@ public final class PublisherEngine implements AutoCloseable {
     this.waits = new OutcomeWaiters(this, sending, lock.newCondition());
     this.decider = new OutcomeDecider(this, queue, outcomes, waits);
     this.report = new PublisherStatusReader(this, queue, outcomes, throttling, watch);
-    this.closer = new PublisherCloser(this, queue, outcomes);
+    this.closer = new PublisherCloser(this, outcomes);
   }
 
   /**
@@ -152,6 +153,8 @@ public final class PublisherEngine implements AutoCloseable {
   }
 
   private PendingPublish publish(PendingPublish pending, @Nullable SharedDeadline shared) {
+    boolean callerWaits = pending.callerWaits || shared != null;
+    pending.keepsJvmAlive = !callerWaits && !Thread.currentThread().isDaemon();
     boolean queued;
     boolean runHere;
     lock.lock();
@@ -165,6 +168,9 @@ public final class PublisherEngine implements AutoCloseable {
       pending.completeWithOutcome();
     } else if (runHere) {
       sending.run(true);
+    }
+    if (queued && pending.keepsJvmAlive) {
+      publishers.keepAlive().messageQueued();
     }
     return pending;
   }
@@ -272,6 +278,9 @@ public final class PublisherEngine implements AutoCloseable {
     boolean started = sending.tryStart();
     decider.dispatch();
     memory.setUsed(admission.usedBytes() + (long) queue.size() * SendQueueAdmission.OVERHEAD_BYTES);
+    if (publishers.broker().copiesPayloads()) {
+      memory.setCopied(admission.usedBytes() - queue.bytes());
+    }
     lock.unlock();
     while (waiter != null) {
       waiter.wake();
@@ -312,6 +321,14 @@ public final class PublisherEngine implements AutoCloseable {
 
   OutcomeWaiters waits() {
     return waits;
+  }
+
+  CallbackQueue callbacks() {
+    return callbacks;
+  }
+
+  UnfinishedPublishes unfinished() {
+    return read(() -> new UnfinishedPublishes(this, queue));
   }
 
   PublishLatency latencies() {

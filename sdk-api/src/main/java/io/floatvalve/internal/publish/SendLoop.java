@@ -49,6 +49,8 @@ final class SendLoop {
   // used only by the thread that is sending
   private @Nullable ConfirmTracker channel;
   private final @Nullable PendingPublish[] batch = new @Nullable PendingPublish[MAX_BATCH];
+  // Read under the lock, because a faulty confirm can make a future drop its message too early.
+  private final @Nullable Message[] messages = new @Nullable Message[MAX_BATCH];
   private int batchSize;
   private long firstSequence; // the sequence number of batch[0]
   private int runMessages;
@@ -106,7 +108,7 @@ final class SendLoop {
         || current == null
         || queue.size() + current.inFlight().size() > 1
         || !engine.publishers().sender().tryTakeTurn()
-        || !current.link().canSendWithoutWaiting(only.message)
+        || !current.link().canSendWithoutWaiting(only.message())
         || !tryStart()) {
       return false;
     }
@@ -170,7 +172,6 @@ final class SendLoop {
         return;
       }
       engine.dequeue();
-      next.countCopy();
       long sequence = current.add(next, now);
       if (batchSize == 0) {
         firstSequence = sequence;
@@ -180,6 +181,7 @@ final class SendLoop {
       runBytes += next.bytes;
       engine.throttling().countMessage(now, next.bytes);
       flushForWaiter |= next.awaited;
+      messages[batchSize] = next.message();
       batch[batchSize++] = next;
     }
   }
@@ -192,13 +194,13 @@ final class SendLoop {
         return null;
       }
       Objects.requireNonNull(next);
-      String refusal = refusal(current, next.message);
+      String refusal = refusal(current, next.message());
       if (refusal != null) {
         engine.dequeue();
         engine
             .decider()
             .attemptEnded(
-                next, new NotSent(next.message, Reason.INVALID, refusal), System.nanoTime());
+                next, new NotSent(next.message(), Reason.INVALID, refusal), System.nanoTime());
       } else if (current.outage().isFull() && mayBeUnavailable(current, next)) {
         // A short outage, such as the move of a partition, must not fail messages.
         if (next.partition == PendingPublish.NO_PARTITION
@@ -239,12 +241,12 @@ final class SendLoop {
     engine.dequeue();
     engine
         .decider()
-        .setOutcome(first, new NotSent(first.message, reason, detail), System.nanoTime());
+        .setOutcome(first, new NotSent(first.message(), reason, detail), System.nanoTime());
   }
 
   private static boolean mayBeUnavailable(ConfirmTracker current, PendingPublish next) {
     if (next.partition == PendingPublish.NO_PARTITION) {
-      next.partition = current.link().partition(next.message);
+      next.partition = current.link().partition(next.message());
     }
     return next.partition == PendingPublish.NO_PARTITION
         || current.link().isUnavailable(next.partition);
@@ -266,7 +268,7 @@ final class SendLoop {
 
   private boolean isAllowedByRateLimits(ConfirmTracker current, PendingPublish next) {
     if (next.partition == PendingPublish.NO_PARTITION && limits.dependOnPartition()) {
-      next.partition = current.link().partition(next.message);
+      next.partition = current.link().partition(next.message());
     }
     long now = System.nanoTime();
     String partition =
@@ -385,11 +387,12 @@ final class SendLoop {
     try {
       while (i < batchSize) {
         PendingPublish next = Objects.requireNonNull(batch[i]);
+        Message message = Objects.requireNonNull(messages[i]);
         batch[i] = null;
-        Message message =
-            next.message.deliverAfter() == null
-                ? next.message
-                : withRemainingDelay(next.message, next.sentNanos - next.calledNanos);
+        messages[i] = null;
+        if (message.deliverAfter() != null) {
+          message = withRemainingDelay(message, next.sentNanos - next.calledNanos);
+        }
         if (next.partition == PendingPublish.NO_PARTITION) {
           current.link().send(firstSequence + i, message);
         } else {
@@ -426,6 +429,7 @@ final class SendLoop {
       for (int i = batchSize - 1; i >= from; i--) {
         PendingPublish unsent = Objects.requireNonNull(batch[i]);
         batch[i] = null;
+        messages[i] = null;
         if (engine.channel() == current && current.removeUnsent(firstSequence + i, unsent)) {
           queue.putBack(unsent);
         }

@@ -4,6 +4,7 @@ import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.internal.flow.SendBacklog;
+import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.util.HeapBudget;
 import java.util.concurrent.locks.Condition;
@@ -97,7 +98,7 @@ final class SendQueueAdmission {
    */
   @Nullable NotSent awaitSpace(PendingPublish pending) {
     assert engine.holdsLock();
-    Message message = pending.message;
+    Message message = pending.message();
     if (pending.bytes > settings.maxMessageBytes()) {
       String detail =
           "the payload has " + pending.bytes + " bytes, the limit is " + settings.maxMessageBytes();
@@ -126,7 +127,7 @@ final class SendQueueAdmission {
   }
 
   private @Nullable NotSent waitOrReject(PendingPublish pending) {
-    Message message = pending.message;
+    Message message = pending.message();
     int queuedAtFirst = queue.size();
     int ahead = waiters; // threads that are already waiting come first
     while (true) {
@@ -152,7 +153,7 @@ final class SendQueueAdmission {
       }
       if (!mayBlock()) {
         return new NotSent(
-            message, Reason.QUEUE_FULL, "the send queue is full; " + delayCause.describe());
+            message, Reason.QUEUE_FULL, describeFullQueue() + "; " + delayCause.describe());
       }
       ahead = 0;
       waiters++;
@@ -170,6 +171,19 @@ final class SendQueueAdmission {
         memory.removeBlocked(message.payload());
       }
     }
+  }
+
+  private String describeFullQueue() {
+    long limit = maxBytes(false);
+    if (usedBytes() <= limit
+        || limit >= settings.memoryLimit().bytes()
+        || memory.usedByOthers() <= limit) {
+      return "the send queue is full";
+    }
+    return "the send queue is full at "
+        + TextFormat.bytes(limit)
+        + ", because other publishers have used up the memory that all of them share. Give this"
+        + " publisher a memoryLimit of its own, or raise the heap";
   }
 
   /** With a thread for each message, callers that never time out would fill the heap. */

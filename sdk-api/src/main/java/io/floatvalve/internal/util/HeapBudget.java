@@ -96,6 +96,7 @@ public final class HeapBudget {
   public final class OfPublisher {
     private final MemoryLimit limit;
     private long counted;
+    private long countedCopies;
 
     private OfPublisher(MemoryLimit limit) {
       this.limit = limit;
@@ -153,15 +154,19 @@ public final class HeapBudget {
       }
     }
 
-    /** Counts the client library's copy of a payload for which {@link #tryShare} was true. */
-    public void addCopied(int bytes) {
-      copied.addAndGet(bytes);
+    /** Records the bytes of which the client library holds a copy, also after their timeout. */
+    public void setCopied(long bytes) {
+      long rounded = bytes / STEP_BYTES * STEP_BYTES;
+      if (rounded != countedCopies && limit.isDefault()) {
+        copied.addAndGet(rounded - countedCopies);
+        countedCopies = rounded;
+      }
     }
 
     /**
-     * Returns whether another such message may be sent. The copies are in direct memory, which is
-     * by default as large as the heap. A publisher that must wait has unconfirmed messages, so
-     * their confirms make it ask again.
+     * Returns whether a message for which {@link #tryShare} was true may be sent. The copies are in
+     * direct memory, which is by default as large as the heap. A publisher that must wait has
+     * unconfirmed messages, so their confirms make it ask again.
      */
     public boolean mayCopy(long unconfirmedBytes) {
       return unconfirmedBytes <= heap / 512 || copied.get() < heap / 4;
@@ -177,13 +182,18 @@ public final class HeapBudget {
       if (!limit.isDefault()) {
         return limit.bytes();
       }
-      long others = Math.max(0, published.get() - counted);
+      long others = usedByOthers();
       long share = (heap / 16 * (callerCanWait ? 3 : 4) - others) / 9 * 8;
       if (!callerCanWait) {
         // Otherwise a short burst over several publishers would be rejected.
         share = Math.max(share, Math.min(heap / 16, heap / 8 * 3 - others));
       }
       return Math.min(limit.bytes(), Math.max(unavailable + heap / 512, share));
+    }
+
+    /** Returns the bytes of the other publishers with which this one shares the heap. */
+    public long usedByOthers() {
+      return limit.isDefault() ? Math.max(0, published.get() - counted) : 0;
     }
 
     /** Adds the payload of a caller that begins to wait for space. */

@@ -120,6 +120,7 @@ final class ConsumerSnapshotBuilder {
         failing,
         reported,
         notStarted,
+        false,
         processPause,
         throttle,
         peaks,

@@ -1,0 +1,102 @@
+package io.floatvalve.internal.publish;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Waits for the messages of one publisher that had no outcome, or unfinished callbacks, when this
+ * object was created. Later messages do not prolong the wait. Not thread-safe.
+ */
+final class UnfinishedPublishes {
+  /** If no callback ends for this long, the running ones are considered to hang. */
+  static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final long POLL_MILLIS = 10;
+  private static final long LOG_MILLIS = 200;
+
+  private final PublisherEngine engine;
+  private final OutcomeDispatcher dispatcher;
+  private final List<PendingPublish> messages = new ArrayList<>();
+
+  UnfinishedPublishes(PublisherEngine engine, SendQueue queue) {
+    assert engine.holdsLock();
+    this.engine = engine;
+    this.dispatcher = engine.publishers().outcomes();
+    messages.addAll(engine.recovery().latest().undecided());
+    queue.addAllTo(messages);
+    dispatcher.collectUnfinished(engine, messages);
+  }
+
+  /**
+   * Waits until a {@link System#nanoTime}. An interrupt ends the wait, and stays set.
+   *
+   * @return how many messages are still unfinished
+   */
+  int await(long deadline) {
+    try {
+      for (PendingPublish pending : messages) {
+        if (Thread.currentThread().isInterrupted() || !awaitFinished(pending, deadline)) {
+          break;
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    // `isDone` completes a future that was left to a waiting thread.
+    messages.removeIf(each -> each.isDone() && each.callbacksDone());
+    return messages.size();
+  }
+
+  /** Returns false if the deadline has passed. */
+  private static boolean awaitFinished(PendingPublish pending, long deadline)
+      throws InterruptedException {
+    pending.awaitCompletion(deadline);
+    while (!pending.callbacksDone()) {
+      if (deadline - System.nanoTime() <= 0) {
+        return false;
+      }
+      LockSupport.parkNanos(100_000); // wait for a callback that is still running
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Waits for callbacks for as long as they keep ending, because each may have to save a message
+   * that was not confirmed. An interrupt ends the wait, and stays set.
+   *
+   * @return how many messages are still unfinished
+   */
+  int awaitWhileCallbacksEnd() {
+    boolean progress = true;
+    while (progress && !messages.isEmpty() && !Thread.currentThread().isInterrupted()) {
+      int before = messages.size();
+      long endedOfAll = dispatcher.endedCount();
+      boolean waitsForItsTurn = dispatcher.waitsForItsTurn(engine);
+      progress =
+          await(System.nanoTime() + SILENCE_NANOS) < before
+              || (waitsForItsTurn && dispatcher.endedCount() != endedOfAll);
+    }
+    return messages.size();
+  }
+
+  /** Waits for the messages that keep the JVM alive. Their timeouts limit the wait. */
+  void awaitBeforeExit() throws InterruptedException {
+    messages.removeIf(each -> !each.keepsJvmAlive);
+    boolean allConfirmed = true;
+    for (PendingPublish pending : messages) {
+      while (!pending.decided()) {
+        Thread.sleep(POLL_MILLIS);
+      }
+      allConfirmed &= pending.isConfirmed();
+    }
+    int unused = awaitWhileCallbacksEnd();
+    if (!allConfirmed) {
+      Thread.sleep(LOG_MILLIS); // a daemon thread logs the warning
+    }
+  }
+}

@@ -1,0 +1,22 @@
+package io.floatvalve.internal.spi;
+
+/**
+ * What a closing {@code Messaging} needs from a requester. Deadlines are values of {@link
+ * System#nanoTime}.
+ */
+public interface RequesterShutdown {
+  /** Waits until the deadline for the callbacks of the requests that have already ended. */
+  void drain(long deadline);
+
+  /** Fails the open requests, and accepts no further ones. */
+  void failOpenRequests();
+
+  /**
+   * Waits for all callbacks until the deadline, and beyond it for as long as they keep ending.
+   * Returns false if some have not ended.
+   */
+  boolean awaitCallbacks(long deadline);
+
+  /** Returns whether the calling thread runs a callback of this requester. */
+  boolean isInCallback();
+}

@@ -1,0 +1,200 @@
+package io.floatvalve.rabbitmq.internal.request;
+
+import io.floatvalve.rabbitmq.internal.connection.Threads;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the codec and the callbacks for the replies of one requester, away from reader and timer
+ * threads. Up to 64 run at once, and further replies wait in memory.
+ *
+ * <p>Callbacks that wait for other replies must not keep those from running. So a callback stops
+ * counting towards the limit when the reply to a request of its own arrives, and all running ones
+ * stop counting if none could start for a second. Thread-safe.
+ */
+public final class ReplyCallbacks {
+  private static final int LIMIT = 64;
+  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final Executor THREADS = Executors.newCachedThreadPool(Threads::daemon);
+  private static final Executor AFTER_SILENCE =
+      CompletableFuture.delayedExecutor(SILENCE_NANOS, TimeUnit.NANOSECONDS, Runnable::run);
+  private static final ThreadLocal<@Nullable Call> CURRENT = new ThreadLocal<>();
+
+  private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
+  private final Object lock = new Object();
+
+  // guarded by lock
+  private final Set<Call> unfinished = new HashSet<>();
+  private final Deque<Call> waiting = new ArrayDeque<>();
+  private final Set<Call> counted = new HashSet<>();
+  private boolean checkScheduled;
+  private long startedNanos = System.nanoTime();
+
+  /** Returns the executor for the reply to one request. It must get exactly one task. */
+  public Executor forRequest() {
+    Call call = new Call(CURRENT.get());
+    synchronized (lock) {
+      unfinished.add(call);
+    }
+    return call;
+  }
+
+  /** Returns whether the calling thread runs one of these callbacks. */
+  public boolean isInCallback() {
+    Call current = CURRENT.get();
+    return current != null && current.owner() == this;
+  }
+
+  /** Waits until a {@link System#nanoTime} for the callbacks that are running or waiting now. */
+  public void drain(long deadline) {
+    synchronized (lock) {
+      List<Call> calls = callsOfOtherThreads();
+      calls.removeIf(each -> each.task == null);
+      await(calls, deadline);
+    }
+  }
+
+  /**
+   * Waits for the callbacks of all earlier requests until a {@link System#nanoTime}, and beyond it
+   * for as long as they keep ending. Returns false if some have not ended.
+   */
+  public boolean awaitAll(long deadline) {
+    synchronized (lock) {
+      List<Call> calls = callsOfOtherThreads();
+      await(calls, deadline);
+      int before;
+      do {
+        before = calls.size();
+        await(calls, System.nanoTime() + SILENCE_NANOS);
+      } while (calls.size() < before);
+      return calls.isEmpty();
+    }
+  }
+
+  /** Nobody waits for a callback that closes its requester, or two would wait for each other. */
+  private List<Call> callsOfOtherThreads() {
+    unfinished.remove(CURRENT.get());
+    lock.notifyAll();
+    return new ArrayList<>(unfinished);
+  }
+
+  /** Removes the calls that end by the deadline from the list. */
+  private void await(List<Call> calls, long deadline) {
+    for (Call each : calls) {
+      Threads.await(lock, () -> !unfinished.contains(each), deadline);
+    }
+    calls.retainAll(unfinished);
+  }
+
+  private void startWaiting() {
+    for (Call next = takeNext(); next != null; next = takeNext()) {
+      Call first = next;
+      try {
+        THREADS.execute(() -> runFrom(first));
+      } catch (OutOfMemoryError e) { // the process cannot have more threads now
+        Threads.run("floatvalve-rabbit", () -> runFrom(first));
+      }
+    }
+  }
+
+  private void runFrom(Call first) {
+    for (Call next = first; next != null; next = takeNext()) {
+      next.run();
+    }
+  }
+
+  /** Returns null if no reply waits, or if the limit is reached. */
+  private @Nullable Call takeNext() {
+    synchronized (lock) {
+      if (waiting.isEmpty()) {
+        return null;
+      }
+      if (counted.size() >= LIMIT) {
+        if (!checkScheduled) {
+          checkScheduled = true;
+          AFTER_SILENCE.execute(this::checkProgress);
+        }
+        return null;
+      }
+      startedNanos = System.nanoTime();
+      counted.add(waiting.element());
+      return waiting.remove();
+    }
+  }
+
+  private void checkProgress() {
+    synchronized (lock) {
+      checkScheduled = false;
+      if (System.nanoTime() - startedNanos >= SILENCE_NANOS) {
+        counted.clear();
+      }
+    }
+    startWaiting();
+  }
+
+  /** The callbacks of one request. */
+  private final class Call implements Executor {
+    private volatile @Nullable Call sender; // the callback that has sent the request
+    private volatile @Nullable Runnable task; // from the reply until the callbacks have ended
+
+    Call(@Nullable Call sender) {
+      this.sender = sender;
+    }
+
+    ReplyCallbacks owner() {
+      return ReplyCallbacks.this;
+    }
+
+    @Override
+    public void execute(Runnable callbacks) {
+      Call from = sender;
+      sender = null; // or a chain of requests would keep all its calls in memory
+      task = callbacks;
+      if (from != null && from.task != null) {
+        synchronized (lock) {
+          waiting.addFirst(this);
+        }
+        from.stopCounting();
+      } else {
+        synchronized (lock) {
+          waiting.addLast(this);
+        }
+      }
+      startWaiting();
+    }
+
+    private void stopCounting() {
+      synchronized (lock) {
+        counted.remove(this);
+      }
+      startWaiting();
+    }
+
+    void run() {
+      boolean unused = Thread.interrupted(); // the previous callback may have left it set
+      Thread.currentThread().setContextClassLoader(loader);
+      CURRENT.set(this);
+      try {
+        Objects.requireNonNull(task).run();
+      } finally {
+        CURRENT.remove();
+        synchronized (lock) {
+          task = null;
+          counted.remove(this);
+          unfinished.remove(this);
+          lock.notifyAll();
+        }
+      }
+    }
+  }
+}
