@@ -172,6 +172,10 @@ public interface ConsumerBuilder<T> {
    * Starts the consumer. If the broker is unreachable, this method returns after at most 5 seconds,
    * and the consumer connects later. Throws {@link MessagingException} if the broker rejects the
    * consumer, for example because the queue does not exist or a permission is missing.
+   *
+   * <p>A message is acknowledged when the handler returns, even if a future that it has created,
+   * such as that of {@code publishAsync}, is incomplete. To wait for one, use {@link
+   * #startNonBlocking}.
    */
   MessageConsumer start(MessageHandler<T> handler);
 

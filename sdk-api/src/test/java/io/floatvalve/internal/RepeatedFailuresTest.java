@@ -37,4 +37,16 @@ final class RepeatedFailuresTest {
         .extracting(Event::text, Event::cause)
         .containsExactly("message 1", null);
   }
+
+  @Test
+  void deadLettersWithoutAnException_areCountedToo() {
+    for (int i = 0; i < 3; i++) {
+      Event event = Events.of(Event.Type.DEAD_LETTERED, "a", "message " + i);
+      assertThat(log.add(event) != null).isEqualTo(i == 0);
+    }
+
+    assertThat(log.endPeriod())
+        .extracting(Event::text)
+        .containsExactly("2 more failures; the last: message 2");
+  }
 }

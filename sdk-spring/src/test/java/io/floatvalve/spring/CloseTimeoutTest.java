@@ -14,7 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -97,5 +99,40 @@ final class CloseTimeoutTest {
               }
               return method.invoke(real, arguments);
             });
+  }
+
+  @Test
+  void callbacksOfUnconfirmedMessages_runBeforeTheDatabaseCloses(RabbitNode node) throws Exception {
+    List<String> steps = new CopyOnWriteArrayList<>();
+    try (var proxy = node.openProxy()) {
+      runner
+          .withPropertyValues("floatvalve.close-timeout=1s")
+          .withBean(
+              Messaging.class, () -> RabbitMessaging.create("amqp://127.0.0.1:" + proxy.port()))
+          .withBean(DataSource.class, () -> databaseThatRecordsItsClose(steps))
+          .run(
+              context -> {
+                String queue = "orders-" + UUID.randomUUID();
+                Messaging messaging = context.getBean(Messaging.class);
+                messaging.declare(queue);
+                var publisher = messaging.publisher(queue).open();
+                proxy.stall();
+                var unused = publisher.publishAsync(new byte[1]).thenRun(() -> steps.add("save"));
+              });
+    }
+
+    assertThat(steps).containsExactly("save", "close");
+  }
+
+  private static DataSource databaseThatRecordsItsClose(List<String> steps) {
+    Object identity = new Object();
+    return (DataSource)
+        Proxy.newProxyInstance(
+            Messaging.class.getClassLoader(),
+            new Class<?>[] {DataSource.class, AutoCloseable.class},
+            (proxy, method, arguments) ->
+                method.getName().equals("close")
+                    ? steps.add("close")
+                    : method.invoke(identity, arguments));
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome.Kind;
+import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.simulation.broker.Instance;
 import io.floatvalve.simulation.broker.SimulatedBroker;
 import io.floatvalve.simulation.broker.SimulatedBroker.Style;
@@ -127,14 +128,55 @@ final class SmallHeapTest {
       }
       Time.sleep(1);
 
-      assertThat(
-              instance.metrics().stream()
-                  .filter(each -> each.name().endsWith("in.flight"))
-                  .mapToLong(each -> (long) each.value())
-                  .sum())
-          .isBetween(110L, 165L);
+      assertThat(inFlight(instance)).isBetween(110L, 165L);
       Time.sleep(20);
     }
+  }
+
+  private static long inFlight(Instance instance) {
+    return instance.metrics().stream()
+        .filter(each -> each.name().endsWith("in.flight"))
+        .mapToLong(each -> (long) each.value())
+        .sum();
+  }
+
+  @Test
+  void copiesOfPulsarsClient_stillCountAfterTheirTimeout() {
+    Instance instance = broker.style(Style.PULSAR).connect();
+    List<Sender> all =
+        Stream.generate(
+                () ->
+                    new Sender(
+                        instance, each -> each.blockIfQueueFull(false).timeout(Time.seconds(2))))
+            .limit(50)
+            .toList();
+    all.forEach(each -> each.ofSize(100_000).burst(100));
+    Time.sleep(1);
+    instance.network.stall(8);
+    Message message = Message.of(new byte[600_000]);
+
+    for (int i = 0; i < 30 * all.size(); i++) {
+      var unused = all.get(i % all.size()).publisher.publishAsync(message);
+      Time.sleep(0.004);
+    }
+
+    assertThat(inFlight(instance)).isBetween(110L, 165L);
+  }
+
+  @Test
+  void fullQueue_saysWhenOtherPublishersHaveUsedUpTheMemory() {
+    Instance instance = broker.connect();
+    Sender first = sender(instance, false);
+    Sender second = sender(instance, false);
+    instance.network.stall(3);
+
+    assertThat(fillAndDescribe(first)).contains("queue is full").doesNotContain("other publishers");
+    assertThat(fillAndDescribe(second)).contains("other publishers", "memoryLimit");
+  }
+
+  private static String fillAndDescribe(Sender sender) {
+    sender.burst(700);
+    return ((NotSent) sender.publisher.publishAsync(new byte[100_000]).join()).detail();
   }
 
   @Test

@@ -16,8 +16,8 @@ public final class Instance extends BrokerMessaging {
   public final Network network;
   private final AtomicLong budgeted;
 
-  Instance(Network network, long heap, AtomicLong budgeted) {
-    super(network, MessagingSettings.DEFAULTS, new HeapBudget(heap, budgeted));
+  Instance(Network network, MessagingSettings settings, long heap, AtomicLong budgeted) {
+    super(network, settings, new HeapBudget(heap, budgeted));
     this.network = network;
     this.budgeted = budgeted;
   }
@@ -30,7 +30,7 @@ public final class Instance extends BrokerMessaging {
   @Override
   public <T> PublisherBuilder<T> publisher(String queue, Codec<T> codec) {
     return new AbstractPublisherBuilder<T, PublisherBuilder<T>>(
-        publishers(), Address.queue(queue), codec, null) {};
+        publishers(), Address.queue(queue), codec, interceptor()) {};
   }
 
   @Override
@@ -41,7 +41,7 @@ public final class Instance extends BrokerMessaging {
   @Override
   public <T> ConsumerBuilder<T> consumer(String queue, Codec<T> codec) {
     return new AbstractConsumerBuilder<T, ConsumerBuilder<T>>(
-        consumers(), Address.queue(queue), codec, null) {};
+        consumers(), Address.queue(queue), codec, interceptor()) {};
   }
 
   @Override

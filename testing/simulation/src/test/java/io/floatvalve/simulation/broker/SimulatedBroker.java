@@ -1,6 +1,7 @@
 package io.floatvalve.simulation.broker;
 
 import io.floatvalve.Message;
+import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.simulation.time.World;
 import io.floatvalve.test.MemoryQueues;
 import java.time.Duration;
@@ -60,8 +61,12 @@ public final class SimulatedBroker implements AutoCloseable {
   }
 
   /** Starts an instance of the application, with a network of its own. */
-  public synchronized Instance connect() {
-    Instance instance = new Instance(new Network(this), heap, new AtomicLong());
+  public Instance connect() {
+    return connect(MessagingSettings.DEFAULTS);
+  }
+
+  public synchronized Instance connect(MessagingSettings settings) {
+    Instance instance = new Instance(new Network(this), settings, heap, new AtomicLong());
     instances.add(instance);
     return instance;
   }
