@@ -243,7 +243,8 @@ final class CallbackTest {
               String destination,
               Message message,
               Function<Message, CompletableFuture<PublishOutcome>> next) {
-            return after.apply(next.apply(message));
+            // A copy, because the simulated broker keeps the object that it gets.
+            return after.apply(next.apply(message.toBuilder().build()));
           }
         };
     return broker
