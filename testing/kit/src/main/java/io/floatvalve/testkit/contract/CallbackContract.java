@@ -5,11 +5,9 @@ import static io.floatvalve.testkit.contract.Waits.awaitAll;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.Publisher;
-import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -173,24 +171,5 @@ interface CallbackContract {
     Waits.outcome(callback);
 
     assertThat(fixture.stored()).containsExactly("m-0", "m-1");
-  }
-
-  @Test
-  default void confirmedFutures_doNotKeepTheirPayloads(Fixture fixture) throws Exception {
-    Publisher<byte[]> publisher = fixture.publisher().open();
-    List<WeakReference<Message>> messages = new ArrayList<>();
-    List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
-    for (String name : TestMessages.texts("m", 100)) {
-      Message message = Load.message(name);
-      messages.add(new WeakReference<>(message));
-      futures.add(publisher.publishAsync(message));
-    }
-    awaitAll(futures);
-
-    System.gc();
-
-    // Variables of running threads can still refer to a few.
-    assertThat(messages.stream().filter(each -> each.get() != null).count()).isLessThan(10);
-    assertThat(futures).allMatch(each -> each.join().kind() == Kind.CONFIRMED);
   }
 }

@@ -2,11 +2,17 @@ package io.floatvalve.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.Message;
+import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.Publisher;
 import io.floatvalve.testkit.FaultProxy.Direction;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -53,5 +59,24 @@ interface LongJobContract {
     var outcomes =
         Stream.generate(() -> publisher.publishAsync(new byte[bytes])).limit(messages).toList();
     assertThat(outcomes).map(each -> each.join().kind()).containsOnly(Kind.CONFIRMED);
+  }
+
+  @Test
+  default void confirmedFutures_doNotKeepTheirPayloads(Fixture fixture) throws Exception {
+    Publisher<byte[]> publisher = fixture.publisher().open();
+    List<WeakReference<Message>> messages = new ArrayList<>();
+    List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();
+    for (String name : TestMessages.texts("m", 100)) {
+      Message message = Load.message(name);
+      messages.add(new WeakReference<>(message));
+      futures.add(publisher.publishAsync(message));
+    }
+    Waits.awaitAll(futures);
+
+    System.gc();
+
+    // Variables of running threads can still refer to a few.
+    assertThat(messages.stream().filter(each -> each.get() != null).count()).isLessThan(10);
+    assertThat(futures).allMatch(each -> each.join().kind() == Kind.CONFIRMED);
   }
 }
