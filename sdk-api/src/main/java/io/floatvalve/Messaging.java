@@ -137,7 +137,7 @@ public interface Messaging extends AutoCloseable {
    * another thread is closing with a later deadline.
    *
    * <p>This method also waits for the callbacks of publish futures and replies, and for event
-   * listeners. After the timeout, it still waits for callbacks until none has ended for a second.
+   * listeners. After the timeout, it still waits for callbacks until none has ended for 3 seconds.
    *
    * @return false if handlers or callbacks are still running, or messages have no outcome after the
    *     timeout

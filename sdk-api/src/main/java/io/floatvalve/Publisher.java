@@ -124,7 +124,7 @@ public interface Publisher<T> extends AutoCloseable {
   /**
    * Accepts no more messages, and waits for the outcomes of earlier ones. If you have set a
    * timeout, it waits at most that long. Otherwise it gives up after 30 seconds without a confirm.
-   * Then it waits for the remaining callbacks, until none has ended for a second.
+   * Then it waits for the remaining callbacks, until none has ended for 3 seconds.
    */
   @Override
   void close();

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Closes a {@code Messaging}: waits for running handlers and the callbacks of replies, then closes
- * publishers, consumers and connections, in this order. So both can publish until they return.
+ * publishers, consumers and connections, in this order. So a handler can publish until it returns.
  */
 final class Shutdown {
   private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);

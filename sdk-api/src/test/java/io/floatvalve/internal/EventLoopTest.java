@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Event;
 import io.floatvalve.internal.event.Events;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -61,5 +62,29 @@ class EventLoopTest {
     assertThat(loop.dropped()).isBetween(998L, 1_000L);
     await().until(() -> received.size() + loop.dropped() == 11_000);
     loop.close(Duration.ZERO);
+  }
+
+  @Test
+  void shutdownHook_doesNotWaitForTheListenerThatExits() throws Exception {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    String classes = System.getProperty("java.class.path");
+    Process process = new ProcessBuilder(java, "-cp", classes, Exiting.class.getName()).start();
+    try {
+      assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
+      assertThat(process.exitValue()).isEqualTo(7);
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+
+  static final class Exiting {
+    private Exiting() {}
+
+    public static void main(String[] args) throws InterruptedException {
+      EventLoop<Integer> loop = new EventLoop<>("test", System::exit);
+      Runtime.getRuntime().addShutdownHook(new Thread(() -> loop.close(Duration.ofHours(1))));
+      loop.accept(7);
+      new CountDownLatch(1).await();
+    }
   }
 }

@@ -42,7 +42,7 @@ public interface Requester<T, R> extends AutoCloseable {
 
   /**
    * Accepts no more requests, and waits until each open one has its reply or its timeout. Also
-   * waits for their callbacks: for the timeout, and then until none has ended for a second.
+   * waits for their callbacks: for the timeout, and then until none has ended for 3 seconds.
    */
   @Override
   void close();

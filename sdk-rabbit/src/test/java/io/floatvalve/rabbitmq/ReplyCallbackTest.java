@@ -15,6 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -89,6 +90,25 @@ final class ReplyCallbackTest {
     assertThat(messaging.close(LONG)).isTrue();
 
     assertThat(stored).hasValue(100);
+  }
+
+  @Test
+  @Timeout(90)
+  void close_failsTheUnansweredRequestForWhichACallbackWaits() {
+    CountDownLatch paused = new CountDownLatch(2);
+    var callback =
+        requestAndReply(
+            1,
+            () -> {
+              messaging.pause(LONG);
+              meet(paused);
+              requester.request("a");
+            });
+    meet(paused);
+
+    messaging.close(LONG);
+
+    assertThat(callback).isCompletedExceptionally();
   }
 
   @Test

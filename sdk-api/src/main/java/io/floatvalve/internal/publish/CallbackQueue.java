@@ -9,8 +9,12 @@ import org.jspecify.annotations.Nullable;
  * The futures of one publisher that have an outcome, and wait for their callbacks to run.
  *
  * <p>The queue is slow while most of its callbacks take over 20 ms. Each such callback adds a
- * point, up to 6, and each quicker one removes a point. It takes 4 points to be slow, so a garbage
- * collection or an occasional slow callback is not enough. Guarded by the lock of the {@link
+ * point, up to 6, and each quicker one removes a point. It takes 4 points to be slow, and 4 slow
+ * callbacks that did not overlap. So one pause of the database is not enough, however many
+ * callbacks it holds up.
+ *
+ * <p>Quick callbacks that share a lock look slow for as long as 16 of them run at once. So a queue
+ * with a backlog is judged anew after the time of 50 callbacks. Guarded by the lock of the {@link
  * OutcomeDispatcher}.
  */
 final class CallbackQueue {
@@ -18,10 +22,14 @@ final class CallbackQueue {
   private static final long FORGET_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int SLOW_POINTS = 4;
   private static final int MAX_POINTS = 6;
+  private static final int SLOW_ROUNDS = 4;
+  private static final int MAX_ROUNDS = 50;
 
   private @Nullable PendingPublish head; // linked by `next`, up to the tail
   private @Nullable PendingPublish tail;
   private int points;
+  private int rounds; // slow callbacks that did not overlap
+  private long roundEndedNanos = System.nanoTime();
   private long lastEndedNanos;
 
   boolean isEmpty() {
@@ -54,18 +62,25 @@ final class CallbackQueue {
   }
 
   boolean isSlow() {
-    return points >= SLOW_POINTS;
+    return points >= SLOW_POINTS && rounds >= SLOW_ROUNDS;
   }
 
   void recordCallback(long nanos, long now) {
     points = nanos > SLOW_NANOS ? Math.min(MAX_POINTS, points + 1) : Math.max(0, points - 1);
     lastEndedNanos = now;
+    if (points == 0) {
+      rounds = 0;
+    } else if (nanos > SLOW_NANOS && nanos <= now - roundEndedNanos) {
+      roundEndedNanos = now;
+      rounds = isEmpty() ? Math.min(SLOW_ROUNDS, rounds + 1) : (rounds + 1) % MAX_ROUNDS;
+    }
   }
 
   /** After a break, the publisher may serve another job, whose callbacks are quick. */
   void forgetOldCallbacks(long now) {
     if (now - lastEndedNanos > FORGET_NANOS) {
       points = 0;
+      rounds = 0;
     }
   }
 }

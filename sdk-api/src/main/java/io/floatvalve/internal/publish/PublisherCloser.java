@@ -21,6 +21,7 @@ import org.slf4j.LoggerFactory;
 final class PublisherCloser {
   private static final Logger LOG = LoggerFactory.getLogger(PublisherCloser.class);
   private static final long MIN_CLOSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final PublisherEngine engine;
   private final Publishers publishers;
@@ -97,7 +98,7 @@ final class PublisherCloser {
     if (first) {
       publishers.unregister(engine); // only now, so that a closing Messaging awaits the callbacks
     } else {
-      interrupted |= awaitClosed(deadline + MIN_CLOSE_NANOS + UnfinishedPublishes.SILENCE_NANOS);
+      interrupted |= awaitClosed(deadline + MIN_CLOSE_NANOS + GRACE_NANOS);
     }
     if (interrupted) {
       Thread.currentThread().interrupt();

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.publish;
 
+import io.floatvalve.internal.util.CallbackWaits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -10,9 +11,6 @@ import java.util.concurrent.locks.LockSupport;
  * object was created. Later messages do not prolong the wait. Not thread-safe.
  */
 final class UnfinishedPublishes {
-  /** If no callback ends for this long, the running ones are considered to hang. */
-  static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
   private static final long POLL_MILLIS = 10;
   private static final long LOG_MILLIS = 200;
 
@@ -72,14 +70,17 @@ final class UnfinishedPublishes {
    * @return how many messages are still unfinished
    */
   int awaitWhileCallbacksEnd() {
-    boolean progress = true;
-    while (progress && !messages.isEmpty() && !Thread.currentThread().isInterrupted()) {
+    int silentSeconds = 0;
+    while (silentSeconds < CallbackWaits.SILENT_SECONDS
+        && !messages.isEmpty()
+        && !Thread.currentThread().isInterrupted()) {
       int before = messages.size();
       long endedOfAll = dispatcher.endedCount();
       boolean waitsForItsTurn = dispatcher.waitsForItsTurn(engine);
-      progress =
-          await(System.nanoTime() + SILENCE_NANOS) < before
+      boolean progress =
+          await(System.nanoTime() + TimeUnit.SECONDS.toNanos(1)) < before
               || (waitsForItsTurn && dispatcher.endedCount() != endedOfAll);
+      silentSeconds = progress ? 0 : silentSeconds + 1;
     }
     return messages.size();
   }

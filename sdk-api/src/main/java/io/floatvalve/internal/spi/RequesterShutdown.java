@@ -5,7 +5,9 @@ package io.floatvalve.internal.spi;
  * System#nanoTime}.
  */
 public interface RequesterShutdown {
-  /** Waits until the deadline for the callbacks of the requests that have already ended. */
+  /**
+   * Waits for the callbacks of received replies while they keep ending, at most until the deadline.
+   */
   void drain(long deadline);
 
   /** Fails the open requests, and accepts no further ones. */

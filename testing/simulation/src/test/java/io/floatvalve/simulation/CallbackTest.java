@@ -38,6 +38,7 @@ final class CallbackTest {
   private static final class Job {
     final Publisher<byte[]> publisher;
     final List<Integer> ended = new ArrayList<>();
+    Semaphore pool = new Semaphore(1_000);
     int sent;
     int running;
     int mostAtOnce;
@@ -57,7 +58,9 @@ final class CallbackTest {
 
     private void work(int number, double seconds) {
       mostAtOnce = Math.max(mostAtOnce, ++running);
+      pool.acquireUninterruptibly();
       Time.sleep(seconds);
+      pool.release();
       running--;
       ended.add(number);
     }
@@ -112,6 +115,40 @@ final class CallbackTest {
     assertThat(job.mostAtOnce).isOne();
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, 0.4, 1", "30, 0.05, 7"})
+  void quickCallbacksThatShareALock_stopOverlappingAfterASlowPhase(
+      int slow, double secondsOfEach, double secondsToRecover) {
+    Job job = new Job(broker.connect());
+    job.pool = new Semaphore(1, true);
+    job.send(slow, secondsOfEach).send(1_500, 0.005);
+    Time.sleep(secondsToRecover);
+    job.mostAtOnce = 0;
+
+    Time.sleep(1);
+
+    assertThat(job.mostAtOnce).isOne();
+    Time.sleep(8);
+  }
+
+  @Test
+  void close_waitsForCallbacksThatMustFirstConnectToTheirDatabase() {
+    Instance instance = broker.connect();
+    Job job = new Job(instance);
+    job.pool = new Semaphore(1, true);
+    instance.network.stall(30);
+    job.send(100, 0.003).pool.acquireUninterruptibly();
+    Time.inBackground(
+        () -> {
+          Time.sleep(2);
+          job.pool.release();
+        });
+
+    assertThat(instance.close(Time.seconds(0.2))).isFalse();
+
+    assertThat(job.ended).hasSize(100);
+  }
+
   @Test
   void slowCallbacksThatHang_doNotStopLaterOnes() {
     Job job = new Job(broker.connect()).send(100, 0.05).send(20, 5).send(10, 0);
@@ -157,7 +194,7 @@ final class CallbackTest {
 
     assertThat(instance.close(Time.seconds(0.2))).isFalse();
 
-    assertThat(Time.now()).isLessThan(3);
+    assertThat(Time.now()).isLessThan(5);
     Time.sleep(10);
   }
 

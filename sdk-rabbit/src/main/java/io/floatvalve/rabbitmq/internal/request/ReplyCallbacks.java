@@ -1,5 +1,6 @@
 package io.floatvalve.rabbitmq.internal.request;
 
+import io.floatvalve.internal.util.CallbackWaits;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplyCallbacks {
   private static final int LIMIT = 64;
-  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Executor THREADS = Executors.newCachedThreadPool(Threads::daemon);
-  private static final Executor AFTER_SILENCE =
-      CompletableFuture.delayedExecutor(SILENCE_NANOS, TimeUnit.NANOSECONDS, Runnable::run);
+  private static final Executor AFTER_A_SECOND =
+      CompletableFuture.delayedExecutor(SECOND_NANOS, TimeUnit.NANOSECONDS, Runnable::run);
   private static final ThreadLocal<@Nullable Call> CURRENT = new ThreadLocal<>();
 
   private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
@@ -55,12 +56,24 @@ public final class ReplyCallbacks {
     return current != null && current.owner() == this;
   }
 
-  /** Waits until a {@link System#nanoTime} for the callbacks that are running or waiting now. */
+  /**
+   * Waits until no callback of an earlier request is running or due, at most until a {@link
+   * System#nanoTime}. Gives up if they stop ending, because they may wait for a request that only
+   * the end of the shutdown fails.
+   */
   public void drain(long deadline) {
     synchronized (lock) {
       List<Call> calls = callsOfOtherThreads();
-      calls.removeIf(each -> each.task == null);
-      await(calls, deadline);
+      int silentSeconds = 0;
+      while (silentSeconds < CallbackWaits.SILENT_SECONDS && deadline - System.nanoTime() > 0) {
+        List<Call> due = new ArrayList<>(calls);
+        due.removeIf(each -> each.task == null || !unfinished.contains(each));
+        if (due.isEmpty()) {
+          return;
+        }
+        long nanos = Math.min(SECOND_NANOS, deadline - System.nanoTime());
+        silentSeconds = await(due, nanos) ? 0 : silentSeconds + 1;
+      }
     }
   }
 
@@ -71,12 +84,12 @@ public final class ReplyCallbacks {
   public boolean awaitAll(long deadline) {
     synchronized (lock) {
       List<Call> calls = callsOfOtherThreads();
-      await(calls, deadline);
-      int before;
-      do {
-        before = calls.size();
-        await(calls, System.nanoTime() + SILENCE_NANOS);
-      } while (calls.size() < before);
+      int silentSeconds = 0;
+      while (!calls.isEmpty()
+          && !Thread.currentThread().isInterrupted()
+          && (silentSeconds < CallbackWaits.SILENT_SECONDS || deadline - System.nanoTime() > 0)) {
+        silentSeconds = await(calls, SECOND_NANOS) ? 0 : silentSeconds + 1;
+      }
       return calls.isEmpty();
     }
   }
@@ -88,12 +101,16 @@ public final class ReplyCallbacks {
     return new ArrayList<>(unfinished);
   }
 
-  /** Removes the calls that end by the deadline from the list. */
-  private void await(List<Call> calls, long deadline) {
+  /** Removes the calls that end in time from the list, and returns whether there were any. */
+  private boolean await(List<Call> calls, long nanos) {
+    long deadline = System.nanoTime() + nanos;
     for (Call each : calls) {
       Threads.await(lock, () -> !unfinished.contains(each), deadline);
     }
-    calls.retainAll(unfinished);
+    if (unfinished.containsAll(calls)) {
+      unfinished.removeIf(Call::isExiting);
+    }
+    return calls.retainAll(unfinished);
   }
 
   private void startWaiting() {
@@ -122,7 +139,7 @@ public final class ReplyCallbacks {
       if (counted.size() >= LIMIT) {
         if (!checkScheduled) {
           checkScheduled = true;
-          AFTER_SILENCE.execute(this::checkProgress);
+          AFTER_A_SECOND.execute(this::checkProgress);
         }
         return null;
       }
@@ -135,7 +152,7 @@ public final class ReplyCallbacks {
   private void checkProgress() {
     synchronized (lock) {
       checkScheduled = false;
-      if (System.nanoTime() - startedNanos >= SILENCE_NANOS) {
+      if (System.nanoTime() - startedNanos >= SECOND_NANOS) {
         counted.clear();
       }
     }
@@ -146,6 +163,7 @@ public final class ReplyCallbacks {
   private final class Call implements Executor {
     private volatile @Nullable Call sender; // the callback that has sent the request
     private volatile @Nullable Runnable task; // from the reply until the callbacks have ended
+    private volatile @Nullable Thread thread;
 
     Call(@Nullable Call sender) {
       this.sender = sender;
@@ -153,6 +171,11 @@ public final class ReplyCallbacks {
 
     ReplyCallbacks owner() {
       return ReplyCallbacks.this;
+    }
+
+    boolean isExiting() {
+      Thread running = thread;
+      return running != null && CallbackWaits.isExiting(running);
     }
 
     @Override
@@ -183,6 +206,7 @@ public final class ReplyCallbacks {
     void run() {
       boolean unused = Thread.interrupted(); // the previous callback may have left it set
       Thread.currentThread().setContextClassLoader(loader);
+      thread = Thread.currentThread();
       CURRENT.set(this);
       try {
         Objects.requireNonNull(task).run();

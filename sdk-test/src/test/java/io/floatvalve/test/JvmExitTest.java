@@ -3,19 +3,30 @@ package io.floatvalve.test;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.Codec;
 import io.floatvalve.Publisher;
 import io.floatvalve.RateLimit;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A program whose {@code main} ends without closing its {@code Messaging}. */
-final class ExitWithoutCloseTest {
+/** Programs that end in other ways than with {@code close} in {@code main}. */
+final class JvmExitTest {
   @Test
   void jvmEndsAfterTheMessagesOfMain_althoughADaemonKeepsPublishing(@TempDir Path folder)
       throws Exception {
+    assertThat(run(WithoutClose.class, folder)).contains("stored 500, callbacks 500");
+  }
+
+  @Test
+  void shutdownHook_doesNotWaitForTheReplyCallbackThatExits(@TempDir Path folder) throws Exception {
+    assertThat(run(ExitInACallback.class, folder)).contains("closed");
+  }
+
+  private static String run(Class<?> program, Path folder) throws Exception {
     Path output = folder.resolve("output");
     Process process =
         new ProcessBuilder(
@@ -23,20 +34,34 @@ final class ExitWithoutCloseTest {
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
-                Program.class.getName())
+                program.getName())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();
     try {
       assertThat(process.waitFor(90, SECONDS)).isTrue();
-      assertThat(Files.readString(output)).contains("stored 500, callbacks 500");
+      return Files.readString(output);
     } finally {
       process.destroyForcibly();
     }
   }
 
-  static final class Program {
-    private Program() {}
+  static final class ExitInACallback {
+    private ExitInACallback() {}
+
+    public static void main(String[] args) {
+      InMemoryRabbitMessaging messaging = InMemoryRabbitMessaging.create();
+      Runnable close = () -> System.out.println("closed: " + messaging.close(Duration.ofHours(1)));
+      Runtime.getRuntime().addShutdownHook(new Thread(close));
+      messaging.declare("prices");
+      var prices = messaging.requester("prices", Codec.text(), Codec.text()).open();
+      var unused = prices.requestAsync("tea").thenRun(() -> System.exit(0));
+      messaging.consumer("prices", Codec.text()).startReplying(Codec.text(), request -> "3 EUR");
+    }
+  }
+
+  static final class WithoutClose {
+    private WithoutClose() {}
 
     public static void main(String[] args) {
       InMemoryMessaging messaging = InMemoryMessaging.create();
