@@ -34,10 +34,13 @@ import org.slf4j.LoggerFactory;
  * </ol>
  *
  * <p>After 10 seconds, a call is no longer counted and holds up no others, so that a long job
- * neither stalls the consumer nor is dead-lettered because deployments kill it. A kill leaves a
- * counter for every running call, so messages with one crash run alone only in the 10 seconds after
- * the first such counter was found, and then side by side. After a second crash, each runs alone,
- * because the deadly one must be found before the delivery limit deletes them all.
+ * neither stalls the consumer nor is dead-lettered because deployments kill it. From the twelfth
+ * delivery on, that time is 60 seconds, because the delivery limit is then the greater danger.
+ *
+ * <p>A kill leaves a counter for every running call, so messages with one crash run alone only in
+ * the 10 seconds after the first such counter was found, and then side by side. After a second
+ * crash, each runs alone, because the deadly one must be found before the delivery limit deletes
+ * them all.
  *
  * <p>Callers hold the engine's lock, except for {@link #admit}.
  */
@@ -47,11 +50,13 @@ final class CrashGuard {
 
   private static final Logger LOG = LoggerFactory.getLogger(CrashGuard.class);
   private static final int SUSPECT_DELIVERY = 4;
+  private static final int ENDANGERED_DELIVERY = 12; // leaves enough of the default limit of 20
   private static final int ALWAYS_ALONE = 2; // crashes
   private static final int MAX_CRASHES = 4;
   private static final int UNSENT_ACKNOWLEDGEMENTS = 32;
   private static final int MAX_COUNTED_CALLS = 128;
   private static final long WATCH_NANOS = 10_000_000_000L;
+  private static final long ENDANGERED_WATCH_NANOS = 60_000_000_000L;
   private static final long BROKER_SECONDS = 5;
   private static final FailureDecision CRASHES =
       FailureDecision.deadLetter(
@@ -77,13 +82,15 @@ final class CrashGuard {
   /** A call that is counted or runs alone. Its fields are guarded by the engine's lock. */
   private static final class Call {
     final InboundDelivery message;
-    final long untilNanos = System.nanoTime() + WATCH_NANOS;
+    final long untilNanos;
     long aloneUntilNanos;
     @Nullable CrashCounter counter;
     boolean deadLettered;
 
     Call(InboundDelivery message) {
       this.message = message;
+      boolean endangered = message.received.deliveryCount() >= ENDANGERED_DELIVERY;
+      untilNanos = System.nanoTime() + (endangered ? ENDANGERED_WATCH_NANOS : WATCH_NANOS);
     }
 
     boolean isOver(long now) {

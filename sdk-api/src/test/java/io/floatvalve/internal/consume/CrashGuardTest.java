@@ -19,7 +19,7 @@ class CrashGuardTest extends ConsumerFixture {
   private ConsumerBuilder<byte[]> consumerOf(int suspects, Map<Integer, Integer> crashes) {
     broker.crashes.putAll(crashes);
     broker.publish(suspects, 10, id -> "key");
-    broker.setEarlierDeliveries(15);
+    broker.setEarlierDeliveries(10);
     return consumer().deadLetter("orders.dead").prefetch(100);
   }
 
@@ -76,6 +76,22 @@ class CrashGuardTest extends ConsumerFixture {
     engine.runLocked(() -> engine.crashes.endCalls(System.nanoTime() + 11_000_000_000L));
     assertThat(broker.crashes).isEmpty();
     assertThat(id(next(consumer))).isEqualTo(2);
+  }
+
+  @Test
+  void fromTheTwelfthDelivery_aCallIsCountedForAMinute() throws Exception {
+    var builder = consumerOf(1, Map.of());
+    broker.setEarlierDeliveries(11);
+    var consumer = builder.pull();
+    long before = System.nanoTime();
+    next(consumer);
+    ConsumerEngine engine = ((RunningConsumer) consumer).engine;
+
+    engine.runLocked(() -> engine.crashes.endCalls(before + 59_000_000_000L));
+    assertThat(broker.crashes).isEqualTo(Map.of(0, 1));
+
+    engine.runLocked(() -> engine.crashes.endCalls(System.nanoTime() + 61_000_000_000L));
+    assertThat(broker.crashes).isEmpty();
   }
 
   @Test
