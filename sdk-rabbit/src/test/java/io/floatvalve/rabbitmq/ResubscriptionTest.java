@@ -172,7 +172,7 @@ class ResubscriptionTest {
     try (FaultProxy proxy = fixture.node.openProxy();
         ConsumerFixture cut = new ConsumerFixture(fixture.node, through(fixture.node, proxy))) {
       cut.messaging.consumer(queue).ordered().start(d -> handled.add(number(d)));
-      eventually().until(() -> cut.reported(Event.Type.CONNECTED, "receives"));
+      eventually().until(() -> cut.reported(Event.Type.CONNECTED, "is subscribed"));
 
       proxy.refuse().cut(FaultProxy.Cut.RESET);
       fixture.publish(queue, 0, 50);

@@ -206,6 +206,14 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
     return next;
   }
 
+  /** A standby is subscribed too, and RabbitMQ does not tell a consumer whether it is one. */
+  private static String describeSubscription(ReceiveLink link) {
+    String note = link.traits().note();
+    return "is subscribed"
+        + (link.isSingleActive() ? ", as the queue's single active consumer or as a standby" : "")
+        + (note.isEmpty() ? "" : "; " + note);
+  }
+
   private void startUsing(ConsumerChannel next) {
     boolean closedMeanwhile;
     engine.lock.lock();
@@ -224,9 +232,7 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
       next.link().close(settings.timeouts().consumerClose());
       return;
     }
-    String note = next.link().traits().note();
-    engine.report(
-        Event.Type.CONNECTED, "receives messages" + (note.isEmpty() ? "" : "; " + note), null);
+    engine.report(Event.Type.CONNECTED, describeSubscription(next.link()), null);
     if (next.isLost()) { // lost() was called before `current` was set, so it had no effect
       timer.runSoon(() -> replaceLostChannel(next));
     } else {
@@ -304,7 +310,7 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
   /** Called by the client library when it has reconnected. */
   @Override
   public void reconnected() {
-    timer.runSoon(() -> engine.report(Event.Type.CONNECTED, "receives messages again", null));
+    timer.runSoon(() -> engine.report(Event.Type.CONNECTED, "is subscribed again", null));
     engine.wake();
   }
 

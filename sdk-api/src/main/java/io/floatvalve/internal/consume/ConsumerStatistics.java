@@ -82,10 +82,17 @@ final class ConsumerStatistics {
       int deliveries = message.deliveryCount();
       // After Pulsar's client has reconnected, redelivered() is also true for new messages. Do not
       // count new messages.
-      if (deliveries > 1 || message.isRetryCopy() || (deliveries == 0 && !wasLost)) {
+      boolean deliveredBefore = deliveries > 1 || (deliveries == 0 && !wasLost);
+      if (message.isRetryCopy() || (deliveredBefore && !takesOver())) {
         repeated++;
       }
     }
+  }
+
+  /** A single active consumer gets all that its predecessor has left, whenever that one ends. */
+  private boolean takesOver() {
+    ConsumerChannel channel = engine.channel();
+    return channel != null && channel.link().isSingleActive();
   }
 
   void recordPollLimited(long now) {

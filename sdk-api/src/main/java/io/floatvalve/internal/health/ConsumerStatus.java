@@ -86,7 +86,8 @@ public record ConsumerStatus(
    * @param polled messages that were polled from the adapter
    * @param settled polled messages that have an outcome
    * @param redelivered polled messages that may have been delivered before
-   * @param repeated redelivered messages, except those that this consumer has requeued
+   * @param repeated redelivered messages, except those that this consumer has requeued, or has
+   *     taken over as a single active consumer
    * @param unreadable messages that the client library could not read
    */
   public record Totals(

@@ -68,8 +68,8 @@ final class SubscriptionCloser {
 
   /**
    * Waits until no message can be on its way from the broker, or until there was no delivery or
-   * acknowledgement for 200 ms. An unordered consumer does not wait for messages that come slowly,
-   * because other consumers could handle them meanwhile.
+   * acknowledgement for 200 ms. It does not wait for messages that come too slowly to fill the
+   * prefetch in another 200 ms, because other consumers could handle them meanwhile.
    */
   private void awaitIdle(long deadline) {
     closing = true;
@@ -77,10 +77,15 @@ final class SubscriptionCloser {
     long began = System.nanoTime();
     while (!closed.getAsBoolean() && !parts.switcher().isPrefetchExhausted()) {
       long now = System.nanoTime();
-      boolean arriveSlowly =
-          now - began > IDLE_NANOS && received - receivedBefore < parts.switcher().unusedPrefetch();
+      if (now - began > IDLE_NANOS) {
+        if (received - receivedBefore < parts.switcher().unusedPrefetch()) {
+          return;
+        }
+        receivedBefore = received;
+        began = now;
+      }
       long nanos = Math.min(deadline - now, lastActivityNanos + IDLE_NANOS - now);
-      if (nanos <= 0 || (arriveSlowly && !parts.queue().ordered())) {
+      if (nanos <= 0) {
         return;
       }
       try {
