@@ -25,8 +25,11 @@ public final class PendingAcks {
     boolean holdsMessages;
     synchronized (parts.lock()) {
       current = parts.switcher().current();
-      if (current == null || current.isFull() || parts.switcher().isChanging()) {
-        return; // a full consumer has received a message for each acknowledgement
+      // A full tag has received a message for each of its acknowledgements, but an earlier tag gets
+      // none.
+      boolean oneTag = !(queue.isSingleActive() && queue.changesInOrder());
+      if (current == null || (oneTag && current.isFull()) || parts.switcher().isChanging()) {
+        return;
       }
       lastInLine = parts.switcher().newConsumer(1);
       holdsMessages = parts.deliveries().outstanding() > 0;
