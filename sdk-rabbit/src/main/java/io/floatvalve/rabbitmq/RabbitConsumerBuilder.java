@@ -47,6 +47,9 @@ public interface RabbitConsumerBuilder<T> extends ConsumerBuilder<T> {
   /**
    * Sets the priority of this consumer. The broker sends messages to consumers with a higher
    * priority first. Default: 0.
+   *
+   * <p>Do not set it for a quorum queue with a single active consumer on RabbitMQ 4.3, because
+   * different priorities can stop that queue. The consumer logs a warning there.
    */
   RabbitConsumerBuilder<T> consumerPriority(int priority);
 

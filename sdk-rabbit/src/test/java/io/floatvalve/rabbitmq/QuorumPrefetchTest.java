@@ -20,6 +20,7 @@ import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -294,13 +295,13 @@ class QuorumPrefetchTest {
 
   @ParameterizedTest
   @MethodSource("singleActiveOrNot")
-  void moreRequeuedMessagesThanTheCeiling_areCollected_withFewBeyondThem(boolean singleActive)
+  void thousandsOfRequeuedMessages_areCollected_withFewBeyondThem(boolean singleActive)
       throws Exception {
-    String queue = queueWithLimit(singleActive, 20, 3_000);
+    String queue = queue(singleActive, 3_000);
     read(fixture, queue, 2_000);
 
     for (int start = 0; start < 2; start++) {
-      runInOutage(queue, byKey(fixture.messaging.consumer(queue)));
+      runInOutage(queue, fixture.messaging.consumer(queue).ordered());
     }
 
     assertThat(countRedelivered(queue, 3_000)).isBetween(2_001L, 2_130L);
@@ -375,7 +376,7 @@ class QuorumPrefetchTest {
   @ValueSource(ints = {1, 600})
   void deadLettersOfAClassicQueue_areCollectedAndSorted_afterAnInterruptedStart(int rejected)
       throws Exception {
-    String queue = queueWithLimit(false, 20, 0);
+    String queue = queue(false, 0);
     String earlier =
         fixture.queue(
             "classic", Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", queue));
@@ -441,7 +442,7 @@ class QuorumPrefetchTest {
 
   @Test
   void requeuedMessagesFromADelayQueue_areAllCollected_andKeepTheirOrder() throws Exception {
-    String queue = queueWithLimit(false, 20, 0);
+    String queue = queue(false, 0);
     String delay =
         fixture.queue(
             "classic",
@@ -484,6 +485,42 @@ class QuorumPrefetchTest {
             () ->
                 assertThat(fixture.messaging.health().findings())
                     .anyMatch(each -> each.advice().contains("set a higher prefetch")));
+  }
+
+  /** On 4.2, the first messages belong to earlier tags, so the newest tag stays full. */
+  @Test
+  @DisruptsBroker
+  void closeAfterARaise_losesNoAcknowledgement_whileTheLogOfTheQueueStalls(RabbitNode node)
+      throws Exception {
+    try (ConsumerFixture stalled = new ConsumerFixture(node);
+        FaultProxy proxy = node.openProxy()) {
+      AmqpTap tap = AmqpTap.on(proxy);
+      String queue = stalled.queue("quorum", Map.of("x-single-active-consumer", true));
+      stalled.publish(queue, 0, 600);
+      if (!node.isAtLeast("4.3")) {
+        read(stalled, queue, 250);
+      }
+      try (RabbitMessaging instance = watch(ConsumerFixture.through(node, proxy).build())) {
+        var consumer =
+            instance.consumer(queue).orderedBy(message -> text(message.payload())).pull();
+        List<Delivery<byte[]>> first = new ArrayList<>();
+        while (first.size() < 40) {
+          first.add(ConsumerFixture.next(consumer));
+        }
+        node.eval("sys:suspend(ra_log_wal).");
+        try {
+          for (Delivery<byte[]> each : first) {
+            each.ack();
+            eventually().until(() -> tap.methods("basic.ack").size() > number(each));
+          }
+        } finally {
+          node.eval("spawn(fun() -> timer:sleep(1500), sys:resume(ra_log_wal) end).");
+        }
+      }
+      eventually().until(() -> stalled.ready(queue) >= 560 && stalled.consumers(queue) == 0);
+
+      assertThat(readAll(stalled, queue)).hasSize(560).isSorted();
+    }
   }
 
   @Test

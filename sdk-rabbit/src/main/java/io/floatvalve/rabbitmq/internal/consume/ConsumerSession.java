@@ -42,6 +42,7 @@ public final class ConsumerSession implements ReceiveSession {
   private final SharedConnection retryConnection;
   private final Declarations declarations;
   private final @Nullable QueuePolicies policies;
+  private final QueueWarnings warnings = new QueueWarnings();
 
   // These belong to the newest channel that the engine has received.
   private volatile @Nullable QueueSubscription source;
@@ -93,6 +94,7 @@ public final class ConsumerSession implements ReceiveSession {
             request,
             settings,
             policies,
+            warnings,
             new ReceiveNotifier(listener, request.generation()),
             new EarlierChannels(lost));
     try {

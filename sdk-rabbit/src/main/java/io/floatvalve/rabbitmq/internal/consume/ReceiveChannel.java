@@ -49,6 +49,7 @@ public final class ReceiveChannel implements ReceiveLink {
   private final @Nullable String deadLetterQueue;
   private final @Nullable DeadLetterTarget deadLetterTarget;
   private final @Nullable QueuePolicies policies;
+  private final QueueWarnings warnings;
   private final WritePermissions permissions;
   private final LegacyRetries legacyRetries;
   private final int handlers;
@@ -73,7 +74,8 @@ public final class ReceiveChannel implements ReceiveLink {
       @Nullable Republisher deadLetters,
       @Nullable DeadLetterTarget deadLetterTarget,
       WritePermissions permissions,
-      @Nullable QueuePolicies policies) {
+      @Nullable QueuePolicies policies,
+      QueueWarnings warnings) {
     this.source = source;
     this.limits = limits;
     this.retries = retries;
@@ -85,6 +87,7 @@ public final class ReceiveChannel implements ReceiveLink {
     boolean copies = retries != null && FailureQueues.storesRetries(request, settings);
     this.legacyRetries = new LegacyRetries(source, copies ? retries : null);
     this.policies = policies;
+    this.warnings = warnings;
     this.traits =
         new Traits(
             source.isResizable(),
@@ -164,6 +167,7 @@ public final class ReceiveChannel implements ReceiveLink {
   @Override
   public Observation observe() {
     limits.refresh();
+    warnings.checkDeliveryLimit(source.queue(), limits);
     source.updateCeiling(handlerTime, limits);
     return source.observe(waiting());
   }
@@ -188,6 +192,7 @@ public final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public void setPrefetch(int messages, int polled) {
+    warnings.checkDeliveryLimit(source.queue(), limits);
     if (retries != null) {
       retries.sharing().want(messages + handlers);
     }

@@ -18,6 +18,7 @@ import java.util.Map;
  * @param version42 whether the broker is RabbitMQ 4.2 or later
  * @param version43 whether it is 4.3 or later
  * @param oneConsumerPerChannel whether the broker has rejected a second consumer on a channel
+ * @param feedsContainer whether the consumer is a switched listener of Spring
  */
 public record ConsumedQueue(
     String name,
@@ -28,7 +29,8 @@ public record ConsumedQueue(
     boolean version42,
     boolean version43,
     boolean ordered,
-    boolean oneConsumerPerChannel) {
+    boolean oneConsumerPerChannel,
+    boolean feedsContainer) {
   public static final String PRIORITY = "x-priority";
 
   public boolean classic() {
@@ -41,6 +43,22 @@ public record ConsumedQueue(
 
   public boolean isSingleActive() {
     return properties.singleActive() == Answer.YES;
+  }
+
+  boolean isSingleActiveQuorum() {
+    return isSingleActive() && properties.type() == QueueType.QUORUM;
+  }
+
+  /** Returns whether the queue can stop if its consumer ends while a higher priority waits. */
+  public boolean isStoppableByPriority() {
+    return isSingleActiveQuorum() && version43;
+  }
+
+  /** Returns whether the consumer keeps the {@link ConstantPrefetch}, or the application's. */
+  boolean hasConstantPrefetch() {
+    return isOrderedQuorum()
+        ? !changesInOrder()
+        : isStoppableByPriority() || (feedsContainer && replacement() == ConsumerReplacement.NEVER);
   }
 
   /** Returns whether {@link OrderedPrefetch} has a safe way to change the prefetch here. */
@@ -68,7 +86,7 @@ public record ConsumedQueue(
   }
 
   /** Returns whether a second consumer is known to receive messages beside the first. */
-  boolean isShared() {
+  public boolean isShared() {
     return !exclusive && properties.singleActive() == Answer.NO;
   }
 
@@ -90,7 +108,7 @@ public record ConsumedQueue(
     if (stream() || exclusive) {
       return cancelFirstUnlessItDeletes();
     }
-    if (oneConsumerPerChannel || isOrderedQuorum()) {
+    if (oneConsumerPerChannel || isOrderedQuorum() || isStoppableByPriority()) {
       return ConsumerReplacement.NEVER;
     }
     return isSingleActive() ? replacementIfSingleActive() : ConsumerReplacement.SIDE_BY_SIDE;
@@ -101,7 +119,7 @@ public record ConsumedQueue(
       // A classic queue can crash if the next in line is on the same channel.
       return classic() ? cancelFirstUnlessItDeletes() : ConsumerReplacement.IN_LINE;
     }
-    return classic() || arguments.containsKey(PRIORITY)
+    return classic() || version43 || arguments.containsKey(PRIORITY)
         ? ConsumerReplacement.IN_LINE
         : ConsumerReplacement.FIRST_IN_LINE;
   }

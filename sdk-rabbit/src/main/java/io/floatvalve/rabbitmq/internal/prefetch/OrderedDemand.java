@@ -21,7 +21,6 @@ public final class OrderedDemand {
   private final PrefetchCeiling ceiling;
   private final boolean changeable;
   private final long maxBytes;
-  private final long unscaledMaxBytes;
   private final int requeuedBefore;
   private boolean falling;
 
@@ -31,13 +30,11 @@ public final class OrderedDemand {
       PrefetchCeiling ceiling,
       boolean changeable,
       long maxBytes,
-      long unscaledMaxBytes,
       int requeuedBefore) {
     this.demand = demand;
     this.ceiling = ceiling;
     this.changeable = changeable;
     this.maxBytes = maxBytes;
-    this.unscaledMaxBytes = unscaledMaxBytes;
     this.requeuedBefore = requeuedBefore;
     this.falling = requeuedBefore >= FIRST;
   }
@@ -48,14 +45,23 @@ public final class OrderedDemand {
 
   /** Returns the prefetch of the first consumer; 0 before the engine has asked for messages. */
   int first() {
-    int constant = demand.constant(unscaledMaxBytes);
+    int constant = demand.constant();
     return constant == 0 || !adapts()
         ? constant
-        : Math.max(Math.min(FIRST, constant), Math.min(requeuedBefore + 1, fitting()));
+        : Math.max(Math.min(FIRST, constant), Math.min(requeuedBefore + 1, collectable()));
   }
 
   private int fitting() {
     return Math.min(demand.fitting(), PrefetchCalculator.MAX_PREFETCH);
+  }
+
+  private int collectable() {
+    return Math.min(fitting(), ceiling.forDeliveryLimit());
+  }
+
+  /** Returns whether the queue's policy, which is being read, decides if more may be collected. */
+  boolean awaitsPolicy(int held) {
+    return adapts() && ceiling.awaitsPolicy() && held >= ceiling.forDeliveryLimit();
   }
 
   private int allowed() {
@@ -104,7 +110,9 @@ public final class OrderedDemand {
   /**
    * Returns how many further messages to fetch in order to find the last requeued one, or 0 if they
    * do not fit. Beyond twice the memory limit, the steps are small. They end at three times that
-   * limit, or later for the messages of a constant prefetch if the heap has space for them.
+   * limit, or later for the messages of a constant prefetch if the heap has space for them. They
+   * never pass the ceiling for a delivery limit, because a whole backlog of dead letters can look
+   * requeued.
    *
    * @param held how many messages the channel has received
    * @param bytes the size of those that wait
@@ -113,32 +121,26 @@ public final class OrderedDemand {
   int furtherRequeued(int held, long bytes, long requeues) {
     boolean fits =
         bytes / 3 < maxBytes
-            || (held <= demand.constant(unscaledMaxBytes)
-                && bytes < Runtime.getRuntime().maxMemory() / 3);
+            || (held <= demand.constant() && bytes < Runtime.getRuntime().maxMemory() / 3);
     if (!fits || !adapts()) {
       return 0;
     }
     falling = true;
-    int space = Math.min(fitting(), ceiling.forDeliveryLimit()) - held;
+    int space = collectable() - held;
     int longest = Math.max(1 + held / 16, Math.min(Math.max(suitable(), 3 * held), space));
-    long end = Math.min(endOfStep(held, requeues), PrefetchCalculator.MAX_PREFETCH);
+    long end = Math.min(endOfStep(held, requeues), ceiling.forDeliveryLimit());
     return (int) Math.max(0, Math.min(longest, end - held));
   }
 
   /**
    * The steps end at the same marks after each start, plus one message for each requeue. So a
    * consumer fetches one message more than its predecessor, instead of a whole step. The marks are
-   * the powers of two. Beyond the ceiling for a delivery limit, they are a sixteenth apart.
+   * the powers of two.
    */
   private long endOfStep(int held, long requeues) {
-    int top = ceiling.forDeliveryLimit();
     int mark = suitable() <= LOWEST ? FIRST : suitable();
     while (mark + requeues <= held) {
-      if (mark < LOWEST) {
-        mark = LOWEST;
-      } else {
-        mark = mark < top ? Math.min(top, 2 * Integer.highestOneBit(mark + 1)) : mark + mark / 16;
-      }
+      mark = mark < LOWEST ? LOWEST : 2 * Integer.highestOneBit(mark + 1);
     }
     return mark + requeues;
   }

@@ -12,8 +12,9 @@ import java.io.IOException;
  * <ol>
  *   <li>A consumer is cancelled only when no message is on its way to it. The queue would requeue
  *       that message ahead of the older ones.
- *   <li>No handler starts before all {@link RequeuedMessages} have arrived. The prefetch grows for
- *       them, even while the channel is being closed.
+ *   <li>No handler starts before all {@link RequeuedMessages} have arrived, as far as the memory
+ *       and the delivery limit allow. The prefetch grows for them, even while the channel is being
+ *       closed.
  *   <li>No other single active consumer takes over while a message is unhandled here.
  * </ol>
  *
@@ -110,6 +111,9 @@ public final class OrderedPrefetch {
       return;
     }
     int held = parts.deliveries().outstanding();
+    if (sizes.awaitsPolicy(held) && !switcher.isStopped()) {
+      return;
+    }
     int further = sizes.furtherRequeued(held, requeued.bytes(), requeued.requeuesOfFirst());
     if (further == 0) {
       requeued.release(true);

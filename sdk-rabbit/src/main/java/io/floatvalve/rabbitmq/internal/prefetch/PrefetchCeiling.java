@@ -1,41 +1,44 @@
 package io.floatvalve.rabbitmq.internal.prefetch;
 
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The most messages that the adaptive prefetch of an ordered consumer may hold.
+ * The most messages that the adaptive prefetch of an ordered or single active consumer may hold.
  *
- * <p>They could all have one key, so one handler must finish them in a quarter of the consumer
- * timeout. For example, 30 minutes and calls of 100 ms allow 4,500. And each restart brings them
- * all nearer to the delivery limit, so a low limit allows only 240. The ceiling is never below 64,
- * or too low to fill the handlers.
+ * <p>Each restart brings them all nearer to the delivery limit, so a low limit allows only 250.
+ * Those of an ordered consumer could all have one key, so one handler must also finish them in a
+ * quarter of the consumer timeout. For example, 30 minutes and calls of 100 ms allow 4,500. The
+ * ceiling is never below 64, or too low to fill the handlers.
  *
  * <p>Guarded by the lock of the subscription.
  */
 public final class PrefetchCeiling {
   private static final int NONE = PrefetchCalculator.MAX_PREFETCH;
   private static final int LOWEST = 64;
-  private static final int UNDER_DELIVERY_LIMIT = 240;
+  static final int UNDER_DELIVERY_LIMIT = 250;
 
-  private final boolean quorum;
+  private final boolean countsDeliveries;
   private final boolean timesOut;
   private final int lowest;
   private int forTimeout;
-  private int forDeliveryLimit = NONE;
+  private Answer lowDeliveryLimit = Answer.NO;
 
   public PrefetchCeiling(ConsumedQueue queue, int handlers) {
-    quorum = queue.isOrderedQuorum();
-    timesOut = quorum || (queue.ordered() && queue.classic() && !queue.version43());
+    countsDeliveries = queue.isOrderedQuorum() || queue.isSingleActiveQuorum();
+    timesOut =
+        queue.isOrderedQuorum() || (queue.ordered() && queue.classic() && !queue.version43());
     lowest = Math.max(LOWEST, PrefetchCalculator.prefetch(1, handlers));
     // A timeout costs a classic queue no message, so nothing waits for the first call there.
-    forTimeout = quorum ? lowest : NONE;
+    forTimeout = queue.isOrderedQuorum() ? lowest : NONE;
   }
 
   /** Returns whether the ceiling has changed. {@code handlerTime} is zero while it is unknown. */
-  public boolean update(Duration handlerTime, Duration consumerTimeout, boolean lowDeliveryLimit) {
+  public boolean update(Duration handlerTime, Duration consumerTimeout, Answer lowLimit) {
     int before = value();
-    forDeliveryLimit = quorum && lowDeliveryLimit ? Math.max(lowest, UNDER_DELIVERY_LIMIT) : NONE;
+    Answer lowBefore = lowDeliveryLimit;
+    lowDeliveryLimit = countsDeliveries ? lowLimit : Answer.NO;
     if (timesOut && !handlerTime.isZero()) {
       double inTime =
           (double) consumerTimeout.toMillis() * 1e6 / 4 / (double) handlerTime.toNanos();
@@ -44,19 +47,23 @@ public final class PrefetchCeiling {
         forTimeout = next;
       }
     }
-    return value() != before;
+    return value() != before || lowDeliveryLimit != lowBefore;
   }
 
   public int value() {
-    return Math.min(forTimeout, forDeliveryLimit);
+    return Math.min(forTimeout, forDeliveryLimit());
   }
 
   int forDeliveryLimit() {
-    return forDeliveryLimit;
+    return hasLowDeliveryLimit() ? Math.max(lowest, UNDER_DELIVERY_LIMIT) : NONE;
   }
 
   boolean hasLowDeliveryLimit() {
-    return forDeliveryLimit != NONE;
+    return lowDeliveryLimit != Answer.NO;
+  }
+
+  boolean awaitsPolicy() {
+    return lowDeliveryLimit == Answer.UNKNOWN;
   }
 
   /** Returns how to raise the ceiling, or null if the consumer holds far fewer messages. */
@@ -64,7 +71,7 @@ public final class PrefetchCeiling {
     if (held < value() / 2) {
       return null;
     }
-    return forDeliveryLimit < forTimeout
+    return forDeliveryLimit() < forTimeout
         ? "declare the queue withoutDeliveryLimit(), or raise its delivery limit by a policy and set"
             + " managementUri or a higher prefetch"
         : "raise the queue's consumer timeout and set a higher prefetch";

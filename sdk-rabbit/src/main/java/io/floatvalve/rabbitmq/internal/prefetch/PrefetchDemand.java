@@ -34,6 +34,7 @@ public final class PrefetchDemand {
 
   private final int handlers;
   private final int maxWaiting;
+  private final int constant;
   private final LongSupplier maxBytes;
   // The estimated size of the largest messages; 0 before the first message.
   private double peakBytes;
@@ -52,11 +53,13 @@ public final class PrefetchDemand {
    *
    * @param handlers how many handlers can run at the same time
    * @param maxWaiting the most messages that wait although they could start
+   * @param constant the {@link ConstantPrefetch}
    * @param maxBytes the current memory limit, in bytes
    */
-  public PrefetchDemand(int handlers, int maxWaiting, LongSupplier maxBytes) {
+  public PrefetchDemand(int handlers, int maxWaiting, int constant, LongSupplier maxBytes) {
     this.handlers = handlers;
     this.maxWaiting = maxWaiting;
+    this.constant = constant;
     this.maxBytes = maxBytes;
   }
 
@@ -149,26 +152,15 @@ public final class PrefetchDemand {
     }
     int messages =
         isLimited() ? maxWaiting : PrefetchCalculator.fixedWaiting(waiting, maxWaiting, handlers);
-    return Math.min(wanted(messages), fitting(peakBytes));
+    return Math.min(belowCeiling(wanted(messages)), fitting(peakBytes));
   }
 
-  /**
-   * Returns a prefetch that depends only on the settings, so that it is the same after a restart; 0
-   * before {@link #setWaiting} is called. Unless the application has chosen it, messages of 1 MiB
-   * fill twice the memory limit: 32 MiB give 64. It is never too low to keep all handlers busy.
-   *
-   * @param unscaledMaxBytes the memory limit with a large heap. If a small heap lowered this
-   *     prefetch, a consumer could not receive all that its predecessor has requeued
-   */
-  int constant(long unscaledMaxBytes) {
+  /** Returns the prefetch if it cannot change; 0 before {@link #setWaiting} is called. */
+  int constant() {
     if (waiting == 0) {
       return 0;
     }
-    if (isLimited()) {
-      return wanted(maxUnacknowledged);
-    }
-    double fitting = 2.0 * unscaledMaxBytes / PrefetchCalculator.ASSUMED_BYTES;
-    return Math.max(wanted(1), (int) Math.min(wanted(maxWaiting), fitting));
+    return isLimited() ? wanted(maxUnacknowledged) : constant;
   }
 
   /**
@@ -226,7 +218,8 @@ public final class PrefetchDemand {
       return draining == 0 ? fitting() : 0;
     }
     int high = wanted(Math.max(waiting, Math.min(MAX_COSTLY_RAISE, COSTLY_RAISE_FACTOR * waiting)));
-    int next = Math.min(belowCeiling(high), fitting() - current) - draining;
+    // The current consumer keeps its messages, so they count for the ceiling and the memory.
+    int next = Math.min(high, belowCeiling(fitting()) - current) - draining;
     boolean tooSmall = Math.min(maxUnacknowledged, waiting + handlers) > current + draining;
     return tooSmall && next > (1 + RESIZE_BY) * current ? next : 0;
   }

@@ -373,6 +373,9 @@ public final class PrefetchSwitcher {
   }
 
   private int firstPrefetch() {
+    if (queue.hasConstantPrefetch()) {
+      return demand.constant();
+    }
     if (queue.isOrderedQuorum()) {
       return subscription.firstOrderedPrefetch();
     }

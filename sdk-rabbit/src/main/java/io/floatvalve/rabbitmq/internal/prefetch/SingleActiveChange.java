@@ -166,7 +166,7 @@ final class SingleActiveChange implements OrderedChange {
       steppingDown = !ends;
       lookAfterNanos =
           ends ? QUICK_HANDLER_NANOS : Math.min(ChannelParts.QUIET_NANOS, 2 * lookAfterNanos);
-      prefetch = sizes.suitable();
+      prefetch = sizes.beside(parts.unhandled(), sizes.suitable());
     }
     if (ends) {
       replace(current, prefetch);

@@ -4,6 +4,7 @@ import io.floatvalve.rabbitmq.internal.management.QueuePolicies;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
 import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -32,7 +33,9 @@ public final class ConsumedQueueLimits {
   private final @Nullable QueuePolicies policies;
   private final @Nullable Object timeoutArgument;
   private final long openedNanos = System.nanoTime();
-  private volatile boolean lowDeliveryLimit;
+  private volatile Answer lowDeliveryLimit = Answer.UNKNOWN;
+  private volatile @Nullable DeliveryLimit deletingLimit;
+  private volatile boolean sawPolicy;
   private volatile Duration consumerTimeout = Duration.ofMillis(DEFAULT_TIMEOUT_MILLIS);
   private volatile long refreshedNanos = System.nanoTime() - REFRESH_NANOS;
 
@@ -58,9 +61,15 @@ public final class ConsumedQueueLimits {
     if (known) {
       refreshedNanos = now;
     }
-    lowDeliveryLimit =
-        deliveryLimit().requeues() <= LOW_DELIVERY_LIMIT
-            || (!known && now - openedNanos < FIRST_RESPONSE_NANOS);
+    DeliveryLimit limit = deliveryLimit();
+    boolean low = limit.requeues() <= LOW_DELIVERY_LIMIT;
+    if (known || now - openedNanos >= FIRST_RESPONSE_NANOS) {
+      lowDeliveryLimit = low ? Answer.YES : Answer.NO;
+    }
+    sawPolicy |= known;
+    if (known || (!sawPolicy && now - openedNanos >= REFRESH_NANOS)) {
+      deletingLimit = low && lacksDeadLetterExchange() ? limit : null;
+    }
     OptionalLong policy = policy("consumer-timeout");
     consumerTimeout =
         Duration.ofMillis(
@@ -69,9 +78,24 @@ public final class ConsumedQueueLimits {
                 : policy.orElse(DEFAULT_TIMEOUT_MILLIS));
   }
 
-  /** Returns whether restarts alone may bring a message to the delivery limit. */
-  boolean mayHaveLowDeliveryLimit() {
+  /**
+   * Returns whether restarts alone can bring a message to the delivery limit. That is unknown for
+   * up to 2 seconds, while the policy is being read.
+   */
+  Answer hasLowDeliveryLimit() {
     return lowDeliveryLimit;
+  }
+
+  /**
+   * Returns a low delivery limit at which the queue deletes messages, or null. A policy may prevent
+   * that, so it is null for up to 30 seconds while the policy is being read.
+   */
+  public @Nullable DeliveryLimit deletingLimit() {
+    return deletingLimit;
+  }
+
+  private boolean lacksDeadLetterExchange() {
+    return queue.properties().isComplete() && !has("dead-letter-exchange");
   }
 
   /** Returns the timeout of the application's declaration or of a policy, or else the default. */
@@ -80,7 +104,7 @@ public final class ConsumedQueueLimits {
   }
 
   /** Also asks the broker again, in the background. */
-  private boolean isPolicyKnown() {
+  public boolean isPolicyKnown() {
     return policies != null && policies.isKnown(queue.name());
   }
 
@@ -119,7 +143,8 @@ public final class ConsumedQueueLimits {
   }
 
   private boolean has(String rule) {
-    return queue.properties().arguments().containsKey("x-" + rule) || policy(rule).isPresent();
+    return queue.properties().arguments().containsKey("x-" + rule)
+        || (policies != null && policies.has(queue.name(), rule));
   }
 
   private OptionalLong policy(String key) {

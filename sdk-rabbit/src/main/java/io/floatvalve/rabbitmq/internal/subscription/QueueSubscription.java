@@ -15,6 +15,7 @@ import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import io.floatvalve.rabbitmq.internal.prefetch.AckSender;
 import io.floatvalve.rabbitmq.internal.prefetch.ChannelConsumer;
 import io.floatvalve.rabbitmq.internal.prefetch.ChannelParts;
+import io.floatvalve.rabbitmq.internal.prefetch.ConstantPrefetch;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumerCanceller;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumerReplacement;
@@ -129,7 +130,11 @@ public final class QueueSubscription
     this.timer = connection.timer();
     this.consumed = consumed;
     this.demand =
-        new PrefetchDemand(request.handlers(), request.maxPrefetch(), request.currentMaxBytes());
+        new PrefetchDemand(
+            request.handlers(),
+            request.maxPrefetch(),
+            ConstantPrefetch.of(consumed, request),
+            request.currentMaxBytes());
     this.ceiling = new PrefetchCeiling(consumed, request.handlers());
     // The consumer tags begin with this name. The channel can have several consumers, because each
     // change of the prefetch starts a new one.
@@ -169,7 +174,6 @@ public final class QueueSubscription
             ceiling,
             consumed.changesInOrder(),
             request.maxBytes(),
-            request.unscaledMaxBytes(),
             history.unacknowledged());
     return new OrderedPrefetch(parts, demand, sizes, waiting, notifier::messageAvailable);
   }
@@ -376,7 +380,7 @@ public final class QueueSubscription
 
   public void updateCeiling(Duration handlerTime, ConsumedQueueLimits limits) {
     synchronized (lock) {
-      if (ceiling.update(handlerTime, limits.consumerTimeout(), limits.mayHaveLowDeliveryLimit())) {
+      if (ceiling.update(handlerTime, limits.consumerTimeout(), limits.hasLowDeliveryLimit())) {
         demand.setCeiling(ceiling.value());
         continuePrefetchChange();
       }

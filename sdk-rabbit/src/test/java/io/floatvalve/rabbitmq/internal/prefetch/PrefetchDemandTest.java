@@ -2,34 +2,74 @@ package io.floatvalve.rabbitmq.internal.prefetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.internal.spi.Broker.ReceiveRequest;
+import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PrefetchDemandTest {
-  private static final ConsumedQueue QUEUE =
-      new ConsumedQueue(
-          "orders",
-          false,
-          Map.of(),
-          QueueProperties.of(QueueDeclaration.durable("orders", "quorum")),
-          4,
-          true,
-          false,
-          true,
-          false);
-  private final PrefetchDemand demand = new PrefetchDemand(16, 1_000, () -> 32 << 20);
+  private final PrefetchDemand demand = new PrefetchDemand(16, 1_000, 64, () -> 32 << 20);
 
-  @Test
-  void constantPrefetch_doesNotFallWithTheHeap() {
-    PrefetchDemand small = new PrefetchDemand(16, 1_000, () -> 4 << 20);
-    small.setWaiting(4, 0, 0);
+  private static ConsumedQueue quorumQueue(boolean ordered, boolean switched) {
+    var properties = QueueProperties.of(QueueDeclaration.durable("orders", "quorum"));
+    return new ConsumedQueue(
+        "orders", false, Map.of(), properties, 4, true, false, ordered, false, switched);
+  }
 
-    assertThat(
-            new OrderedDemand(small, new PrefetchCeiling(QUEUE, 16), false, 4 << 20, 32 << 20, 0)
-                .first())
-        .isEqualTo(64);
+  @ParameterizedTest
+  @CsvSource({
+    "true,false,32,16,64",
+    "true,false,256,16,512",
+    "false,false,32,16,64",
+    "false,false,256,16,250",
+    "false,false,32,499,600",
+    "true,true,32,1,250",
+    "false,true,32,4,250",
+    "true,true,256,1,512"
+  })
+  void constantPrefetch_followsTheSettings_butNotTheHeap(
+      boolean ordered, boolean switched, long mebibytes, int handlers, int expected) {
+    var smallHeap =
+        new ReceiveRequest(
+            List.of(),
+            null,
+            ordered ? Ordering.BY_KEY : Ordering.NONE,
+            handlers,
+            4,
+            1_000,
+            4 << 20,
+            mebibytes << 20,
+            () -> 4 << 20,
+            List.of(),
+            null,
+            1,
+            null,
+            Duration.ZERO);
+
+    assertThat(ConstantPrefetch.of(quorumQueue(ordered, switched), smallHeap)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"YES,0", "NO,7"})
+  void requeuedMessagesBeyondTheCeiling_waitForThePolicy(Answer lowLimit, int further) {
+    PrefetchCeiling ceiling = new PrefetchCeiling(quorumQueue(true, false), 16);
+    OrderedDemand sizes = new OrderedDemand(demand, ceiling, true, 32 << 20, 0);
+    demand.setWaiting(4, 0, 0);
+    ceiling.update(Duration.ZERO, Duration.ofMinutes(30), Answer.UNKNOWN);
+    assertThat(sizes.awaitsPolicy(249)).isFalse();
+    assertThat(sizes.awaitsPolicy(250)).isTrue();
+
+    assertThat(ceiling.update(Duration.ZERO, Duration.ofMinutes(30), lowLimit)).isTrue();
+
+    assertThat(sizes.awaitsPolicy(250)).isFalse();
+    assertThat(sizes.furtherRequeued(250, 1_000, 1)).isEqualTo(further);
   }
 
   @Test

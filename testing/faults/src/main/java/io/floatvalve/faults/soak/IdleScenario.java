@@ -63,7 +63,9 @@ public final class IdleScenario extends Scenario {
         RabbitMessaging.builder().uri(node.uri()).managementUri(node.managementUrl()).build()) {
       for (ConsumerKind kind : ConsumerKind.values()) {
         for (RabbitQueue queue :
-            List.of(RabbitQueue.quorum("quorum-" + kind), RabbitQueue.classic("classic-" + kind))) {
+            List.of(
+                RabbitQueue.quorum("quorum-" + kind).withoutDeliveryLimit(),
+                RabbitQueue.classic("classic-" + kind))) {
           service.declare(queue);
           start(ledger, kind, service.consumer(queue.name()).deadLetter(queue.name() + ".dead"));
           send(ledger, service, queue.name());

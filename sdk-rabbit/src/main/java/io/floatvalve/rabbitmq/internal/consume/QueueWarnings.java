@@ -1,0 +1,59 @@
+package io.floatvalve.rabbitmq.internal.consume;
+
+import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
+import io.floatvalve.rabbitmq.internal.subscription.ConsumedQueueLimits;
+import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warns if the set-up of a consumer's queue can lose, reorder or stop messages. Each warning is
+ * logged once, however many channels the consumer opens. Thread-safe.
+ */
+final class QueueWarnings {
+  private static final Logger LOG = LoggerFactory.getLogger(QueueWarnings.class);
+
+  private final AtomicBoolean started = new AtomicBoolean();
+  private final AtomicBoolean warnedOfDeliveryLimit = new AtomicBoolean();
+
+  /** Only the first call counts. Later, the broker may still list the consumer's lost channel. */
+  void checkAtStart(ConsumedQueue queue, Ordering ordering, int otherConsumers) {
+    if (started.getAndSet(true)) {
+      return;
+    }
+    // A switched listener with one consumer is ordered without having asked for it.
+    boolean wantsOrder = queue.feedsContainer() ? ordering == Ordering.BY_KEY : queue.ordered();
+    if (wantsOrder && otherConsumers > 0 && queue.isShared() && !queue.stream()) {
+      LOG.warn(
+          "Queue '{}' has another consumer, so this ordered consumer gets only some of its"
+              + " messages, and later ones can overtake them. Use a queue with"
+              + " singleActiveConsumer(), or stop each instance before the next one starts",
+          queue.name());
+    }
+    if (queue.isStoppableByPriority() && queue.arguments().containsKey(ConsumedQueue.PRIORITY)) {
+      LOG.warn(
+          "Queue '{}' has a single active consumer, and consumerPriority is set. On RabbitMQ 4.3,"
+              + " such a quorum queue can stop delivering if its active consumer ends while one"
+              + " with a higher priority waits. Remove consumerPriority from all its consumers",
+          queue.name());
+    }
+  }
+
+  /** Must be called regularly, because the queue's policy is read in the background. */
+  void checkDeliveryLimit(String queue, ConsumedQueueLimits limits) {
+    DeliveryLimit limit = limits.deletingLimit();
+    if (limit != null && !warnedOfDeliveryLimit.getAndSet(true)) {
+      LOG.warn(
+          "Queue '{}' deletes a message after {} redeliveries, even with deadLetter(...), and each"
+              + " restart counts as one for all prefetched messages. Raise its delivery limit, or"
+              + " give it a dead-letter exchange{}",
+          queue,
+          limit.requeues(),
+          limits.isPolicyKnown()
+              ? ""
+              : ". If a policy already does that, Floatvalve needs a working managementUri to see it");
+    }
+  }
+}

@@ -1,0 +1,166 @@
+package io.floatvalve.rabbitmq;
+
+import static io.floatvalve.rabbitmq.ConsumerFixture.through;
+import static io.floatvalve.rabbitmq.PlainQuorumConsumer.read;
+import static io.floatvalve.rabbitmq.PlainQuorumConsumer.readAll;
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FailureReport.watch;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.Delivery;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.PullConsumer;
+import io.floatvalve.testkit.AmqpTap;
+import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** How many messages an ordered or single active consumer of a quorum queue takes ahead. */
+@NeedsRabbit(ownProcess = true)
+class QuorumCeilingTest {
+  private static final int MESSAGES = 1_000;
+
+  private final ConsumerFixture fixture = new ConsumerFixture(RabbitNode.sharedProcess());
+  private final AtomicInteger attempts = new AtomicInteger();
+
+  @AfterEach
+  void closeFixture() {
+    fixture.close();
+  }
+
+  private String queue(boolean singleActive, int limit) throws Exception {
+    return fixture.queue(
+        "quorum", Map.of("x-single-active-consumer", singleActive, "x-delivery-limit", limit));
+  }
+
+  private void retry(Delivery<byte[]> delivery) {
+    attempts.accumulateAndGet(delivery.attempt(), Math::max);
+    delivery.retry();
+  }
+
+  /** Lets all calls fail for a while, and returns how many messages the consumer has taken. */
+  private long takenInOutage(String queue, RabbitConsumerBuilder<byte[]> builder, String kind)
+      throws Exception {
+    attempts.set(0);
+    builder.declareRetryQueues(false).retryDelays(Duration.ofMillis(200));
+    try (MessageConsumer consumer =
+        switch (kind) {
+          case "pull" -> builder.pull();
+          case "batch" ->
+              builder.startBatch(5, Duration.ofMillis(10), all -> all.forEach(this::retry));
+          default -> builder.start(this::retry);
+        }) {
+      eventually()
+          .until(
+              () ->
+                  consumer instanceof PullConsumer<?> pulled
+                      ? pulled.poll(Duration.ofMillis(50)) != null
+                      : attempts.get() >= 5);
+      return MESSAGES - fixture.ready(queue);
+    }
+  }
+
+  /** They look requeued, and on 4.3 their next requeue deletes them. */
+  @ParameterizedTest
+  @CsvSource({"false,handler", "false,batch", "true,handler"})
+  void backlogOfDeadLetters_losesAtMost250ByARestart(boolean singleActive, String kind)
+      throws Exception {
+    String queue = queue(singleActive, 1);
+    String earlier =
+        fixture.queue(
+            "quorum",
+            Map.of(
+                "x-delivery-limit",
+                1,
+                "x-dead-letter-exchange",
+                "",
+                "x-dead-letter-routing-key",
+                queue));
+    fixture.publish(earlier, 0, MESSAGES);
+    read(fixture, earlier, MESSAGES);
+    try (var last = new PlainQuorumConsumer(fixture.node, earlier)) {
+      last.subscribe("last", MESSAGES, 0).await(MESSAGES);
+    }
+    eventually().until(() -> fixture.ready(queue) == MESSAGES);
+
+    assertThat(
+            takenInOutage(
+                queue, fixture.messaging.consumer(queue).orderedBy(message -> "one key"), kind))
+        .isLessThanOrEqualTo(250);
+    assertThat(fixture.ready(queue)).isGreaterThanOrEqualTo(MESSAGES - 250);
+  }
+
+  @ParameterizedTest
+  @MethodSource("io.floatvalve.rabbitmq.QuorumPrefetchTest#singleActiveOrNot")
+  void successorOfAFullConsumer_takesExactlyItsMessages(boolean singleActive) throws Exception {
+    String queue = queue(singleActive, 20);
+    fixture.publish(queue, 0, MESSAGES);
+    read(fixture, queue, 250);
+
+    assertThat(takenInOutage(queue, fixture.messaging.consumer(queue).ordered(), "handler"))
+        .isEqualTo(250);
+
+    eventually().until(() -> fixture.ready(queue) == MESSAGES);
+    assertThat(readAll(fixture, queue)).isSorted();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"pull", "handler", "batch"})
+  void unorderedSingleActiveConsumer_takesAtMost250_whateverItsMemoryLimit(String kind)
+      throws Exception {
+    String queue = queue(true, 20);
+    fixture.publish(queue, 0, MESSAGES);
+
+    assertThat(takenInOutage(queue, fixture.messaging.consumer(queue).memoryLimit(512 << 20), kind))
+        .isLessThanOrEqualTo(250);
+  }
+
+  @Test
+  void prefetchOfTheApplication_isKept() throws Exception {
+    String queue = queue(true, 20);
+    fixture.publish(queue, 0, MESSAGES);
+
+    fixture.messaging.consumer(queue).prefetch(700).pull();
+
+    eventually().untilAsserted(() -> assertThat(fixture.ready(queue)).isEqualTo(MESSAGES - 700));
+  }
+
+  /** On 4.3, a connection that is lost during a change would stop the queue. */
+  @ParameterizedTest
+  @CsvSource({"handler,0", "batch,0", "handler,10"})
+  void unorderedSingleActiveConsumer_changesItsPrefetch_onlyBefore43(String kind, int prefetch)
+      throws Exception {
+    String queue = queue(true, 1_000_000);
+    fixture.publish(queue, 0, MESSAGES);
+    try (FaultProxy proxy = fixture.node.openProxy();
+        RabbitMessaging instance = watch(through(fixture.node, proxy).build())) {
+      AmqpTap tap = AmqpTap.on(proxy);
+      var builder =
+          instance.consumer(queue).declareRetryQueues(false).retryDelays(Duration.ofMillis(200));
+      if (prefetch > 0) {
+        builder.prefetch(prefetch);
+      }
+      if (kind.equals("batch")) {
+        builder.startBatch(2, Duration.ofMillis(10), all -> all.forEach(this::retry));
+      } else {
+        builder.start(this::retry);
+      }
+
+      if (fixture.node.isAtLeast("4.3")) {
+        eventually().until(() -> attempts.get() >= 8);
+        assertThat(tap.methods("basic.consume")).hasSize(1);
+      } else {
+        eventually().until(() -> tap.methods("basic.consume").size() > 1);
+      }
+    }
+  }
+}
