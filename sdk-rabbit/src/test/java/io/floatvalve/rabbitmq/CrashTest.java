@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -80,6 +81,14 @@ class CrashTest {
         .distinct()
         .collect(groupingBy(each -> each % CrashingService.KEYS))
         .forEach((key, numbers) -> assertThat(numbers).isSorted());
+  }
+
+  @Tag("long")
+  @Timeout(600)
+  @ParameterizedTest
+  @ValueSource(strings = {"halt", "batch"})
+  void crashAfterElevenSeconds_isFoundBeforeTheDeliveryLimit(String options) throws Exception {
+    assertThat(crashesUntilDone("ordered limit late " + options)).isLessThan(20);
   }
 
   /** Handlers that hang get SIGTERM. Those that fail at once get SIGKILL. */
@@ -268,7 +277,7 @@ class CrashTest {
     }
     fixture.publish(queue, 0, count);
     eventually()
-        .atMost(Duration.ofMinutes(4))
+        .atMost(Duration.ofMinutes(8))
         .until(
             () -> {
               replaceCrashedServices(deadly, options);

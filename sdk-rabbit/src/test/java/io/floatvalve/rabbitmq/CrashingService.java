@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -64,6 +65,9 @@ record CrashingService(int deadly, List<String> options) {
     if (number == deadly) {
       if (options.contains("on-retry") && delivery.attempt() == 1) {
         throw new IllegalStateException("the first attempt fails");
+      }
+      if (options.contains("late")) {
+        new CompletableFuture<>().completeOnTimeout(true, 11, TimeUnit.SECONDS).join();
       }
       crash();
     }

@@ -6,7 +6,6 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.ConsumerBuilder;
-import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.testkit.AdminServer;
 import io.floatvalve.testkit.CapturedLog;
@@ -56,7 +55,9 @@ class QueueWarningsTest {
     eventually()
         .until(
             () ->
-                fixture.events.stream().filter(each -> each.type() == Event.Type.CONNECTED).count()
+                fixture.events.stream()
+                        .filter(each -> each.text().startsWith("is subscribed"))
+                        .count()
                     >= 2);
     eventually().until(() -> fixture.messaging.health().status() == Health.Status.UP);
   }

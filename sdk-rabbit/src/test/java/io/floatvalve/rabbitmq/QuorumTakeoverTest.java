@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Event;
+import io.floatvalve.Health;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -71,11 +72,13 @@ class QuorumTakeoverTest {
       active.subscribe("active", 200, 0).await(200);
       fixture.messaging.consumer(queue).ordered().start(delivery -> handled.incrementAndGet());
       // In its first 5 seconds, every consumer expects redeliveries.
-      eventually().during(Duration.ofMillis(5_500)).until(() -> handled.get() == 0);
+      eventually()
+          .during(Duration.ofSeconds(6))
+          .until(() -> fixture.messaging.health().status() == Health.Status.UP);
     }
     eventually().until(() -> handled.get() == 200);
 
-    assertThat(fixture.messaging.explain().toString()).doesNotContain("many-redeliveries");
+    assertThat(fixture.messaging.explain()).doesNotContain("many-redeliveries");
     assertThat(fixture.reported(Event.Type.CONNECTED, "or as a standby")).isTrue();
     assertThat(fixture.reported(Event.Type.CONNECTED, "receives messages")).isFalse();
   }

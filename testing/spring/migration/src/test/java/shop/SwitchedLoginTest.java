@@ -1,5 +1,6 @@
 package shop;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static shop.ListenerService.SIMPLE;
 import static shop.PlainClient.numbers;
@@ -10,6 +11,7 @@ import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,6 +64,23 @@ final class SwitchedLoginTest extends SwitchFixture {
     proxy.cut(FaultProxy.Cut.RESET);
     assertWorks(service);
     assertThat(service.floatvalveConsumes(queue)).isEqualTo(switched);
+  }
+
+  @Test
+  void prefetchThatCannotAdapt_isThatOfSpring() throws Exception {
+    queue = client.newQueue("quorum");
+    client.send(queue, numbers(300));
+    addUser("secret", "^$");
+    var release = new CountDownLatch(1);
+    service(true)
+        .with("spring.rabbitmq.username=" + queue, "spring.rabbitmq.password=secret")
+        .start(queue, body -> release.await());
+
+    try {
+      eventually().untilAsserted(() -> assertThat(client.count(queue)).isEqualTo(50));
+    } finally {
+      release.countDown();
+    }
   }
 
   @Test
