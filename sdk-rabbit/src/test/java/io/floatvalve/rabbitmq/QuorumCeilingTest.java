@@ -6,18 +6,23 @@ import static io.floatvalve.rabbitmq.PlainQuorumConsumer.readAll;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
+import io.floatvalve.testkit.AdminServer;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +36,11 @@ class QuorumCeilingTest {
 
   private final ConsumerFixture fixture = new ConsumerFixture(RabbitNode.sharedProcess());
   private final AtomicInteger attempts = new AtomicInteger();
+
+  @BeforeEach
+  void requireVersion() {
+    assumeTrue(fixture.node.isAtLeast("4.2"), "the prefetch is constant before RabbitMQ 4.2");
+  }
 
   @AfterEach
   void closeFixture() {
@@ -65,7 +75,8 @@ class QuorumCeilingTest {
                   consumer instanceof PullConsumer<?> pulled
                       ? pulled.poll(Duration.ofMillis(50)) != null
                       : attempts.get() >= 5);
-      return MESSAGES - fixture.ready(queue);
+      // A busy queue reports 0 if it cannot count its messages in 250 ms.
+      return MESSAGES - eventually().until(() -> fixture.ready(queue), ready -> ready > 0);
     }
   }
 
@@ -96,7 +107,7 @@ class QuorumCeilingTest {
             takenInOutage(
                 queue, fixture.messaging.consumer(queue).orderedBy(message -> "one key"), kind))
         .isLessThanOrEqualTo(250);
-    assertThat(fixture.ready(queue)).isGreaterThanOrEqualTo(MESSAGES - 250);
+    eventually().until(() -> fixture.ready(queue) >= MESSAGES - 250);
   }
 
   @ParameterizedTest
@@ -124,6 +135,28 @@ class QuorumCeilingTest {
         .isLessThanOrEqualTo(250);
   }
 
+  /** Two earlier channels have left 250 to 399 ahead of 0 to 249. */
+  @Test
+  void lateAnswerAboutThePolicy_keepsTheOrderOfMoreThan250() throws Exception {
+    String queue = fixture.queue("quorum");
+    fixture.publish(queue, 0, 400);
+    read(fixture, queue, 400);
+    read(fixture, queue, 250);
+    List<Integer> handled = new CopyOnWriteArrayList<>();
+    try (AdminServer admin = AdminServer.start();
+        RabbitMessaging instance =
+            RabbitMessaging.builder().uri(fixture.node.uri()).managementUri(admin.url()).build()) {
+      admin.answer(503, "{}");
+      instance.consumer(queue).ordered().start(each -> handled.add(ConsumerFixture.number(each)));
+      eventually().until(() -> fixture.ready(queue) <= 150 && !admin.authorizations().isEmpty());
+
+      admin.answer(200, "{\"effective_policy_definition\": {\"delivery-limit\": 1000000}}");
+
+      eventually().until(() -> handled.size() == 400);
+      assertThat(handled).isSorted();
+    }
+  }
+
   @Test
   void prefetchOfTheApplication_isKept() throws Exception {
     String queue = queue(true, 20);
@@ -132,6 +165,25 @@ class QuorumCeilingTest {
     fixture.messaging.consumer(queue).prefetch(700).pull();
 
     eventually().untilAsserted(() -> assertThat(fixture.ready(queue)).isEqualTo(MESSAGES - 700));
+  }
+
+  @Test
+  void retriesThatFillThePrefetch_nameItAsTheRemedy() throws Exception {
+    String queue = queue(true, 20);
+    fixture.publish(queue, 0, 300);
+
+    fixture
+        .messaging
+        .consumer(queue)
+        .declareRetryQueues(false)
+        .retryDelays(Duration.ofMinutes(1))
+        .start(this::retry);
+
+    eventually()
+        .untilAsserted(
+            () ->
+                assertThat(fixture.messaging.health().findings())
+                    .anyMatch(each -> each.advice().contains("a higher prefetch")));
   }
 
   /** On 4.3, a connection that is lost during a change would stop the queue. */

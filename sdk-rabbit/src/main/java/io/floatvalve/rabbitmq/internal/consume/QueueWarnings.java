@@ -4,6 +4,7 @@ import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
 import io.floatvalve.rabbitmq.internal.subscription.ConsumedQueueLimits;
 import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
+import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,18 +15,25 @@ import org.slf4j.LoggerFactory;
  */
 final class QueueWarnings {
   private static final Logger LOG = LoggerFactory.getLogger(QueueWarnings.class);
+  private static final long RECOUNT_MILLIS = 200;
+
+  /** Asks the broker how many consumers the queue has. */
+  interface ConsumerCount {
+    int ask() throws IOException;
+  }
 
   private final AtomicBoolean started = new AtomicBoolean();
   private final AtomicBoolean warnedOfDeliveryLimit = new AtomicBoolean();
 
   /** Only the first call counts. Later, the broker may still list the consumer's lost channel. */
-  void checkAtStart(ConsumedQueue queue, Ordering ordering, int otherConsumers) {
+  void checkAtStart(ConsumedQueue queue, Ordering ordering, int consumers, ConsumerCount again)
+      throws IOException {
     if (started.getAndSet(true)) {
       return;
     }
     // A switched listener with one consumer is ordered without having asked for it.
     boolean wantsOrder = queue.feedsContainer() ? ordering == Ordering.BY_KEY : queue.ordered();
-    if (wantsOrder && otherConsumers > 0 && queue.isShared() && !queue.stream()) {
+    if (wantsOrder && queue.isShared() && !queue.stream() && consumers > 0 && anyRemains(again)) {
       LOG.warn(
           "Queue '{}' has another consumer, so this ordered consumer gets only some of its"
               + " messages, and later ones can overtake them. Use a queue with"
@@ -39,6 +47,17 @@ final class QueueWarnings {
               + " with a higher priority waits. Remove consumerPriority from all its consumers",
           queue.name());
     }
+  }
+
+  /** A quorum queue still counts a consumer for a moment after its channel has closed. */
+  private static boolean anyRemains(ConsumerCount consumers) throws IOException {
+    try {
+      Thread.sleep(RECOUNT_MILLIS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+    return consumers.ask() > 0;
   }
 
   /** Must be called regularly, because the queue's policy is read in the background. */

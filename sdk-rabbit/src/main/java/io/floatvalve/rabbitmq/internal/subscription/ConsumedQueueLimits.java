@@ -63,7 +63,9 @@ public final class ConsumedQueueLimits {
     }
     DeliveryLimit limit = deliveryLimit();
     boolean low = limit.requeues() <= LOW_DELIVERY_LIMIT;
-    if (known || now - openedNanos >= FIRST_RESPONSE_NANOS) {
+    // If a policy replaces the default, an earlier consumer may have left far more than the
+    // ceiling.
+    if (known || now - openedNanos >= (limit.assumed() ? REFRESH_NANOS : FIRST_RESPONSE_NANOS)) {
       lowDeliveryLimit = low ? Answer.YES : Answer.NO;
     }
     sawPolicy |= known;
@@ -79,8 +81,9 @@ public final class ConsumedQueueLimits {
   }
 
   /**
-   * Returns whether restarts alone can bring a message to the delivery limit. That is unknown for
-   * up to 2 seconds, while the policy is being read.
+   * Returns whether restarts alone can bring a message to the delivery limit. That is unknown while
+   * the policy is being read: for up to 30 seconds, or 2 if the queue has an argument for the
+   * limit.
    */
   Answer hasLowDeliveryLimit() {
     return lowDeliveryLimit;
