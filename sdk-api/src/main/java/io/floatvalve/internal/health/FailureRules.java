@@ -8,6 +8,7 @@ import static io.floatvalve.internal.health.TextFormat.time;
 
 import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
 import io.floatvalve.internal.health.ConsumerStatus.State;
+import io.floatvalve.internal.spi.Ordering;
 import java.util.List;
 import java.util.Optional;
 
@@ -125,6 +126,8 @@ final class FailureRules {
         || !s.hasStoodStill(MIN_SILENCE)) {
       return Optional.empty();
     }
+    boolean fillPrefetch =
+        status.buffer().unusedPrefetch() == 0 && s.limits().ordering() != Ordering.TOTAL;
     return Optional.of(
         new Finding(
             "waiting-for-retry",
@@ -132,7 +135,8 @@ final class FailureRules {
                 + " waiting for a retry, or behind a message that waits for one",
             List.of("no message was processed for " + time(s.since().settled())),
             "look in the log for the exception that the handler throws; shorten retryDelays or set"
-                + " deadLetter if the messages behind it must not wait"));
+                + " deadLetter if the messages behind it must not wait"
+                + (fillPrefetch ? "; a higher prefetch lets other messages pass" : "")));
   }
 
   /** Returns whether the recent attempts have all failed, even if it is too early for a finding. */
