@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a case once with one setting, on a queue of its own. */
 final class FleetRun implements Closeable {
+  /** The number of all messages that are not measured. */
+  private static final int WARM_UP = -1;
+
   private static final AtomicInteger QUEUES = new AtomicInteger();
   private static final int CHECK_MILLIS = 50;
   private static final int SILENCE_SECONDS = 30;
@@ -27,6 +30,7 @@ final class FleetRun implements Closeable {
   private final Tally tally;
   private final RunClock clock = new RunClock();
   private final List<Member> members = new ArrayList<>();
+  private final AtomicInteger warmUpsWaiting = new AtomicInteger();
   private Broker.@Nullable Queue queue;
 
   FleetRun(FleetCase plan, Setting setting, Broker broker) {
@@ -87,6 +91,16 @@ final class FleetRun implements Closeable {
     target.awaitConfirms();
   }
 
+  /** Publishes a message that is not measured. */
+  void publishForWarmUp() throws Exception {
+    warmUpsWaiting.incrementAndGet();
+    Objects.requireNonNull(queue).publish(null, Tally.payload(WARM_UP));
+  }
+
+  int warmUpsWaiting() {
+    return warmUpsWaiting.get();
+  }
+
   private void handle(int instance, List<Integer> numbers) {
     int first = numbers.get(0);
     if (first >= plan.unmeasured) {
@@ -103,7 +117,11 @@ final class FleetRun implements Closeable {
   }
 
   void handled(int message) {
-    tally.handled(message, clock.now());
+    if (message == WARM_UP) {
+      warmUpsWaiting.decrementAndGet();
+    } else {
+      tally.handled(message, clock.now());
+    }
   }
 
   /** Ends the instances, reads what they left, and returns how many messages are lost. */

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The instances of a case as four processes. Each process has one instance of every run, so a
@@ -20,6 +20,8 @@ import java.util.concurrent.TimeUnit;
 final class Processes implements AutoCloseable {
   private static final String READY = "ready";
   private static final int START_SECONDS = 180;
+  private static final int WARM_UP_MESSAGES = 250; // for each instance
+  private static final int MAX_WARM_UP_BACKLOG = 32;
 
   private final FleetCase plan;
   private final List<FleetRun> runs;
@@ -34,7 +36,7 @@ final class Processes implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(killAtExit);
   }
 
-  /** Returns when all instances consume. */
+  /** Returns when all instances have subscribed and are warm. */
   void start(Address address) throws Exception {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -49,12 +51,29 @@ final class Processes implements AutoCloseable {
           new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
       processes.add(process);
       CompletableFuture<Boolean> ready = new CompletableFuture<>();
-      starts.add(CompletableFuture.anyOf(ready, Threads.start(() -> read(process, ready))));
+      starts.add(ready);
+      var unused = Threads.start(() -> read(process, ready));
     }
-    for (CompletableFuture<?> each : starts) {
-      if (each.get(START_SECONDS, TimeUnit.SECONDS) == null) {
-        throw new IllegalStateException("A process has ended before it consumed");
+    warmUp(CompletableFuture.allOf(starts.toArray(CompletableFuture[]::new)));
+  }
+
+  /**
+   * Publishes at the rate of the case until all processes are ready, and waits until they have
+   * handled the rest. Only a handled message proves that an instance has subscribed.
+   */
+  private void warmUp(CompletableFuture<Void> ready) throws Exception {
+    RunClock clock = new RunClock();
+    clock.start();
+    while (!ready.isDone() || runs.stream().anyMatch(each -> each.warmUpsWaiting() > 0)) {
+      if (clock.now() > START_SECONDS || !processes.stream().allMatch(Process::isAlive)) {
+        throw new IllegalStateException("A process has ended, or does not consume");
       }
+      for (FleetRun each : runs) {
+        if (!ready.isDone() && each.warmUpsWaiting() < MAX_WARM_UP_BACKLOG) {
+          each.publishForWarmUp();
+        }
+      }
+      clock.sleep(plan.plannedSecond(1));
     }
   }
 
@@ -98,8 +117,10 @@ final class Processes implements AutoCloseable {
   public static void main(String[] args) throws IOException {
     FleetCase plan = FleetCases.named(args[0]).orElseThrow();
     RunClock clock = new RunClock();
+    AtomicInteger coldInstances = new AtomicInteger(args.length - 2);
     for (int i = 2; i < args.length; i++) {
       int run = i - 2;
+      AtomicInteger handled = new AtomicInteger();
       String[] parts = args[i].split("=", 2);
       Setting.valueOf(parts[0])
           .connect(new Address(args[1], null), 1)
@@ -109,9 +130,12 @@ final class Processes implements AutoCloseable {
                 int message = numbers.get(0);
                 clock.sleep(plan.work.millis(message, 0, 0) / 1e3);
                 System.out.println(run + " " + message);
+                if (handled.incrementAndGet() == WARM_UP_MESSAGES
+                    && coldInstances.decrementAndGet() == 0) {
+                  System.out.println(READY);
+                }
               });
     }
-    System.out.println(READY);
     System.in.readAllBytes(); // returns when the parent has ended
     System.exit(0);
   }
