@@ -299,6 +299,32 @@ final class FailureTopicsTest {
   }
 
   @Test
+  void evictionByAge_isReported_althoughTheTopicHasItsOwnSizeQuota() {
+    setPolicy(
+        "backlogQuota?backlogQuotaType=message_age",
+        "{\"limitTime\":600,\"policy\":\"consumer_backlog_eviction\"}");
+    node.rest().createTopic(dead);
+    node.rest()
+        .send(
+            "POST",
+            path(dead) + "/backlogQuota",
+            "{\"limitSize\":100000,\"policy\":\"producer_exception\"}");
+    eventually()
+        .until(
+            () -> node.rest().send("GET", path(dead) + "/backlogQuotaMap", "").contains("100000"));
+    try (PulsarMessaging admin =
+        watch(
+            BrokerFixture.builder(node.serviceUrl())
+                .adminUrl(node.adminUrl())
+                .token(() -> ROOT_TOKEN)
+                .build())) {
+      var unused = admin.consumer(topic).subscription("s").deadLetter(dead).pull();
+
+      BrokerFixture.awaitFinding(admin, "harmful-policy", dead, "eviction", "both types");
+    }
+  }
+
+  @Test
   void policiesThatDeleteRetriesOrDeadLetters_areReported() throws Exception {
     setPolicy("messageTTL", "600");
     setPolicy("backlogQuota", "{\"limitSize\":100000,\"policy\":\"consumer_backlog_eviction\"}");
