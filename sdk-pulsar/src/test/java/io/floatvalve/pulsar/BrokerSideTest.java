@@ -4,10 +4,12 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.metric;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.Codec;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.Readings;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pulsar.client.api.Producer;
 import org.junit.jupiter.api.Test;
@@ -54,6 +56,23 @@ final class BrokerSideTest {
       eventually().until(() -> metric(messaging, "consumer.dead.letters") == 0);
       // They are in the retry topic now, which is no part of the backlog.
       assertThat(metric(messaging, "consumer.backlog")).isEqualTo(40);
+    }
+  }
+
+  @Test
+  void brokersLimit_isReported_forTheFirstPartitionOfTheSecondTopic(PulsarNode node)
+      throws Exception {
+    String topic = BrokerFixture.topic("blocked");
+    node.rest().createPartitionedTopic(topic, 3);
+    node.rest().topicLimits(topic).setMaxUnackedMessagesPerConsumer(5);
+    try (PulsarMessaging messaging = BrokerFixture.messagingWithAdmin(node)) {
+      messaging
+          .consumer(List.of(topic + "-idle", topic), Codec.bytes())
+          .subscription("billing")
+          .startNonBlocking(delivery -> new CompletableFuture<>());
+      publish(node, topic + "-partition-0", 100);
+
+      BrokerFixture.awaitFinding(messaging, "unacknowledged-limit", "of at most 5");
     }
   }
 

@@ -122,8 +122,12 @@ public record BrokerStatistics(
         : OptionalLong.empty();
   }
 
+  /** A consumer of several topics is listed for each. One that has blocked it matters most. */
   @Nullable Member own() {
-    return consumers.stream().filter(Member::own).findFirst().orElse(null);
+    return consumers.stream()
+        .filter(Member::own)
+        .reduce((first, next) -> next.blockedOnUnacked() ? next : first)
+        .orElse(null);
   }
 
   /**

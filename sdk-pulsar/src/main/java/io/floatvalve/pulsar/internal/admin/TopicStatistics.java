@@ -2,6 +2,7 @@ package io.floatvalve.pulsar.internal.admin;
 
 import io.floatvalve.internal.admin.Json;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +58,28 @@ record TopicStatistics(Json stats, OptionalLong unackedLimit, PublishLimit limit
   }
 
   Json subscription(@Nullable String group) {
-    return stats.at("subscriptions").at(group == null ? "" : group);
+    return subscriptionIn(stats, group);
+  }
+
+  private static Json subscriptionIn(Json topic, @Nullable String group) {
+    return topic.at("subscriptions").at(group == null ? "" : group);
+  }
+
+  /**
+   * A blocked consumer has over half the limit of unacknowledged messages, which may be unknown.
+   */
+  boolean mayBlockConsumers(@Nullable String group) {
+    long most = unackedLimit.orElse(1);
+    return most > 0 && subscription(group).at("unackedMessages").number().orElse(0) > most / 2;
+  }
+
+  /** Returns the statistics of a consumer in a partition that has blocked it. */
+  Optional<Json> blockedInPartition(@Nullable String group, String consumerName) {
+    return stats.at("partitions").fields().values().stream()
+        .flatMap(each -> subscriptionIn(each, group).at("consumers").elements().stream())
+        .filter(each -> each.at("blockedConsumerOnUnackedMsgs").isTrue())
+        .filter(each -> each.at("consumerName").text().equals(consumerName))
+        .findFirst();
   }
 
   /** Returns how often the broker has throttled the consumers since an earlier response. */

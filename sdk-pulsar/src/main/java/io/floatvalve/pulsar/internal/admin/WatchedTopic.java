@@ -147,10 +147,18 @@ final class WatchedTopic {
   private CompletableFuture<TopicStatistics> requestStatistics(
       Function<String, CompletableFuture<Json>> get, Settings known) {
     PublishLimit limit = known.limit().multipliedBy(Math.max(1, known.partitions()));
-    return get.apply(
-            path + (known.partitions() > 0 ? "/partitioned-stats?perPartition=false" : "/stats"))
+    String partitioned = "/partitioned-stats?perPartition=" + needsEachPartition();
+    return get.apply(path + (known.partitions() > 0 ? partitioned : "/stats"))
         .thenApply(
             stats -> new TopicStatistics(stats, known.unackedLimit(), limit, System.nanoTime()));
+  }
+
+  /**
+   * The totals show only whether the last partition has blocked a consumer. The statistics of all
+   * partitions are much larger, so a request after a failure leaves them out.
+   */
+  private synchronized boolean needsEachPartition() {
+    return last != null && failuresInARow == 0 && last.topic().mayBlockConsumers(group);
   }
 
   private CompletableFuture<Settings> requestSettings(
