@@ -5,6 +5,7 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.pulsar.internal.client.ClientSettings;
+import io.floatvalve.pulsar.internal.client.ClientVersion;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -74,6 +75,7 @@ final class MessagingBuilder implements PulsarMessaging.Builder {
     if (serviceUrl == null) {
       throw new IllegalArgumentException("serviceUrl is missing, such as pulsar://localhost:6650");
     }
+    ClientVersion.warnIfTooOld();
     return new DefaultPulsarMessaging(
         this, new PulsarBroker(new ClientSettings(serviceUrl, token, client)));
   }

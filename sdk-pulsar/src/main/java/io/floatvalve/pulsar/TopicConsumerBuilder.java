@@ -7,6 +7,7 @@ import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.consume.Decoder;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.TopicPattern;
+import io.floatvalve.pulsar.internal.client.ClientVersion;
 import io.floatvalve.pulsar.internal.message.NativeFields;
 import io.floatvalve.pulsar.internal.message.SchemaCodec;
 import io.floatvalve.pulsar.internal.partition.SubscriptionSettings;
@@ -64,6 +65,7 @@ final class TopicConsumerBuilder<T> extends AbstractConsumerBuilder<T, PulsarCon
 
   @Override
   protected Object nativeSettings() {
+    ClientVersion.throwIfTooOld();
     return new SubscriptionSettings(
         type,
         position,
