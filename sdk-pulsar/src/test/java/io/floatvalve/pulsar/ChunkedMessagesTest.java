@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.floatvalve.Codec;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.testkit.CapturedLog;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -27,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 @NeedsPulsar
 @Timeout(300)
 final class ChunkedMessagesTest {
-  private static void sendChunk(Producer<byte[]> producer, String id, int chunk) throws Exception {
+  static void sendChunk(Producer<byte[]> producer, String id, int chunk) throws Exception {
     var message = (TypedMessageBuilderImpl<byte[]>) producer.newMessage().value(new byte[1]);
     message
         .getMetadataBuilder()
@@ -63,6 +65,38 @@ final class ChunkedMessagesTest {
       link.setPrefetch(4, 0);
 
       assertThat(fixture.receive(link, 135)).hasSize(135);
+    }
+  }
+
+  @Test
+  void sharedConsumer_warnsOnce_getsManyPermits_andStaysSubscribedInAPause(PulsarNode node)
+      throws Exception {
+    String topic = topic("shared-chunks");
+    try (var log = CapturedLog.start();
+        var messaging = BrokerFixture.messaging(node);
+        var producer =
+            BrokerFixture.pulsarClient(node)
+                .newProducer()
+                .topic(topic)
+                .enableBatching(false)
+                .create()) {
+      var consumer = BrokerFixture.from(messaging, topic).concurrency(1).start(each -> {});
+      for (int i = 0; i < 4; i++) {
+        sendChunk(producer, "m" + i / 2, i % 2);
+      }
+      Callable<Boolean> hasManyPermits =
+          () ->
+              node.rest()
+                      .topicStats(topic)
+                      .number("subscriptions", "s", "consumers", "0", "availablePermits")
+                  > 900;
+      eventually().ignoreExceptions().until(hasManyPermits);
+      eventually().until(() -> BrokerFixture.backlog(node, topic) == 0);
+
+      assertThat(consumer.pause(BrokerFixture.TIMEOUT)).isTrue();
+
+      eventually().during(Duration.ofSeconds(2)).until(hasManyPermits);
+      assertThat(log.text()).containsOnlyOnce(topic + ": chunked messages can stop");
     }
   }
 

@@ -15,7 +15,6 @@ import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import io.floatvalve.internal.spi.ReceiveLink.RepublishDetails;
-import io.floatvalve.pulsar.internal.message.Undecryptable;
 import io.floatvalve.pulsar.internal.publish.ProducerSettings;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -220,9 +219,7 @@ final class ConsumerFaultsTest {
       readable.forEach(link::ack);
 
       assertThat(readable).extracting(BrokerFixture::number).containsExactly(0, 1, 2, 3, 4);
-      if (Undecryptable.CAN_BE_RECOGNIZED) {
-        assertThat(link.observe().broken()).isEqualTo(20);
-      }
+      assertThat(link.observe().broken()).isEqualTo(20);
       eventually()
           .until(
               () -> node.rest().topicStats(topic).number("subscriptions", "s", "msgBacklog") == 10);

@@ -49,7 +49,9 @@ final class ResubscribePlanner {
     if (excess <= FEW) {
       draining.clear();
     } else if (draining.isEmpty() && unusedPermits > FEW && now - restUntilNanos >= 0) {
-      Arrays.stream(all).filter(each -> each.depth() > 0).forEach(draining::add);
+      Arrays.stream(all)
+          .filter(each -> each.depth() > 0 && !each.hasMetChunks())
+          .forEach(draining::add);
       beganNanos = now;
       handlerWaits = false;
     }

@@ -65,7 +65,7 @@ record ReplayMetadata(Map<?, ?> fields) {
         .ifPresent(
             context -> {
               fields.put(ENCRYPTION_KEYS, List.copyOf(context.getKeys().keySet()));
-              fields.put(UNDECRYPTED, !decrypts || Undecryptable.count(letter) > 0);
+              fields.put(UNDECRYPTED, !decrypts || Undecryptable.count(letter, decrypts) > 0);
             });
     return new ReplayMetadata(fields);
   }

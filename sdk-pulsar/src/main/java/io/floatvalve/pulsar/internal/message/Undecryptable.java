@@ -23,9 +23,13 @@ public final class Undecryptable {
   /**
    * Returns how many messages could not be decrypted. An undecryptable batch arrives as one
    * message: the result is then the number of messages in the batch.
+   *
+   * @param decrypts whether the consumer has a key reader
    */
-  public static int count(Message<?> message) {
-    EncryptionContext context = CAN_BE_RECOGNIZED ? message.getEncryptionCtx().orElse(null) : null;
-    return context != null && context.isEncrypted() ? context.getBatchSize().orElse(1) : 0;
+  public static int count(Message<?> message, boolean decrypts) {
+    EncryptionContext context = message.getEncryptionCtx().orElse(null);
+    return context != null && (CAN_BE_RECOGNIZED ? context.isEncrypted() : !decrypts)
+        ? context.getBatchSize().orElse(1)
+        : 0;
   }
 }

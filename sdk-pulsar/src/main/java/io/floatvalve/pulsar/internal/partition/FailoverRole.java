@@ -127,6 +127,15 @@ final class FailoverRole {
     return needed;
   }
 
+  /**
+   * Ends a takeover at once. Without permits, no message can be on its way, so the next one is the
+   * oldest that is unacknowledged.
+   */
+  synchronized void rewindBeforeFirstPermit(Consumer<?> consumer) {
+    consumer.redeliverUnacknowledgedMessages();
+    takingOver = false;
+  }
+
   private synchronized void activate(Consumer<?> consumer, long nowNanos) {
     if (isActive(consumer)) {
       return;

@@ -21,6 +21,8 @@ final class PartitionTraffic {
   private final AtomicInteger messageBytes = new AtomicInteger();
   private volatile long lastArrivalNanos;
 
+  private final AtomicInteger largestChunked = new AtomicInteger();
+
   // Guarded by the lock of `Partitions`.
   private long taken;
   private long takenNanos;
@@ -31,6 +33,15 @@ final class PartitionTraffic {
     lastArrivalNanos = now;
     arrived.lazySet(arrived.get() + 1);
     messageBytes.lazySet(Math.max(bytes, (int) (messageBytes.get() * (1 - SIZE_FALL))));
+  }
+
+  void recordChunked(int bytes) {
+    largestChunked.accumulateAndGet(bytes, Math::max);
+  }
+
+  /** Returns the size of the largest chunked message so far, or 0. */
+  int largestChunked() {
+    return largestChunked.get();
   }
 
   void forgetLastArrival(long now) {

@@ -1,15 +1,23 @@
 package io.floatvalve.pulsar.internal.partition;
 
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
 /** What a consumer must still know about its topics when the engine opens it again. Thread-safe. */
 public final class TopicHistory {
+  /** The warnings that a consumer logs only once for all its partitions. */
+  enum Warning {
+    DEAD_LETTERS,
+    CHUNKS,
+    COMPACTED_BACKLOG
+  }
+
   private final Set<String> partitioned = new HashSet<>();
   private final Set<String> original = new HashSet<>();
   private boolean started;
-  private boolean metDeadLetter;
+  private final Set<Warning> logged = EnumSet.noneOf(Warning.class);
 
   synchronized void recordTopics(List<String> topics) {
     if (!started) {
@@ -36,10 +44,8 @@ public final class TopicHistory {
     return partitioned.contains(topic);
   }
 
-  /** Records that the pattern has matched a dead letter. Returns true only the first time. */
-  synchronized boolean recordDeadLetter() {
-    boolean first = !metDeadLetter;
-    metDeadLetter = true;
-    return first;
+  /** Returns true only the first time. */
+  synchronized boolean shouldLog(Warning warning) {
+    return logged.add(warning);
   }
 }

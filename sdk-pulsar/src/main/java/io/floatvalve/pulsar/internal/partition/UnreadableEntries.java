@@ -31,13 +31,18 @@ final class UnreadableEntries {
   private final AtomicLong otherUndecryptable = new AtomicLong(); // not included in `uncounted`
   private final AtomicLong ofEarlierConsumers = new AtomicLong();
   private long repaired; // entries whose permits the broker has received again
+  private final boolean decrypts;
+
+  UnreadableEntries(boolean decrypts) {
+    this.decrypts = decrypts;
+  }
 
   /**
    * Returns whether a message cannot be decrypted, and counts it if so. It stays unacknowledged, so
    * that a consumer with the right key can handle it later.
    */
   boolean skipIfUndecryptable(Message<?> message, @Nullable ReceiveQueue queue) {
-    int messages = Undecryptable.count(message);
+    int messages = Undecryptable.count(message, decrypts);
     if (messages <= 0) {
       return false;
     }

@@ -60,6 +60,14 @@ public sealed interface ReceiveQueue permits ResizableReceiveQueue, FixedReceive
    */
   int replaceLostPermits();
 
+  /** Returns whether a chunk has arrived. False if this version of the client does not show it. */
+  default boolean hasSeenChunks() {
+    return false;
+  }
+
+  /** Replaces the permits of the chunks that Pulsar's client has discarded, if it shows them. */
+  default void replacePermitsOfChunks(long nowNanos) {}
+
   /** Grants additional permits to the broker. Returns false if this is not possible. */
   boolean grant(int permits);
 

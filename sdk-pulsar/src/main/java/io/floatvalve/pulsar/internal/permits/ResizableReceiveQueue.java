@@ -62,9 +62,36 @@ public final class ResizableReceiveQueue implements ReceiveQueue {
       findMethods(Consumer.class.getClassLoader());
 
   private final Consumer<?> consumer;
+  private final @Nullable IncompleteMessages incomplete;
+  private final @Nullable MethodHandle forgetCumulativeAck;
 
   private ResizableReceiveQueue(Consumer<?> consumer) {
     this.consumer = consumer;
+    this.incomplete = watchChunks(consumer);
+    this.forgetCumulativeAck = findForgetCumulativeAck(consumer);
+  }
+
+  /** The consumer has no permits yet, so its own map is empty. */
+  private static @Nullable IncompleteMessages watchChunks(Consumer<?> consumer) {
+    try {
+      IncompleteMessages map = new IncompleteMessages();
+      field(methods().consumer, "chunkedMessagesMap").set(consumer, map);
+      return map;
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      LOG.debug("this version of Pulsar's client does not show chunks", e);
+      return null;
+    }
+  }
+
+  private static @Nullable MethodHandle findForgetCumulativeAck(Consumer<?> consumer) {
+    try {
+      Object tracker = field(methods().consumer, "acknowledgmentsGroupingTracker").get(consumer);
+      Object last = field(tracker.getClass(), "lastCumulativeAck").get(tracker);
+      return method(last.getClass(), "reset", void.class).bindTo(last);
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      LOG.debug("this version of Pulsar's client cannot forget a cumulative acknowledgement", e);
+      return null;
+    }
   }
 
   /**
@@ -172,6 +199,37 @@ public final class ResizableReceiveQueue implements ReceiveQueue {
   }
 
   @Override
+  public boolean hasSeenChunks() {
+    return incomplete != null && incomplete.hasSeenChunks();
+  }
+
+  @Override
+  public void replacePermitsOfChunks(long nowNanos) {
+    if (incomplete != null) {
+      grant(incomplete.takeLostPermits(nowNanos));
+    }
+  }
+
+  /** Returns whether {@link #acknowledgeCumulatively} and {@link #hasSeenChunks} work. */
+  public boolean canAcknowledgeCumulatively() {
+    return incomplete != null && forgetCumulativeAck != null;
+  }
+
+  /**
+   * Sends a cumulative acknowledgement on the current connection, or not at all. The client must
+   * not remember it, because it would drop all messages up to this one after a seek.
+   */
+  public void acknowledgeCumulatively(MessageId position) {
+    var unused = consumer.acknowledgeCumulativeAsync(position);
+    flushAcknowledgements();
+    try {
+      Objects.requireNonNull(forgetCumulativeAck).invokeExact();
+    } catch (Throwable e) {
+      throw unexpected(e);
+    }
+  }
+
+  @Override
   public boolean grant(int permits) {
     if (permits > 0) {
       try {
@@ -242,8 +300,7 @@ public final class ResizableReceiveQueue implements ReceiveQueue {
 
   private static MessageIdAdv positionIn(Object response) {
     try {
-      Field position = response.getClass().getDeclaredField("markDeletePosition");
-      position.setAccessible(true);
+      Field position = field(response.getClass(), "markDeletePosition");
       return (MessageIdAdv) Objects.requireNonNull(position.get(response));
     } catch (ReflectiveOperationException e) {
       throw unexpected(e);
@@ -305,6 +362,12 @@ public final class ResizableReceiveQueue implements ReceiveQueue {
         MethodHandles.privateLookupIn(owner, MethodHandles.lookup())
             .findVirtual(owner, name, MethodType.methodType(result, parameters));
     return method.asType(method.type().erase());
+  }
+
+  private static Field field(Class<?> owner, String name) throws NoSuchFieldException {
+    Field field = owner.getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
   }
 
   private static MethodHandle getter(Class<?> owner, String name, Class<?> type)
