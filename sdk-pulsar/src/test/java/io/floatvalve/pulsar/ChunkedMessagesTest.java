@@ -10,6 +10,7 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import io.floatvalve.testkit.CapturedLog;
 import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
 import java.util.Arrays;
@@ -97,6 +98,29 @@ final class ChunkedMessagesTest {
 
       eventually().during(Duration.ofSeconds(2)).until(hasManyPermits);
       assertThat(log.text()).containsOnlyOnce(topic + ": chunked messages can stop");
+    }
+  }
+
+  /** The broker would reserve the rest of a half-sent message for the replaced consumer. */
+  @Test
+  void pause_whileTheFirstChunkIsOnItsWay_doesNotResubscribe(PulsarNode node) throws Exception {
+    try (BrokerFixture fixture = new BrokerFixture(node)) {
+      String topic = topic("early-pause");
+      try (Producer<byte[]> producer = producer(fixture, topic)) {
+        sendChunk(producer, "m", 0);
+        sendChunk(producer, "m", 1);
+      }
+      ReceiveLink link = fixture.open(topic);
+
+      link.setPrefetch(1, 0);
+      link.setPaused(true);
+      int unused = link.requeueWaiting(0);
+      link.setPaused(false);
+
+      assertThat(fixture.receive(link, 1).get(0).message().payload()).hasSize(2);
+      assertThat(fixture.tap.frames(PulsarFrame.Subscribe.class))
+          .filteredOn(each -> each.topic().endsWith(topic))
+          .hasSize(1);
     }
   }
 
