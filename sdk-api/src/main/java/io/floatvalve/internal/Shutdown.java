@@ -75,8 +75,9 @@ final class Shutdown {
         consumers.giveUpHandlers();
       }
       publishers.requesters().forEach(each -> each.drain(deadline));
-      boolean published = publishers.closeWithin(timeUntil(deadline));
-      consumers.closeWithin(timeUntil(deadline));
+      boolean published =
+          publishers.closeWithin(
+              timeUntil(deadline), () -> consumers.closeWithin(timeUntil(deadline)));
       broker.close(timeUntil(deadline));
       boolean replied = closeRequesters(deadline);
       closeMonitoring.run();
@@ -115,8 +116,7 @@ final class Shutdown {
         cutShort = true;
         consumers.giveUpHandlers();
         Duration step = Duration.ofNanos(MIN_STEP_NANOS);
-        boolean unused = publishers.closeWithin(step);
-        consumers.closeWithin(step);
+        boolean unused = publishers.closeWithin(step, () -> consumers.closeWithin(step));
         LOG.warn("The connections to {} are still closing after {}", broker.describe(), timeout);
       }
     } catch (InterruptedException e) {

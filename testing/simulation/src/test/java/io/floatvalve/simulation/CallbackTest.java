@@ -187,6 +187,20 @@ final class CallbackTest {
   }
 
   @Test
+  void close_returnsTheMessagesOfConsumers_whileItStillWaitsForCallbacks() throws Exception {
+    Instance instance = broker.connect();
+    Job job = new Job(instance).send(500, 0.01);
+    assertThat(instance.consumer("orders").pull().poll(Time.seconds(1))).isNotNull();
+    Thread closer = Time.inBackground(() -> instance.close(Time.seconds(0.2)));
+
+    Time.sleep(2);
+
+    assertThat(instance.network.unacknowledged()).isZero();
+    closer.join();
+    assertThat(job.ended).hasSize(500);
+  }
+
+  @Test
   void close_givesUpOnACallbackThatHangs_andOnOneThatKeepsPublishing() {
     Instance instance = broker.connect();
     Job job = new Job(instance).send(1, 10);
