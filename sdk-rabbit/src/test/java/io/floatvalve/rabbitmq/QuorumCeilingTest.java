@@ -137,7 +137,7 @@ class QuorumCeilingTest {
 
   /** Two earlier channels have left 250 to 399 ahead of 0 to 249. */
   @Test
-  void lateAnswerAboutThePolicy_keepsTheOrderOfMoreThan250() throws Exception {
+  void unreadablePolicy_keepsTheOrderOfMoreThan250() throws Exception {
     String queue = fixture.queue("quorum");
     fixture.publish(queue, 0, 400);
     read(fixture, queue, 400);
@@ -148,9 +148,6 @@ class QuorumCeilingTest {
             RabbitMessaging.builder().uri(fixture.node.uri()).managementUri(admin.url()).build()) {
       admin.answer(503, "{}");
       instance.consumer(queue).ordered().start(each -> handled.add(ConsumerFixture.number(each)));
-      eventually().until(() -> fixture.ready(queue) <= 150 && !admin.authorizations().isEmpty());
-
-      admin.answer(200, "{\"effective_policy_definition\": {\"delivery-limit\": 1000000}}");
 
       eventually().until(() -> handled.size() == 400);
       assertThat(handled).isSorted();

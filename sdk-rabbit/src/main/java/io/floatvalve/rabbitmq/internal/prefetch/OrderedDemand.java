@@ -111,14 +111,14 @@ public final class OrderedDemand {
    * Returns how many further messages to fetch in order to find the last requeued one, or 0 if they
    * do not fit. Beyond twice the memory limit, the steps are small. They end at three times that
    * limit, or later for the messages of a constant prefetch if the heap has space for them. They
-   * never pass the ceiling for a delivery limit, because a whole backlog of dead letters can look
-   * requeued.
+   * also end at {@link PrefetchCeiling#forCollecting}.
    *
    * @param held how many messages the channel has received
    * @param bytes the size of those that wait
    * @param requeues how often the first of them was requeued
+   * @param requeuedHere whether the last of them is known to be requeued in this queue
    */
-  int furtherRequeued(int held, long bytes, long requeues) {
+  int furtherRequeued(int held, long bytes, long requeues, boolean requeuedHere) {
     boolean fits =
         bytes / 3 < maxBytes
             || (held <= demand.constant() && bytes < Runtime.getRuntime().maxMemory() / 3);
@@ -126,9 +126,10 @@ public final class OrderedDemand {
       return 0;
     }
     falling = true;
-    int space = collectable() - held;
+    int most = ceiling.forCollecting(requeuedHere);
+    int space = Math.min(fitting(), most) - held;
     int longest = Math.max(1 + held / 16, Math.min(Math.max(suitable(), 3 * held), space));
-    long end = Math.min(endOfStep(held, requeues), ceiling.forDeliveryLimit());
+    long end = Math.min(endOfStep(held, requeues), most);
     return (int) Math.max(0, Math.min(longest, end - held));
   }
 

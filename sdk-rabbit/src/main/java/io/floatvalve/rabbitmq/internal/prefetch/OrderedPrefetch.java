@@ -114,7 +114,9 @@ public final class OrderedPrefetch {
     if (sizes.awaitsPolicy(held) && !switcher.isStopped()) {
       return;
     }
-    int further = sizes.furtherRequeued(held, requeued.bytes(), requeued.requeuesOfFirst());
+    int further =
+        sizes.furtherRequeued(
+            held, requeued.bytes(), requeued.requeuesOfFirst(), requeued.isLastRequeuedHere());
     if (further == 0) {
       requeued.release(true);
       parts.startStep(onRelease::run);

@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq.internal.prefetch;
 
-import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +14,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Guarded by the lock of the subscription.
  */
 public final class PrefetchCeiling {
+  /** What is known about the queue's delivery limit. All but {@code HIGH} count as low. */
+  public enum Limit {
+    HIGH,
+    LOW,
+    /** The queue's policy is being read. */
+    AWAITED,
+    /** The management API does not respond, and a policy may replace the default. */
+    UNREADABLE
+  }
+
   private static final int NONE = PrefetchCalculator.MAX_PREFETCH;
   private static final int LOWEST = 64;
   static final int UNDER_DELIVERY_LIMIT = 250;
@@ -23,7 +32,7 @@ public final class PrefetchCeiling {
   private final boolean timesOut;
   private final int lowest;
   private int forTimeout;
-  private Answer lowDeliveryLimit = Answer.NO;
+  private Limit deliveryLimit = Limit.HIGH;
 
   public PrefetchCeiling(ConsumedQueue queue, int handlers) {
     countsDeliveries = queue.isOrderedQuorum() || queue.isSingleActiveQuorum();
@@ -35,10 +44,10 @@ public final class PrefetchCeiling {
   }
 
   /** Returns whether the ceiling has changed. {@code handlerTime} is zero while it is unknown. */
-  public boolean update(Duration handlerTime, Duration consumerTimeout, Answer lowLimit) {
+  public boolean update(Duration handlerTime, Duration consumerTimeout, Limit limit) {
     int before = value();
-    Answer lowBefore = lowDeliveryLimit;
-    lowDeliveryLimit = countsDeliveries ? lowLimit : Answer.NO;
+    Limit limitBefore = deliveryLimit;
+    deliveryLimit = countsDeliveries ? limit : Limit.HIGH;
     if (timesOut && !handlerTime.isZero()) {
       double inTime =
           (double) consumerTimeout.toMillis() * 1e6 / 4 / (double) handlerTime.toNanos();
@@ -47,7 +56,7 @@ public final class PrefetchCeiling {
         forTimeout = next;
       }
     }
-    return value() != before || lowDeliveryLimit != lowBefore;
+    return value() != before || deliveryLimit != limitBefore;
   }
 
   public int value() {
@@ -58,12 +67,22 @@ public final class PrefetchCeiling {
     return hasLowDeliveryLimit() ? Math.max(lowest, UNDER_DELIVERY_LIMIT) : NONE;
   }
 
+  /**
+   * Returns how many requeued messages a consumer may collect. If the policy is unreadable, an
+   * earlier consumer may have seen a high limit there, and left far more than the ceiling.
+   *
+   * @param requeuedHere false for dead letters that may only look requeued
+   */
+  int forCollecting(boolean requeuedHere) {
+    return deliveryLimit == Limit.UNREADABLE && requeuedHere ? NONE : forDeliveryLimit();
+  }
+
   boolean hasLowDeliveryLimit() {
-    return lowDeliveryLimit != Answer.NO;
+    return deliveryLimit != Limit.HIGH;
   }
 
   boolean awaitsPolicy() {
-    return lowDeliveryLimit == Answer.UNKNOWN;
+    return deliveryLimit == Limit.AWAITED;
   }
 
   /** Returns how to raise the ceiling, or null if the consumer holds far fewer messages. */

@@ -27,6 +27,7 @@ final class RequeuedMessages {
   private volatile boolean collecting;
   private boolean sorts = true;
   private boolean atStart = true;
+  private boolean lastRequeuedHere;
   private boolean tooMany; // whether the queue has more of them than the channel can receive
 
   RequeuedMessages(ConsumedQueue queue, WaitingMessages waiting) {
@@ -38,6 +39,7 @@ final class RequeuedMessages {
   void received(ReceivedMessage message) {
     if (message.redelivered()) {
       collecting |= sorts && !tooMany;
+      lastRequeuedHere = collecting && hasOwnCount(message, List.of());
     } else {
       release(false, deathsOf(message));
     }
@@ -88,6 +90,11 @@ final class RequeuedMessages {
 
   boolean isCollecting() {
     return collecting;
+  }
+
+  /** Returns false if the newest message is a dead letter that may only look requeued. */
+  boolean isLastRequeuedHere() {
+    return lastRequeuedHere;
   }
 
   long requeuesOfFirst() {

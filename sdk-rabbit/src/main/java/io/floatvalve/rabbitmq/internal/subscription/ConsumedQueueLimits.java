@@ -2,9 +2,9 @@ package io.floatvalve.rabbitmq.internal.subscription;
 
 import io.floatvalve.rabbitmq.internal.management.QueuePolicies;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
+import io.floatvalve.rabbitmq.internal.prefetch.PrefetchCeiling.Limit;
 import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
-import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -33,7 +33,7 @@ public final class ConsumedQueueLimits {
   private final @Nullable QueuePolicies policies;
   private final @Nullable Object timeoutArgument;
   private final long openedNanos = System.nanoTime();
-  private volatile Answer lowDeliveryLimit = Answer.UNKNOWN;
+  private volatile Limit forCeiling = Limit.AWAITED;
   private volatile @Nullable DeliveryLimit deletingLimit;
   private volatile boolean sawPolicy;
   private volatile Duration consumerTimeout = Duration.ofMillis(DEFAULT_TIMEOUT_MILLIS);
@@ -63,10 +63,9 @@ public final class ConsumedQueueLimits {
     }
     DeliveryLimit limit = deliveryLimit();
     boolean low = limit.requeues() <= LOW_DELIVERY_LIMIT;
-    // If a policy replaces the default, an earlier consumer may have left far more than the
-    // ceiling.
-    if (known || now - openedNanos >= (limit.assumed() ? REFRESH_NANOS : FIRST_RESPONSE_NANOS)) {
-      lowDeliveryLimit = low ? Answer.YES : Answer.NO;
+    if (known || now - openedNanos >= FIRST_RESPONSE_NANOS) {
+      Limit ifLow = !known && limit.assumed() ? Limit.UNREADABLE : Limit.LOW;
+      forCeiling = low ? ifLow : Limit.HIGH;
     }
     sawPolicy |= known;
     if (known || (!sawPolicy && now - openedNanos >= REFRESH_NANOS)) {
@@ -81,12 +80,11 @@ public final class ConsumedQueueLimits {
   }
 
   /**
-   * Returns whether restarts alone can bring a message to the delivery limit. That is unknown while
-   * the policy is being read: for up to 30 seconds, or 2 if the queue has an argument for the
-   * limit.
+   * Returns whether restarts alone can bring a message to the delivery limit. The policy is awaited
+   * for up to 2 seconds.
    */
-  Answer hasLowDeliveryLimit() {
-    return lowDeliveryLimit;
+  Limit forCeiling() {
+    return forCeiling;
   }
 
   /**

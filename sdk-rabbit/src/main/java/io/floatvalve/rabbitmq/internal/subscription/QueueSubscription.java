@@ -380,7 +380,7 @@ public final class QueueSubscription
 
   public void updateCeiling(Duration handlerTime, ConsumedQueueLimits limits) {
     synchronized (lock) {
-      if (ceiling.update(handlerTime, limits.consumerTimeout(), limits.hasLowDeliveryLimit())) {
+      if (ceiling.update(handlerTime, limits.consumerTimeout(), limits.forCeiling())) {
         demand.setCeiling(ceiling.value());
         continuePrefetchChange();
       }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.rabbitmq.internal.prefetch.PrefetchCeiling.Limit;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
-import io.floatvalve.rabbitmq.internal.topology.QueueProperties.Answer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +32,8 @@ class PrefetchDemandTest {
     "false,false,32,499,600",
     "true,true,32,1,250",
     "false,true,32,4,250",
-    "true,true,256,1,512"
+    "true,true,256,1,512",
+    "true,true,8,1,16"
   })
   void constantPrefetch_followsTheSettings_butNotTheHeap(
       boolean ordered, boolean switched, long mebibytes, int handlers, int expected) {
@@ -57,19 +58,20 @@ class PrefetchDemandTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"YES,0", "NO,7"})
-  void requeuedMessagesBeyondTheCeiling_waitForThePolicy(Answer lowLimit, int further) {
+  @CsvSource({"LOW,true,0", "HIGH,false,7", "UNREADABLE,true,7", "UNREADABLE,false,0"})
+  void requeuedMessagesBeyondTheCeiling_waitForThePolicy(
+      Limit limit, boolean requeuedHere, int further) {
     PrefetchCeiling ceiling = new PrefetchCeiling(quorumQueue(true, false), 16);
     OrderedDemand sizes = new OrderedDemand(demand, ceiling, true, 32 << 20, 0);
     demand.setWaiting(4, 0, 0);
-    ceiling.update(Duration.ZERO, Duration.ofMinutes(30), Answer.UNKNOWN);
+    ceiling.update(Duration.ZERO, Duration.ofMinutes(30), Limit.AWAITED);
     assertThat(sizes.awaitsPolicy(249)).isFalse();
     assertThat(sizes.awaitsPolicy(250)).isTrue();
 
-    assertThat(ceiling.update(Duration.ZERO, Duration.ofMinutes(30), lowLimit)).isTrue();
+    assertThat(ceiling.update(Duration.ZERO, Duration.ofMinutes(30), limit)).isTrue();
 
     assertThat(sizes.awaitsPolicy(250)).isFalse();
-    assertThat(sizes.furtherRequeued(250, 1_000, 1)).isEqualTo(further);
+    assertThat(sizes.furtherRequeued(250, 1_000, 1, requeuedHere)).isEqualTo(further);
   }
 
   @Test
