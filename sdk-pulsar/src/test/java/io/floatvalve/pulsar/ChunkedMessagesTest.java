@@ -70,8 +70,8 @@ final class ChunkedMessagesTest {
   }
 
   @Test
-  void sharedConsumer_warnsOnce_getsManyPermits_andStaysSubscribedInAPause(PulsarNode node)
-      throws Exception {
+  void sharedConsumer_warnsOnce_getsManyPermits_andKeepsThemInAPauseUntilTheChunksEnd(
+      PulsarNode node) throws Exception {
     String topic = topic("shared-chunks");
     try (var log = CapturedLog.start();
         var messaging = BrokerFixture.messaging(node);
@@ -98,6 +98,17 @@ final class ChunkedMessagesTest {
 
       eventually().during(Duration.ofSeconds(2)).until(hasManyPermits);
       assertThat(log.text()).containsOnlyOnce(topic + ": chunked messages can stop");
+
+      BrokerFixture.send(node, topic, 0, 40);
+      eventually()
+          .ignoreExceptions()
+          .until(
+              () ->
+                  !hasManyPermits.call()
+                      && node.rest()
+                              .topicStats(topic)
+                              .number("subscriptions", "s", "unackedMessages")
+                          == 0);
     }
   }
 

@@ -38,6 +38,10 @@ public record EntryId(
         "this id is only for acknowledgements and redelivery requests");
   }
 
+  public static boolean isChunked(MessageId message) {
+    return message instanceof MessageIdAdv id && id.getFirstChunkMessageId() != null;
+  }
+
   /** Compares the entries of two IDs in the same partition. */
   public static boolean isAfter(MessageIdAdv id, MessageIdAdv position) {
     return id.getLedgerId() == position.getLedgerId()

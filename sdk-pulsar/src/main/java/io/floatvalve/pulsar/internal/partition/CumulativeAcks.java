@@ -95,7 +95,7 @@ final class CumulativeAcks {
           "{}: messages that compaction has removed stay in the backlog of subscription '{}', so"
               + " later ones can be handled again after a restart. A cumulative acknowledgement is"
               + " not safe after a reconnect or a failover, or with chunked or undecryptable"
-              + " messages. Restart the consumer, or use a non-durable subscription.",
+              + " messages. Make the handler idempotent, or use a non-durable subscription.",
           topic,
           subscription.name());
     }

@@ -15,13 +15,15 @@ final class PartitionTraffic {
   private static final long MAX_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
   private static final double DECAY_NANOS = 200e6;
   private static final double SIZE_FALL = 0.02;
+  private static final int MESSAGES_AFTER_CHUNKS = 32;
+
+  private record Chunked(int largest, long arrived, long nanos) {}
 
   // Written by one thread of Pulsar's client at a time.
   private final AtomicLong arrived = new AtomicLong();
   private final AtomicInteger messageBytes = new AtomicInteger();
   private volatile long lastArrivalNanos;
-
-  private final AtomicInteger largestChunked = new AtomicInteger();
+  private volatile Chunked chunked = new Chunked(0, 0, 0);
 
   // Guarded by the lock of `Partitions`.
   private long taken;
@@ -35,13 +37,21 @@ final class PartitionTraffic {
     messageBytes.lazySet(Math.max(bytes, (int) (messageBytes.get() * (1 - SIZE_FALL))));
   }
 
-  void recordChunked(int bytes) {
-    largestChunked.accumulateAndGet(bytes, Math::max);
+  /** Must be called after {@link #recordArrival} for a chunked message. */
+  void recordChunked(int bytes, long now) {
+    chunked = new Chunked(Math.max(bytes, largestRecentChunked(now)), arrived(), now);
   }
 
-  /** Returns the size of the largest chunked message so far, or 0. */
-  int largestChunked() {
-    return largestChunked.get();
+  /**
+   * Returns the size of the largest recent chunked message, or 0. Time alone does not end them,
+   * because the next message of a quiet partition is probably like its last.
+   */
+  int largestRecentChunked(long now) {
+    Chunked last = chunked;
+    boolean ended =
+        arrived() - last.arrived >= MESSAGES_AFTER_CHUNKS
+            && now - last.nanos >= RECENT_ARRIVAL_NANOS;
+    return ended ? 0 : last.largest;
   }
 
   void forgetLastArrival(long now) {

@@ -60,8 +60,8 @@ public sealed interface ReceiveQueue permits ResizableReceiveQueue, FixedReceive
    */
   int replaceLostPermits();
 
-  /** Returns whether a chunk has arrived. False if this version of the client does not show it. */
-  default boolean hasSeenChunks() {
+  /** Returns whether a chunked message has partly arrived, if the client shows that. */
+  default boolean hasIncompleteMessage() {
     return false;
   }
 

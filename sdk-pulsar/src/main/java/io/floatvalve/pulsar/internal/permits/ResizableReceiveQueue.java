@@ -199,6 +199,11 @@ public final class ResizableReceiveQueue implements ReceiveQueue {
   }
 
   @Override
+  public boolean hasIncompleteMessage() {
+    return incomplete != null && !incomplete.isEmpty();
+  }
+
+  /** Returns whether a chunk has ever arrived. */
   public boolean hasSeenChunks() {
     return incomplete != null && incomplete.hasSeenChunks();
   }
