@@ -227,6 +227,7 @@ interface PublisherRecoveryContract {
     // The timeout of the second messages includes the reconnect.
     Duration timeout = fixture.broker.resendsByItself() ? Waits.GRACE : LIMIT;
     Publisher<byte[]> publisher = fixture.publisher().timeout(timeout).open();
+    fixture.waitUntil(() -> !fixture.events(Event.Type.CONNECTED).isEmpty());
     fixture.proxy.stall(Direction.FROM_BROKER);
     Load load = new Load();
     List<CompletableFuture<Kind>> second =
