@@ -78,7 +78,7 @@ class QuorumTakeoverTest {
     }
     eventually().until(() -> handled.get() == 200);
 
-    assertThat(fixture.messaging.explain()).doesNotContain("many-redeliveries");
+    assertThat(fixture.messaging.explain()).doesNotContain("were repeated");
     assertThat(fixture.reported(Event.Type.CONNECTED, "or as a standby")).isTrue();
     assertThat(fixture.reported(Event.Type.CONNECTED, "receives messages")).isFalse();
   }
