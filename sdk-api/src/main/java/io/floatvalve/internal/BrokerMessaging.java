@@ -1,5 +1,7 @@
 package io.floatvalve.internal;
 
+import io.floatvalve.internal.latencylog.FindingSources;
+import java.util.stream.Stream;
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.DeadLetters;
@@ -57,7 +59,8 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
       new StatisticsPolling(this::refreshStatistics, StatisticsPolling.INTERVAL, System::nanoTime);
   private final EngineMetrics metrics = new EngineMetrics(statistics);
   private final LatencySources latencies = new LatencySources();
-  private final LatencyLogger latencyLogger = new LatencyLogger(latencies);
+  private final FindingSources findingSources = new FindingSources(this::ownFindingCodes);
+  private final LatencyLogger latencyLogger = new LatencyLogger(latencies, findingSources);
   private final @Nullable Interceptor interceptor;
   private final Duration closeTimeout;
   private volatile boolean hasMetricsReader;
@@ -93,21 +96,25 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
     metrics.publishers().add(publisher);
     latencies.add(
         publisher, publisher.settings().name(), () -> LatencyView.ofPublisher(publisher.latency()));
+findingSources.addPublisher(publisher, publisher.settings().name(), publisher::findingCodes);
   }
 
   private void publisherClosed(PublisherEngine publisher) {
     metrics.publishers().remove(publisher);
     latencies.remove(publisher);
+findingSources.remove(publisher);
   }
 
   private void consumerOpened(ConsumerMetricsSource consumer) {
     metrics.consumers().add(consumer);
     latencies.add(consumer, consumer.name(), () -> LatencyView.ofConsumer(consumer.latency()));
+findingSources.addConsumer(consumer, consumer.name(), consumer::findingCodes);
   }
 
   private void consumerClosed(ConsumerMetricsSource consumer) {
     metrics.consumers().remove(consumer);
     latencies.remove(consumer);
+findingSources.remove(consumer);
   }
 
   /**
@@ -203,6 +210,10 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
     List<Health.Finding> all = new ArrayList<>(problems.values());
     all.addAll(limitations.values());
     return all;
+  }
+
+  private List<String> ownFindingCodes() {
+    return Stream.concat(problems.values().stream(), limitations.values().stream()).map(Health.Finding::code).toList();
   }
 
   private static String key(String code, String source) {

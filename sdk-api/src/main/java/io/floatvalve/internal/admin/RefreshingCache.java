@@ -77,7 +77,13 @@ public final class RefreshingCache<K, V> {
     }
     long now = nanoTime.getAsLong();
     requestIfDue(key, entry, now);
-    Stored<V> last = entry.last;
+    return last(key);
+  }
+
+  /** Like {@link #of}, but never sends a request. */
+  public Optional<Cached<V>> last(K key) {
+    Entry<V> entry = entries.get(key);
+    Stored<V> last = entry == null ? null : entry.last;
     if (last == null) {
       return Optional.empty();
     }

@@ -441,7 +441,7 @@ final class ConsumerEngine {
   }
 
   /** Returns the problems that the parts of the engine and the adapter have noticed themselves. */
-  List<Finding> reportedFindings(long now) {
+  List<Finding> reportedFindings(long now, boolean asksBroker) {
     List<Finding> all = new ArrayList<>();
     recovery.finding().ifPresent(all::add);
     all.addAll(failures.findings(now));
@@ -456,6 +456,7 @@ final class ConsumerEngine {
     handlerTimeout.finding().ifPresent(all::add);
     ConsumerChannel channel = channel();
     if (channel != null && !channel.isLost()) {
+if (asksBroker) { channel.link().refreshFindings(); }
       for (Health.Finding each : channel.link().findings()) {
         all.add(new Finding(each.code(), each.problem(), List.of(each.source()), each.advice()));
       }

@@ -27,4 +27,7 @@ public interface ConsumerMetricsSource {
   Usage usage();
 
   LatencySnapshot latency();
+
+  /** Returns the codes of the findings that are known without a request to the broker. */
+List<String> findingCodes();
 }

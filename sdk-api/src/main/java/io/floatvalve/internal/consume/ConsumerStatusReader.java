@@ -89,7 +89,14 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
   Explanation explain() {
     ConsumerChannel channel = engine.channel();
     Observation observation = ConsumerEngine.observe(channel);
-    return Explanation.of(snapshot(System.nanoTime(), channel, observation));
+    return Explanation.of(snapshot(System.nanoTime(), channel, observation, /* asksBroker= */ true));
+  }
+
+  @Override
+  public List<String> findingCodes() {
+    ConsumerChannel channel = engine.channel();
+    Observation observation = ConsumerEngine.observe(channel);
+    return Explanation.findingCodes(snapshot(System.nanoTime(), channel, observation, /* asksBroker= */ false));
   }
 
   /**
@@ -151,7 +158,7 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
   }
 
   private synchronized ConsumerSnapshot snapshot(
-      long now, @Nullable ConsumerChannel channel, @Nullable Observation observation) {
+      long now, @Nullable ConsumerChannel channel, @Nullable Observation observation, boolean asksBroker) {
     LatencySnapshot all = recentLatencies();
     Timing allHandling = Timing.of(all, "started-handled");
     ConsumerEngine.Receiver receiver = engine.receiver();
@@ -193,11 +200,11 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
         history.earlierHandling(now),
         overdue,
         failing,
-        engine.reportedFindings(now),
+        engine.reportedFindings(now, asksBroker),
         receiver == null ? NotStarted.NONE : receiver.notStarted(now),
         Duration.ofNanos(timer.longestPause(now)),
         throttle,
         peaks,
-        timer.statisticsReader().of(addresses(), settings.group(), consumerName).orElse(null));
+        asksBroker ? timer.statisticsReader().of(addresses(), settings.group(), consumerName).orElse(null) : null);
   }
 }

@@ -21,8 +21,7 @@ public final class LatencySources {
     LatencySnapshot collected = LatencySnapshot.empty();
 
     Source(String name, Supplier<LatencyView> latency) {
-      // Commas and white space would end the tag.
-      this.name = name.replaceAll("[^\\p{L}\\p{M}\\p{N}_.-]+", "_");
+      this.name = LogLines.nameInTags(name);
       this.latency = latency;
     }
   }

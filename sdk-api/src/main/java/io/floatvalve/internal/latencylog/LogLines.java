@@ -39,6 +39,11 @@ public final class LogLines {
     return lines.toBytes();
   }
 
+  /** Commas and white space would end a tag. */
+  static String nameInTags(String name) {
+    return name.replaceAll("[^\\p{L}\\p{M}\\p{N}_.-]+", "_");
+  }
+
   /** Does not ask a name server, which can take long. */
   private static String hostName() {
     try {
@@ -84,6 +89,11 @@ public final class LogLines {
       writer.outputIntervalHistogram(
           startMillis / 1e3, endMillis / 1e3, histogram, NANOS_PER_MILLI);
     }
+  }
+
+  /** Adds a comment, which HdrHistogram's tools skip. */
+  void addFinding(String finding, long beganMillis, String state, long untilMillis) {
+    writer.outputComment(String.format(Locale.ROOT, "[Finding: %s began=%.3f %s=%.3f]", finding, beganMillis / 1e3, state, untilMillis / 1e3));
   }
 
   public byte[] toBytes() {

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.publish;
 
+import org.jspecify.annotations.Nullable;
 import io.floatvalve.internal.flow.InFlightWindow;
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.Explanation;
@@ -106,6 +107,10 @@ final class PublisherStatusReader {
 
   /** Diagnoses the publisher. Does not wait for the broker. */
   Explanation explain() {
+    return explain(publishers.statisticsReader().of(List.of(settings.address()), null, "").orElse(null));
+  }
+
+  private Explanation explain(@Nullable BrokerStatistics view) {
     long now = System.nanoTime();
     PublisherStatus status;
     Throttle throttle;
@@ -129,8 +134,6 @@ final class PublisherStatusReader {
     } finally {
       engine.unlock();
     }
-    BrokerStatistics view =
-        publishers.statisticsReader().of(List.of(settings.address()), null, "").orElse(null);
     Explanation explanation =
         Explanation.of(
             watch.snapshot(
@@ -143,4 +146,6 @@ final class PublisherStatusReader {
                 view));
     return outage.map(explanation::withCause).orElse(explanation);
   }
+
+List<String> findingCodes() { return explain(null).findings().stream().map(Finding::code).toList(); }
 }

@@ -94,10 +94,13 @@ public interface ReceiveLink {
    */
   Observation observe();
 
-  /** Returns the current problems that only the adapter knows. Their source is a queue or topic. */
+  /** Returns the current problems that only the adapter knows. Their source is a queue or topic. Causes no request to the broker. */
   default List<Health.Finding> findings() {
     return List.of();
   }
+
+  /** Asks the broker in the background for what later calls of {@link #findings} need. */
+  default void refreshFindings() {}
 
   /** Returns the topics that match the consumer's pattern now; null if it has no pattern. */
   default @Nullable List<Address> matches() {

@@ -13,8 +13,6 @@ class RateLimitErrorsTest {
         "reply-code=530, reply-text=NOT_ALLOWED - denied: 200 of 100",
         "Cannot create producer on topic with backlog quota exceeded",
         "org.apache.pulsar.client.api.PulsarClientException$ProducerBlockedQuotaExceededException",
-        "low on memory",
-        "low on disk & memory",
         "Too Many Requests",
         "rate-limited by the broker",
         "throttled",
@@ -31,6 +29,8 @@ class RateLimitErrorsTest {
         "530 NOT_ALLOWED - vhost not found",
         "404 NOT_FOUND - no exchange 'orders'",
         "message 5301 refused",
+        "low on memory",
+        "low on disk & memory",
         "x-max-length",
       })
   void otherErrorTexts_areNotRecognised(String words) {

@@ -182,6 +182,17 @@ public final class ReceiveChannel implements ReceiveLink {
     return all;
   }
 
+  @Override
+  public void refreshFindings() {
+    permissions.refresh();
+    if (policies != null && retries != null) {
+      policies.refresh(retries.queue());
+    }
+    if (policies != null && deadLetterQueue != null) {
+      policies.refresh(deadLetterQueue);
+    }
+  }
+
   private List<Health.Finding> policyFindings(@Nullable String queue) {
     return policies == null || queue == null ? List.of() : policies.findings(queue);
   }

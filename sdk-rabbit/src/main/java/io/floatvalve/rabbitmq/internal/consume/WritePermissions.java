@@ -80,12 +80,16 @@ final class WritePermissions {
     }
   }
 
-  /** Returns the last result, and renews it in the background. */
-  synchronized List<Health.Finding> findings() {
+  /** Checks the missing permissions again, in the background. */
+  synchronized void refresh() {
     if (!missing.isEmpty() && System.nanoTime() - checkedNanos > RECHECK_NANOS) {
       checkedNanos = System.nanoTime();
       inBackground(this::removeGranted);
     }
+}
+
+/** Returns the last result. */
+synchronized List<Health.Finding> findings() {
     return missing.stream().map(Missing::finding).toList();
   }
 

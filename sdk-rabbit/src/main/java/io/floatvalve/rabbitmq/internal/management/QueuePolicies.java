@@ -47,9 +47,14 @@ public final class QueuePolicies {
     return queues.of(queue).filter(last -> last.value().at(POLICY).exists()).isPresent();
   }
 
-  /** Returns the findings from the last answer about a queue. Does not wait. */
+  /** Requests the policy of a queue, unless the last answer is recent. Does not wait. */
+  public void refresh(String queue) {
+    var unused = queues.of(queue);
+  }
+
+  /** Returns the findings from the last answer about a queue. Causes no request. */
   public List<Health.Finding> findings(String queue) {
-    List<String> rules = queues.of(queue).map(last -> harmfulRules(last.value())).orElse(List.of());
+    List<String> rules = queues.last(queue).map(last -> harmfulRules(last.value())).orElse(List.of());
     return rules.isEmpty()
         ? List.of()
         : List.of(
