@@ -43,6 +43,26 @@ final class GeneratedRunsTest {
         .doesNotContain("What to try");
   }
 
+  @ParameterizedTest
+  @MethodSource("days")
+  void healthyDayWhoseBacklogsOnlyFindingsShow_hasNoIncident(long seed) throws IOException {
+    GeneratedService day = GeneratedService.healthyDay(seed);
+    day.logsFindings = true;
+    day.hasPublishTime = false;
+
+    assertThat(logs.output(day.writeTo(logs.folder()))).contains("No incident");
+  }
+
+  @Test
+  void overloadThatOnlyFindingsShow_isListed_butNotTheUsualBursts() throws IOException {
+    service.logsFindings = true;
+    service.hasPublishTime = false;
+    service.callMillis = (instance, second) -> 400;
+    service.perSecond = second -> isIncident(second) ? 80 : second % 700 == 500 ? 800 : 5;
+
+    assertThat(onlyIncident().cause()).startsWith("more messages arrived");
+  }
+
   @Test
   void recoveryFromFailures_isNoSlowdown() throws IOException {
     service.failingShare = (instance, second) -> isIncident(second) ? 1 : 0;

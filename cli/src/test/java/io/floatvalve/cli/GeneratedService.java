@@ -1,5 +1,6 @@
 package io.floatvalve.cli;
 
+import java.util.Objects;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,6 +40,7 @@ final class GeneratedService {
   double spread = 0.5;
   double longJobShare;
   boolean hasPublishTime = true;
+  boolean logsFindings;
   boolean namesProcesses = true;
 
   /** The seconds at which the instances begin to be replaced, one after the other. */
@@ -47,6 +49,9 @@ final class GeneratedService {
   private record Handler(int instance, double freeAt) {}
 
   private record Line(int instance, String stage) {}
+
+  /** From the start of each time in which messages waited for a handler, to its end. */
+  private final TreeMap<Double, Double> backlogs = new TreeMap<>();
 
   private final Random random;
   private final TreeMap<Long, Map<Line, Histogram>> intervals = new TreeMap<>();
@@ -114,10 +119,12 @@ final class GeneratedService {
 
   private Handler handle(Handler handler, double published) {
     int instance = handler.instance;
-    double start =
-        Math.max(
-            handler.freeAt,
-            deliveredAt.applyAsDouble(published) + 0.003 * Math.exp(random.nextGaussian()));
+    double delivered = deliveredAt.applyAsDouble(published) + 0.003 * Math.exp(random.nextGaussian());
+    double start = Math.max(handler.freeAt, delivered);
+    if (logsFindings && start > delivered) {
+      Map.Entry<Double, Double> last = backlogs.lastEntry();
+      backlogs.merge(last != null && last.getValue() >= delivered ? last.getKey() : delivered, start, Math::max);
+    }
     double cold = 0.5 * Math.exp((startOfProcess(instance, start) - start) / 8);
     double usual = callMillis.at(instance, start) / 1e3 * Math.exp(spread * random.nextGaussian());
     boolean fails = random.nextDouble() < failingShare.at(instance, start);
@@ -181,8 +188,21 @@ final class GeneratedService {
                             "billing." + line.stage,
                             Logs.START + phase + (double) second,
                             INTERVAL,
-                            values));
+                            values)).append(line.stage.equals("handler") ? findings((double) second) : "");
               });
     }
+  }
+
+  /** Returns the lines of an interval. The finding begins when messages have waited for 2 s. */
+  private String findings(double second) {
+    StringBuilder lines = new StringBuilder();
+    backlogs.subMap(Objects.requireNonNullElse(backlogs.floorKey(second), second), second + INTERVAL).forEach((from, to) -> {
+      long began = from.longValue() + 2;
+      long until = (long) Math.min(to, second + INTERVAL);
+      if (to > second && until > began) {
+        lines.append(Logs.finding("handlers-busy", Logs.START + began, Logs.START + until));
+      }
+    });
+    return lines.toString();
   }
 }

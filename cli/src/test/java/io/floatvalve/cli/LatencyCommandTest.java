@@ -76,7 +76,7 @@ final class LatencyCommandTest {
         .containsPattern("1000,planned,end_to_end,total,[^,]+,[^,]+,6000,");
     assertThat(new Logs(folder).output(folder.toString()))
         .containsSubsequence("planned: end to end", "consumer: end to end")
-        .contains("cause: the broker or the network", "What to try: Look at the broker");
+        .contains("cause: the broker or the network", ": Look at the broker");
   }
 
   @Test

@@ -32,6 +32,11 @@ public record Logs(Path folder) {
     return bytes.toString(StandardCharsets.UTF_8);
   }
 
+  /** Returns a finding of the consumer {@code billing}. */
+  static String finding(String code, long began, long ended) {
+    return "#[Finding: " + code + " consumer=billing began=" + began + " ended=" + ended + "]\n";
+  }
+
   static Histogram histogram(int digits) {
     Histogram values = new Histogram(1000, 2000, digits);
     values.setAutoResize(true);

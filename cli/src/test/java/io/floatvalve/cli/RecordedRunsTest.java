@@ -1,5 +1,6 @@
 package io.floatvalve.cli;
 
+import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
@@ -38,7 +39,7 @@ final class RecordedRunsTest {
           "was probably paused",
           "pause",
           "was probably restarted",
-          "restart");
+          "restart", "behind a few keys", "keys", "fewer instances", "instances", "there was no connection", "connection");
 
   private final Logs logs;
 
@@ -54,11 +55,22 @@ final class RecordedRunsTest {
     }
   }
 
-  /** Each run was logged with two intervals. */
+  /** Each run was logged with two intervals, but only the longer one with its findings. */
   static Stream<Path> folders() throws IOException {
-    return runs().stream()
-        .flatMap(run -> Stream.of(run.resolve("1s"), run.resolve("10s")))
-        .filter(Files::exists);
+    List<Path> folders = new ArrayList<>();
+    for (Path run : runs()) {
+      folders.add(run.resolve("10s"));
+      if (!truth(run).containsKey("needsFindings")) { folders.add(run.resolve("1s")); }
+    }
+    return folders.stream().filter(Files::exists);
+  }
+
+  static List<Path> runsWithPublishTimes() throws IOException {
+    List<Path> runs = new ArrayList<>();
+    for (Path run : runs()) {
+      if (!truth(run).containsKey("foreignProducer")) { runs.add(run); }
+    }
+    return runs;
   }
 
   @ParameterizedTest
@@ -101,7 +113,7 @@ final class RecordedRunsTest {
 
   /** In trouble of the broker, messages wait in the send queue, which only publish includes. */
   @ParameterizedTest
-  @MethodSource("runs")
+  @MethodSource("runsWithPublishTimes")
   void p99AndMaximum_agreeWithTheTimestampsOfTheApplication(Path run) throws IOException {
     Properties truth = truth(run);
     String tag =

@@ -43,7 +43,7 @@ final class ReportOutputTest {
             "1. 2023-11-14 22:04:54 UTC, for 15 s: orders",
             "the slowest confirms took about 5 s; messages waited up to 5 s",
             BROKER,
-            "What to try: Look at the broker")
+            "What to try for incident 1: Look at the broker")
         .doesNotContain("rate limit");
     assertThat(logs.page()).containsSubsequence(BROKER, "<table>");
   }

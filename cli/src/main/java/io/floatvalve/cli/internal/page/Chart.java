@@ -15,7 +15,7 @@ import java.util.TreeMap;
 public final class Chart {
   private static final int COLOURS = 7;
   private static final int MAX_DOTS = 12;
-  private static final double LEFT = 48;
+  private static final double LEFT = 56;
   private static final double TOP = 28;
 
   private record Point(double x, double y, boolean afterGap) {}
@@ -70,6 +70,9 @@ public final class Chart {
     xValues.accept(x);
   }
 
+/** Returns the place of a value on the horizontal axis, from 0 to 1. */
+double share(double x) { return Axis.exact(xScale, xValues).share(x); }
+
   public final class Line {
     private final String name;
     private final String style;
@@ -108,11 +111,11 @@ public final class Chart {
    * style sheet shows only the drawing that fits the page.
    */
   public String toHtml() {
-    return toHtml(false);
+    return toHtml(false, "");
   }
 
   /** Like {@link #toHtml()}, for a figure that may take the whole width of the page. */
-  String toHtml(boolean wholeWidth) {
+  String toHtml(boolean wholeWidth, String htmlBelow) {
     if (yValues.getCount() == 0) {
       return "";
     }
@@ -131,7 +134,7 @@ public final class Chart {
         + new Drawing("wide", 520, 260).svg()
         + new Drawing("narrow", 340, 230).svg()
         + readoutsHtml()
-        + "</div></figure>\n";
+        + "</div>" + htmlBelow + "</figure>\n";
   }
 
   /**

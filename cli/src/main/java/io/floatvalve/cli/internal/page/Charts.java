@@ -74,15 +74,15 @@ public record Charts(Recording run, Recording baseline, List<Summary.Row> incide
     return chart.toHtml();
   }
 
-  /** Draws the rates of all publishers and consumers together. */
-  public String rates() {
+  /** Draws the rates of all publishers and consumers together, above the findings. */
+  public String rates(List<Summary.Band> findings) {
     Chart chart = timeChart("Messages per second", "messages/s", Scale.LINEAR);
     for (Recording each : List.of(run, baseline)) {
       Stream.of(Throughput.values())
           .filter(rate -> rate.isIn(each))
           .forEach(rate -> draw(chart, each, rate));
     }
-    return chart.toHtml(true);
+    return chart.toHtml(true, FindingBands.toHtml(findings, time -> chart.share(x(run, time))));
   }
 
   private void draw(Chart chart, Recording of, Throughput rate) {

@@ -38,6 +38,8 @@ final class LogReader {
   private BiPredicate<String, Span> selection = (tag, span) -> true;
   private LongConsumer progress = bytes -> {};
   private Consumer<String> process = name -> {};
+  private Consumer<FindingLine> findings = line -> {};
+private long damagedFindings;
   private boolean isLog;
 
   LogReader(Path file, double nanosPerValue, Consumer<String> warnings) {
@@ -65,10 +67,13 @@ final class LogReader {
     return this;
   }
 
+LogReader onFinding(Consumer<FindingLine> findings) { this.findings = findings; return this; }
+
   void read(Consumer<Interval> intervals) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
       read(in, intervals);
     }
+if (damagedFindings > 1) { warnings.accept(file + ": in all, " + damagedFindings + " damaged findings were left out."); }
     if (!isLog) {
       warnings.accept(file + " contains no intervals.");
     }
@@ -94,7 +99,15 @@ final class LogReader {
     }
   }
 
+  private void skipFinding(long lineNumber) {
+    if (++damagedFindings == 1) { warnings.accept(file + ", line " + lineNumber + ": the finding is damaged or cut, and was left out."); }
+  }
+
   private @Nullable Interval parseUnlessCut(String line, LineReader lines) {
+    if (line.startsWith(FindingLine.START)) {
+      FindingLine.parse(line).ifPresentOrElse(findings, () -> skipFinding(lines.number()));
+      return null;
+    }
     if (line.isEmpty()
         || line.startsWith("#")
         || line.startsWith("StartTimestamp", line.startsWith("\"") ? 1 : 0)) {

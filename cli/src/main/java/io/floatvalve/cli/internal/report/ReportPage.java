@@ -24,14 +24,15 @@ import java.util.stream.Collectors;
 record ReportPage(Recording run, Recording baseline, Summary summary) {
   void addTo(Page page) {
     page.summary("", summary);
-    page.addHtml(new Charts(run, baseline, summary.rows()).rates());
+    Charts charts = new Charts(run, baseline, summary.rows());
+page.addHtml(charts.rates(summary.bands()));
     page.addHtml(SummaryTables.instances(summary.instances()));
     Set<SeriesName> names = new TreeSet<>(run.names());
     names.addAll(baseline.names());
     page.addHtml(table(names));
     names.stream()
         .collect(Collectors.groupingBy(SeriesName::source, LinkedHashMap::new, Collectors.toList()))
-        .forEach((source, stages) -> addSource(page, source, stages));
+        .forEach((source, stages) -> addSource(page, charts, source, stages));
   }
 
   private String table(Set<SeriesName> names) {
@@ -50,13 +51,12 @@ record ReportPage(Recording run, Recording baseline, Summary summary) {
     return table.toHtml();
   }
 
-  private void addSource(Page page, String source, List<SeriesName> stages) {
+  private void addSource(Page page, Charts charts, String source, List<SeriesName> stages) {
     page.heading(source);
     SeriesName whole = stages.get(0);
     if (run.has(whole)) {
       page.addHtml(tiles(whole));
     }
-    Charts charts = new Charts(run, baseline, summary.rows());
     List<SeriesName> wholeStages = stages.stream().filter(name -> !name.isSubset()).toList();
     List<SeriesName> drawn = wholeStages.isEmpty() ? stages : wholeStages;
     List<String> figures = new ArrayList<>(List.of(charts.spectrum(drawn)));

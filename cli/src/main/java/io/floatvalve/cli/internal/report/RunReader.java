@@ -1,5 +1,6 @@
 package io.floatvalve.cli.internal.report;
 
+import io.floatvalve.cli.internal.series.Finding;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.common.Progress;
 import io.floatvalve.cli.internal.series.Interval;
@@ -53,7 +54,8 @@ final class RunReader {
       progress.clear();
     }
     if (!logs.paths().isEmpty() && recording.names().isEmpty()) {
-      throw new IOException("There are no latencies in " + logs.names() + whyEmpty());
+String findings = recording.describeFindings(window);
+      throw new IOException("There are no latencies in " + logs.names() + whyEmpty() + (findings.isEmpty() ? "" : ". The findings of that time: " + findings));
     }
     return recording;
   }
@@ -70,10 +72,17 @@ final class RunReader {
               })
           .onProgress(this::count)
           .onProcess(history::setProcess)
-          .read(interval -> add(log, history, interval));
+.onFinding(line -> addFinding(history, line))
+.read(interval -> add(log, history, interval));
     } catch (NoSuchFileException e) {
       // A running application deletes its oldest logs.
       warnings.accept(log + " was deleted before it was read.");
+    }
+  }
+
+  private void addFinding(LogHistory history, FindingLine line) {
+    if (line.finding().owner().equals(Finding.MESSAGING) || line.finding().tags().anyMatch(tags.asPredicate())) {
+      recording.addFinding(line.finding(), line.span(), history, window);
     }
   }
 

@@ -116,15 +116,26 @@ record Failures(Timelines logs, Instances instances, SeriesName work) {
     return times;
   }
 
+  /**
+   * Counts the failures of a whole incident, whose signs can each come from one instance or one
+   * part of its time. The first and last ones of an outage share their interval with healthy calls,
+   * so they lie outside the incident.
+   */
+  Incident withCount(Incident incident) {
+    Span time = incident.span();
+if (!backedOff(time)) { return incident.measuring(List.of(share(work.failures(), time) + " calls failed")); }
+if (usualShare(outage()) == 0) {
+      time = timesOf(outage(), any -> true).stream().filter(time::overlaps).reduce(time, Span::including);
+    }
+return incident.measuring(List.of(Html.count(Math.round(outage().count(time))) + " calls reported an outage (backOffOn), so the consumer backed off"));
+  }
+
   private Incident ofHandler(Span time) {
-    double inOutage = outage().count(time);
-    boolean backedOff = 2 * inOutage >= logs.timeline(work.failures()).count(time);
-    String measured =
-        backedOff
-            ? Html.count(Math.round(inOutage))
-                + " calls reported an outage (backOffOn), so the consumer backed off"
-            : share(work.failures(), time) + " calls failed";
-    return new Incident(Kind.FAILURES, work, time, measured).in(affected(time));
+    return new Incident(Kind.FAILURES, work, time, "").in(affected(time));
+  }
+
+  private boolean backedOff(Span time) {
+    return 2 * outage().count(time) >= logs.timeline(work.failures()).count(time);
   }
 
   private Incident ofPublisher(Span time) {

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
  *     best
  * @param instances empty unless the logs show that only these were affected
  * @param waitMillis the longest wait of a message, or 0 if none has waited unusually long
+ * @param cause that of the kind, unless findings show what the latencies do not
  */
 record Incident(
     Kind kind,
@@ -20,6 +21,7 @@ record Incident(
     Span span,
     List<String> measured,
     double waitMillis,
+    String cause,
     String advice) {
   /** Each kind can look like those after it. For example, calls that time out are also slow. */
   enum Kind {
@@ -53,6 +55,9 @@ record Incident(
       this.cause = cause;
       this.advice = advice;
     }
+
+/** Returns whether such trouble also reaches other publishers and consumers. */
+boolean affectsAll() { return this == BROKER || this == PAUSE || this == RESTART; }
   }
 
   Incident(Kind kind, SeriesName series, Span span, String measured) {
@@ -63,7 +68,7 @@ record Incident(
         span,
         measured.isEmpty() ? List.of() : List.of(measured),
         0,
-        kind.advice);
+        kind.cause, kind.advice);
   }
 
   SeriesName owner() {
@@ -71,11 +76,19 @@ record Incident(
   }
 
   Incident in(List<String> affected) {
-    return new Incident(kind, series, affected, span, measured, waitMillis, advice);
+    return new Incident(kind, series, affected, span, measured, waitMillis, cause, advice);
   }
 
   Incident advising(String text) {
-    return new Incident(kind, series, instances, span, measured, waitMillis, text);
+return causedBy(cause, text); }
+
+Incident causedBy(String newCause, String newAdvice) {
+ return new Incident(kind, series, instances, span, measured, waitMillis, newCause, newAdvice); }
+
+Incident measuring(List<String> texts) {
+ return new Incident(kind, series, instances, span, texts, waitMillis, cause, advice); }
+
+Incident alsoMeasuring(String text) { return measuring(union(measured, List.of(text)));
   }
 
   Incident withWait(SeriesName stage, double millis) {
@@ -85,8 +98,7 @@ record Incident(
         instances,
         span,
         measured,
-        Math.max(waitMillis, millis),
-        advice);
+        Math.max(waitMillis, millis), cause, advice);
   }
 
   /** Adds another sign of the same trouble. A consequence does not make it last longer. */
@@ -107,8 +119,7 @@ record Incident(
         onlySome ? union(instances, other.instances) : List.of(),
         same ? span.including(other.span) : span,
         isNews ? union(measured, other.measured) : main.measured,
-        Math.max(waitMillis, other.waitMillis),
-        advice);
+        Math.max(waitMillis, other.waitMillis), cause, advice);
   }
 
   private static <T> List<T> union(List<T> first, List<T> second) {

@@ -13,13 +13,13 @@ import java.util.stream.Collectors;
 
 /**
  * Finds the incidents of a run. It begins with what the logs show directly, failures and slowdowns,
- * then explains the stalls, and at last joins the signs of the same trouble.
+ * then explains the stalls, and joins the signs of the same trouble. At last, findings add what the latencies do not show.
  */
 final class Incidents {
   static final double MIN_WAIT_MILLIS = 5_000;
   private static final double MIN_BACKLOG_MILLIS = 10_000;
   private static final double MAX_RECURRING_MILLIS = 120_000;
-  private static final double SAME_TROUBLE_SECONDS = 15;
+  static final double SAME_TROUBLE_SECONDS = 15;
 
   private final Recording run;
   private final Instances instances;
@@ -48,7 +48,7 @@ final class Incidents {
         .toList();
   }
 
-  private static SeriesName workOf(SeriesName name) {
+  static SeriesName workOf(SeriesName name) {
     return name.with(name.isOfPublisher() ? Stage.CONFIRM : Stage.HANDLER);
   }
 
@@ -170,7 +170,14 @@ final class Incidents {
   }
 
   /** Returns the incidents in the order of time. */
-  List<Incident> list() {
+  List<Incident> list(Findings findings) {
+    return new UnmeasuredBacklogs(run, instances, findings).addTo(joinSigns()).stream()
+      .map(each -> each.kind() == Kind.FAILURES ? new Failures(run::timeline, instances, each.owner()).withCount(each) : each)
+      .map(new FindingCause(run, instances, findings)::explain)
+      .sorted(Comparator.comparingDouble(each -> each.span().start())).toList();
+  }
+
+  private List<Incident> joinSigns() {
     List<Incident> joined = new ArrayList<>();
     for (Incident sign : signs.stream().sorted(Comparator.comparing(Incident::kind)).toList()) {
       List<Incident> same = joined.stream().filter(each -> isSameTrouble(each, sign)).toList();
@@ -183,7 +190,6 @@ final class Incidents {
         joined.add(index, parts.stream().reduce(Incident::with).orElseThrow().with(sign));
       }
     }
-    joined.sort(Comparator.comparingDouble(each -> each.span().start()));
     return joined;
   }
 
@@ -198,13 +204,11 @@ final class Incidents {
         && (ratio > 10 || ratio < 0.1)) {
       return false; // a short, severe slowdown within a lasting one
     }
-    boolean affectsAll =
-        known.kind() == Kind.BROKER || known.kind() == Kind.PAUSE || known.kind() == Kind.RESTART;
     boolean mayFollow =
         (sign.kind() == Kind.UNKNOWN || sign.kind() == Kind.TRAFFIC)
             && sign.waitMillis() < 4e3 * known.span().seconds()
             && !new Stall(sign.owner(), sign.span(), sign.waitMillis()).interrupts(known, run);
-    return (affectsAll || known.owner().hasSameOwner(sign.owner()))
+    return (known.kind().affectsAll() || known.owner().hasSameOwner(sign.owner()))
         && (known.kind() == sign.kind() || mayFollow);
   }
 

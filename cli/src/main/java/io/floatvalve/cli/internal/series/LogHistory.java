@@ -22,6 +22,7 @@ public final class LogHistory {
   private final Set<String> tags = new HashSet<>();
   private final List<Span> pauses = new ArrayList<>();
   private Span span = Span.NEVER;
+  private Span ofFindings = Span.NEVER;
   private Span last = Span.NEVER;
   private double usualSeconds = Double.NaN;
 
@@ -89,6 +90,13 @@ public final class LogHistory {
   Span span() {
     return span;
   }
+
+  void addFinding(Span time) { ofFindings = ofFindings.including(time); }
+
+  /** Returns the time in which the process is known to have run. */
+  Span lifetime() { return span.including(ofFindings); }
+
+  double intervalSeconds() { return usualSeconds; }
 
   List<Span> pauses() {
     return pauses;

@@ -29,6 +29,7 @@ public final class Recording {
 
   private final NavigableMap<SeriesName, Series> series = new TreeMap<>();
   private final List<LogHistory> logs = new ArrayList<>();
+  private final FindingPeriods findings = new FindingPeriods();
   private Span span = Span.NEVER;
 
   private final Map<String, SeriesName> namesByTag = new HashMap<>();
@@ -73,6 +74,25 @@ public final class Recording {
     LogHistory log = new LogHistory(file);
     logs.add(log);
     return log;
+  }
+
+  /**
+   * Adds a finding. One that stops the messages also extends the run within {@code window},
+   * because no latencies may follow it.
+   */
+  public void addFinding(Finding finding, Span time, LogHistory log, Span window) {
+    findings.add(finding, log, time);
+    log.addFinding(time);
+    if (time.overlaps(window) && FindingMeaning.has(finding, FindingMeaning.Effect.STOPS)) {
+      span = new Span(span.start(), Math.max(span.end(), time.within(window).end()));
+    }
+  }
+
+  FindingPeriods findings() { return findings; }
+
+  /** Names the findings of this time, or returns an empty text. */
+  public String describeFindings(Span time) {
+    return Notes.list(findings.all().stream().filter(each -> each.span().overlaps(time)).map(each -> each.finding().label()).distinct().sorted().toList());
   }
 
   List<LogHistory> logs() {

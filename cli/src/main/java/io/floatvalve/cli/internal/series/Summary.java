@@ -1,5 +1,6 @@
 package io.floatvalve.cli.internal.series;
 
+import java.util.stream.IntStream;
 import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.series.Incident.Kind;
@@ -22,12 +23,16 @@ public final class Summary {
       String names,
       String instances,
       String measured,
-      String cause) {}
+      String cause, List<String> findings) {}
+
+/** The times of a finding. */
+public record Band(String label, List<Span> times) {}
 
   /** An instance, and the number of incidents that name it. */
   public record Compared(Instances.Row row, long incidents, boolean standsOut) {}
 
   private final Recording run;
+private final FindingTexts findingTexts;
   private final List<Incident> incidents;
   private final List<Incident> listed;
   private final List<List<Compared>> instances = new ArrayList<>();
@@ -37,7 +42,9 @@ public final class Summary {
     this.run = run;
     Instances all = new Instances(run.logs());
     Incidents found = new Incidents(run, all);
-    incidents = found.list();
+    Findings findings = new Findings(run, all);
+findingTexts = new FindingTexts(run, findings);
+incidents = found.list(findings);
     listed =
         incidents.stream()
             .sorted(Comparator.comparingDouble((Incident each) -> each.span().seconds()).reversed())
@@ -54,7 +61,8 @@ public final class Summary {
             Notes.oddInstances(oddWithoutIncident()),
             Notes.gaps(run, incidents),
             Notes.usualWaits(found.usualWaits()),
-            Notes.accuracy(run, incidents))
+findingTexts.notes(incidents),
+Notes.accuracy(run, incidents))
         .forEach(each -> each.forEach(notes::add));
   }
 
@@ -106,7 +114,7 @@ public final class Summary {
         + names(longest)
         + " for "
         + Durations.ofSeconds(longest.span().seconds())
-        + (longest.kind() == Kind.UNKNOWN ? "." : ": " + longest.kind().cause + ".");
+        + (longest.cause().equals(Kind.UNKNOWN.cause) ? "." : ": " + longest.cause() + ".");
   }
 
   /** Trouble that lasts through the whole log has no healthy time from which it could stand out. */
@@ -137,9 +145,9 @@ public final class Summary {
                     names(each),
                     Notes.list(each.instances()),
                     measured(each),
-                    each.kind().cause))
-        .toList();
-  }
+                    each.cause(), findingTexts.of(each))).toList(); }
+
+public List<Band> bands() { return findingTexts.bands(listed); }
 
   private static String names(Incident incident) {
     return Notes.list(
@@ -188,8 +196,14 @@ public final class Summary {
             .map(Incident::advice)
             .filter(text -> !text.isEmpty())
             .distinct()
-            .map(text -> "What to try: " + text);
+            .map(text -> "What to try for " + incidentsWith(text) + ": " + text);
     return Stream.concat(advice, notes.stream()).toList();
+  }
+
+  private String incidentsWith(String advice) {
+    List<String> numbers = IntStream.range(0, listed.size()).filter(i -> listed.get(i).advice().equals(advice)).mapToObj(i -> Integer.toString(i + 1)).toList();
+    int last = numbers.size() - 1;
+    return (last == 0 ? "incident " : "incidents " + String.join(", ", numbers.subList(0, last)) + " and ") + numbers.get(last);
   }
 
   /** Returns all this for a terminal, in which a row of the table would be too wide. */
@@ -207,6 +221,7 @@ public final class Summary {
                   row.instances.isEmpty() ? "" : ", in " + row.instances));
       lines.add("   measured: " + row.measured);
       lines.add("   cause: " + row.cause);
+row.findings.forEach(finding -> lines.add("   finding: " + finding));
     }
     lines.addAll(notes());
     return lines;

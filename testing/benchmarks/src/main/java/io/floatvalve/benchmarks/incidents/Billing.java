@@ -1,5 +1,6 @@
 package io.floatvalve.benchmarks.incidents;
 
+import io.floatvalve.Message;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.LatencyLog;
@@ -34,7 +35,6 @@ record Billing(Scenario scenario, Shape shape, int instance) {
           new Billing(Scenario.valueOf(args[0]), Shape.valueOf(args[5]), Integer.parseInt(args[6]))
                   .start(messaging, args[1])
               ::latency);
-      FindingsLog.start(messaging, Path.of(args[2], "findings-" + args[6] + ".txt"));
       System.out.println();
       System.in.readAllBytes();
     }
@@ -48,6 +48,7 @@ record Billing(Scenario scenario, Shape shape, int instance) {
     } else {
       builder.concurrency(4);
     }
+if (scenario.hasKeys()) { builder.orderedBy(Message::key); }
     if (scenario.backsOff()) {
       builder.backOffOn(ConnectException.class);
     }
@@ -74,6 +75,7 @@ record Billing(Scenario scenario, Shape shape, int instance) {
     if (incident && scenario.failsInIncident(ThreadLocalRandom.current())) {
       throw new ConnectException("the database is down");
     }
+if (incident && scenario == Scenario.FAILING_KEY && Scenario.TROUBLED_KEY.equals(batch.get(0).message().key())) { throw new IllegalStateException("the customer is locked"); }
     batch.forEach(each -> print(Order.of(each.value())));
   }
 

@@ -67,7 +67,7 @@ public final class IncidentsCommand implements Callable<Integer> {
                         () ->
                             new Run(
                                 each,
-                                fleet ? Shape.FLEET : Shape.SINGLE,
+                                each.shape(fleet),
                                 brokers.get(kind),
                                 out.resolve(name)),
                         name));

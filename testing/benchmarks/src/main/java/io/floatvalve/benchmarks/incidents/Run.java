@@ -19,7 +19,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Timer;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
@@ -83,7 +82,6 @@ final class Run implements AutoCloseable {
     messaging.logLatencies(folder.resolve("10s"));
     try (LatencyLog fine = LatencyLog.open(folder.resolve("1s"), Duration.ofSeconds(1))) {
       fine.add("orders", publisher::latency);
-      Timer findings = FindingsLog.start(messaging, folder.resolve("findings-publisher.txt"));
       startMicros = Order.nowMicros();
       FutureTask<Boolean> incident =
           new FutureTask<>(
@@ -98,7 +96,6 @@ final class Run implements AutoCloseable {
       publish();
       incident.get();
       awaitHandled();
-      findings.cancel();
     }
     Files.writeString(
         folder.resolve("truth.properties"),
@@ -107,30 +104,36 @@ final class Run implements AutoCloseable {
             + (scenario.affectsOneInstance() && shape == Shape.FLEET
                 ? "instance=" + instances.get(0).pid() + "\n"
                 : "")
++ (scenario.needsFindings() ? "needsFindings=true\n" : "")
++ (scenario.hasForeignProducer() ? "foreignProducer=true\n" : "")
             + percentiles("orders.publish", confirmMicros.values())
             + percentiles("billing.end_to_end", handledMicros.values()));
   }
 
-  private void publish() throws InterruptedException {
+  private void publish() throws Exception {
     double millis = 0;
     for (int number = 0; millis < shape.endMillis; number++) {
       sleepUntil(millis);
-      Order order = new Order(number, startMicros, Order.nowMicros());
-      var unused =
-          publisher
-              .publishAsync(order.payload())
-              .thenAccept(
-                  outcome -> {
-                    if (outcome instanceof PublishOutcome.Confirmed) {
-                      confirmMicros.put(Integer.toString(order.number()), order.ageMicros());
-                    }
-                  });
-      millis +=
-          1e3
-              * ThreadLocalRandom.current().nextExponential()
-              / scenario.perSecond(shape.isIncident(millis));
+      publish(new Order(number, startMicros, Order.nowMicros()), shape.isIncident(millis));
+      millis += 1e3 * ThreadLocalRandom.current().nextExponential() / scenario.perSecond(shape, millis);
     }
+    queue.awaitConfirms();
     publisher.flush(Duration.ofMinutes(1));
+  }
+
+  private void publish(Order order, boolean incident) throws IOException {
+    String number = Integer.toString(order.number());
+    if (scenario.hasForeignProducer()) {
+      queue.publish(null, order.payload());
+      confirmMicros.put(number, order.ageMicros());
+      return;
+    }
+    var unused = publisher.publishAsync(order.payload(), message -> {
+              if (scenario.hasKeys()) { message.key(scenario.key(incident, ThreadLocalRandom.current())); }
+            })
+        .thenAccept(outcome -> {
+              if (outcome instanceof PublishOutcome.Confirmed) { confirmMicros.put(number, order.ageMicros()); }
+            });
   }
 
   private void setIncident(boolean on) throws Exception {
@@ -154,17 +157,22 @@ final class Run implements AutoCloseable {
           broker.restart(Duration.ofSeconds(3));
         }
       }
-      case SERVICE_RESTART -> {
-        for (BillingProcess each : instances) {
-          if (on) {
-            each.stop();
-          } else {
-            each.start();
-          }
+      case SERVICE_RESTART -> setStopped(instances, on);
+      case INSTANCES_GONE -> setStopped(instances.subList(1, instances.size()), on);
+      case ROLLING_RESTART -> {
+        if (on) {
+          for (BillingProcess each : instances) { each.stop(); each.start(); Thread.sleep(10_000); }
         }
+      }
+      case CUT_OFF -> {
+        if (on) { ofConsumer.proxy().refuse().cut(FaultProxy.Cut.RESET); } else { ofConsumer.proxy().accept(); }
       }
       default -> {} // The handler and the rate follow the clock.
     }
+  }
+
+  private static void setStopped(List<BillingProcess> processes, boolean stopped) throws IOException, InterruptedException {
+    for (BillingProcess each : processes) { if (stopped) { each.stop(); } else { each.start(); } }
   }
 
   private void setRoundTrip(int millis) {

@@ -33,7 +33,18 @@ enum Scenario {
   QUOTA("broker", 20, 50),
   BROKER_RESTART("broker", 20, 50),
   PAUSED_JVM("pause", 20, 50),
-  SERVICE_RESTART("restart", 20, 50);
+  SERVICE_RESTART("restart", 20, 50),
+  BURSTS("none", 10, 120),
+  FOREIGN_BURSTS("none", 10, 120),
+  LONG_JOBS("none", 0.4, 6_000),
+  ROLLING_RESTART("none", 15, 120),
+  HOT_KEY("keys", 20, 70),
+  FAILING_KEY("keys", 20, 30),
+  INSTANCES_GONE("instances", 15, 120),
+  CUT_OFF("connection", 20, 50),
+  FOREIGN_BURST("traffic", 10, 120);
+
+  static final String TROUBLED_KEY = "customer-0";
 
   final String cause;
   private final double perSecond;
@@ -45,12 +56,45 @@ enum Scenario {
     this.callMillis = callMillis;
   }
 
+  Shape shape(boolean fleet) {
+    return switch (this) {
+      case ROLLING_RESTART, INSTANCES_GONE -> Shape.FLEET;
+      case HOT_KEY, FAILING_KEY -> Shape.LONG;
+      case BURSTS, FOREIGN_BURSTS, LONG_JOBS, CUT_OFF, FOREIGN_BURST -> fleet ? Shape.FLEET : Shape.LONG;
+      default -> fleet ? Shape.FLEET : Shape.SINGLE;
+    };
+  }
+
+  /** Returns whether latencies alone cannot show the cause. */
+  boolean needsFindings() {
+    return hasKeys() || this == INSTANCES_GONE || this == CUT_OFF || this == FOREIGN_BURST;
+  }
+
+  /** Returns whether the broker's plain client publishes the messages. */
+  boolean hasForeignProducer() {
+    return this == FOREIGN_BURST || this == FOREIGN_BURSTS || this == LONG_JOBS;
+  }
+
+  boolean hasKeys() {
+    return this == HOT_KEY || this == FAILING_KEY;
+  }
+
+  String key(boolean incident, RandomGenerator random) {
+    return incident && this == HOT_KEY && random.nextDouble() < 0.9 ? TROUBLED_KEY : "customer-" + random.nextInt(20);
+  }
+
   boolean affectsOneInstance() {
     return this == ONE_SLOWER_10 || this == ONE_FAILS || this == ONE_OUTAGE || this == PAUSED_JVM;
   }
 
-  double perSecond(boolean incident) {
-    return incident && (this == TRAFFIC || this == BUSY_HOUR) ? 3 * perSecond : perSecond;
+  double perSecond(Shape shape, double millis) {
+    return switch (this) {
+      case TRAFFIC, BUSY_HOUR -> shape.isIncident(millis) ? 3 * perSecond : perSecond;
+      case FOREIGN_BURST -> millis >= shape.fromMillis && millis < shape.fromMillis + 6_000 ? 200 : perSecond;
+      case BURSTS -> (millis + 20_000) % 55_000 < 2_000 ? 200 : perSecond;
+      case FOREIGN_BURSTS -> (millis + 35_000) % 55_000 < 3_500 ? 200 : perSecond;
+      default -> perSecond;
+    };
   }
 
   long callMillis(Shape shape, boolean incident, RandomGenerator random) {

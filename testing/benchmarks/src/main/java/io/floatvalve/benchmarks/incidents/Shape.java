@@ -6,6 +6,7 @@ package io.floatvalve.benchmarks.incidents;
  */
 enum Shape {
   SINGLE(1, 27_000, 43_000, 75_000, 0.15),
+  LONG(1, 65_000, 125_000, 180_000, 0.5),
   FLEET(3, 65_000, 125_000, 180_000, 0.5);
 
   final int instances;

@@ -1,0 +1,105 @@
+package io.floatvalve.cli.internal.series;
+
+import io.floatvalve.cli.internal.series.FindingPeriods.Period;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Tells when each finding of a run was present, and in which instances. */
+final class Findings {
+  private static final double PERMANENT_SHARE = 0.9;
+
+  /** The first and the last interval of a log can be partly idle. */
+  private static final double EDGE_SECONDS = 15;
+
+  /** A time in which at least one instance had a finding. */
+  record Occurrence(Finding finding, Span span, List<Period> parts) {
+ boolean belongsTo(Incident incident) {
+   return span.overlaps(incident.span()) && (finding.concerns(incident) || finding.owner().equals(Finding.MESSAGING));
+ }
+}
+
+  private final Recording run;
+  private final Instances instances;
+  private final List<Occurrence> temporary = new ArrayList<>();
+  private final List<Occurrence> permanent = new ArrayList<>();
+
+  Findings(Recording run, Instances instances) {
+    this.run = run;
+    this.instances = instances;
+    run.findings().all().stream().collect(Collectors.groupingBy(Period::finding)).forEach(this::add);
+    temporary.sort(Comparator.comparingDouble(each -> each.span.start()));
+  }
+
+  /** A permanent finding of one instance, such as a standby, must not hide that of another. */
+  private void add(Finding finding, List<Period> periods) {
+    Span logged = loggedTime(finding, periods);
+    List<Period> rest = new ArrayList<>();
+    for (List<Period> own : periods.stream().collect(Collectors.groupingBy(each -> instances.nameOf(each.log()))).values()) {
+      List<Occurrence> times = join(own);
+      if (fill(times, logged)) {
+        permanent.addAll(times);
+      } else {
+        rest.addAll(own);
+      }
+    }
+    List<Occurrence> times = join(rest);
+    (fill(times, logged) ? permanent : temporary).addAll(times);
+  }
+
+  /** Ignores {@code --from} and {@code --to}, so that a closer look shows the same cause. */
+  private Span loggedTime(Finding finding, List<Period> periods) {
+    Span ofOwner = run.logs().stream().filter(log -> log.has(finding.owner())).map(LogHistory::span).reduce(run.span(), Span::including);
+    return periods.stream().map(each -> each.log().span()).reduce(ofOwner, Span::including);
+  }
+
+  private static boolean fill(List<Occurrence> times, Span logged) {
+    Span inner = logged.widenedBy(-Math.min(EDGE_SECONDS, logged.seconds() / 4));
+    return seconds(times, inner) >= PERMANENT_SHARE * inner.seconds() && times.stream().anyMatch(each -> each.span.start() <= inner.start() + inner.seconds() / 100);
+  }
+
+  private static List<Occurrence> join(List<Period> periods) {
+    periods.sort(Comparator.comparingDouble(each -> each.span().start()));
+    List<Occurrence> joined = new ArrayList<>();
+    for (int next = 0; next < periods.size(); ) {
+      int first = next++;
+      Span span = periods.get(first).span();
+      while (next < periods.size() && periods.get(next).span().start() < span.end() + FindingPeriods.MAX_BREAK_SECONDS) {
+        span = span.including(periods.get(next++).span());
+      }
+      joined.add(new Occurrence(periods.get(first).finding(), span, List.copyOf(periods.subList(first, next))));
+    }
+    return joined;
+  }
+
+  /** Returns those that overlap this time and do not last the whole log, in the order of time. */
+  List<Occurrence> during(Span time) {
+    return temporary.stream().filter(each -> each.span.overlaps(time)).toList();
+  }
+
+  List<Occurrence> of(Incident incident) {
+return temporary.stream().filter(each -> each.belongsTo(incident)).toList();
+  }
+
+  /** Returns those that last the whole log. */
+  List<Occurrence> permanent() {
+    return permanent.stream().filter(each -> each.span.overlaps(run.span())).toList();
+  }
+
+  List<String> instancesOf(List<Occurrence> times, Span within) {
+    return times.stream().flatMap(each -> each.parts.stream()).filter(part -> part.span().overlaps(within)).map(part -> instances.nameOf(part.log())).distinct().sorted().toList();
+  }
+
+  /** Returns a list for each finding. The one that has the most of this time is first. */
+  static List<List<Occurrence>> grouped(List<Occurrence> all, Span time) {
+    Map<String, List<Occurrence>> byLabel = all.stream().collect(Collectors.groupingBy(each -> each.finding.label(), TreeMap::new, Collectors.toList()));
+    return byLabel.values().stream().sorted(Comparator.comparingDouble(times -> -seconds(times, time))).toList();
+  }
+
+  static double seconds(List<Occurrence> times, Span within) {
+    return times.stream().mapToDouble(each -> each.span.sharedSeconds(within)).sum();
+  }
+}
