@@ -19,6 +19,7 @@ public final class AdminServer implements AutoCloseable {
 
   private final HttpServer server;
   private final List<String> authorizations = new CopyOnWriteArrayList<>();
+  private final List<String> requests = new CopyOnWriteArrayList<>();
   private volatile Answer answer = new Answer(200, "{}", null);
 
   private AdminServer(HttpServer server) throws IOException {
@@ -63,9 +64,15 @@ public final class AdminServer implements AutoCloseable {
     return List.copyOf(authorizations);
   }
 
+  /** Returns the path of each request so far. */
+  public List<String> requests() {
+    return List.copyOf(requests);
+  }
+
   private void respond(HttpExchange exchange) throws IOException {
     try (exchange) {
       Answer now = answer;
+      requests.add(exchange.getRequestURI().getPath());
       authorizations.add(String.valueOf(exchange.getRequestHeaders().getFirst("Authorization")));
       if (now.redirect() != null) {
         exchange.getResponseHeaders().set("Location", now.redirect() + exchange.getRequestURI());
