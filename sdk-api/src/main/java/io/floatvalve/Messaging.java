@@ -118,7 +118,9 @@ public interface Messaging extends AutoCloseable {
    * that are opened later. Returns at once; a background thread writes the files. They have the
    * format of {@link LatencyLog}, and each day begins a new one.
    *
-   * <p>The log also records when each finding of {@link #health} begins and ends, with its code but without its text. That causes no request to the broker, so findings that need the broker's statistics are left out.
+   * <p>The log also records when each finding of {@link #health} begins and ends, with its code but
+   * without its text. That causes no request to the broker, so findings that need the broker's
+   * statistics are left out.
    *
    * @param folder is created if it does not exist. Several processes can share it
    * @param interval how often latencies are written, from 10 ms to 1 hour

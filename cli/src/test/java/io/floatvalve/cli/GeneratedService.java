@@ -1,6 +1,5 @@
 package io.floatvalve.cli;
 
-import java.util.Objects;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +9,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.TreeMap;
@@ -119,11 +119,15 @@ final class GeneratedService {
 
   private Handler handle(Handler handler, double published) {
     int instance = handler.instance;
-    double delivered = deliveredAt.applyAsDouble(published) + 0.003 * Math.exp(random.nextGaussian());
+    double delivered =
+        deliveredAt.applyAsDouble(published) + 0.003 * Math.exp(random.nextGaussian());
     double start = Math.max(handler.freeAt, delivered);
     if (logsFindings && start > delivered) {
       Map.Entry<Double, Double> last = backlogs.lastEntry();
-      backlogs.merge(last != null && last.getValue() >= delivered ? last.getKey() : delivered, start, Math::max);
+      backlogs.merge(
+          last != null && last.getValue() >= delivered ? last.getKey() : delivered,
+          start,
+          Math::max);
     }
     double cold = 0.5 * Math.exp((startOfProcess(instance, start) - start) / 8);
     double usual = callMillis.at(instance, start) / 1e3 * Math.exp(spread * random.nextGaussian());
@@ -188,7 +192,8 @@ final class GeneratedService {
                             "billing." + line.stage,
                             Logs.START + phase + (double) second,
                             INTERVAL,
-                            values)).append(line.stage.equals("handler") ? findings((double) second) : "");
+                            values))
+                    .append(line.stage.equals("handler") ? findings((double) second) : "");
               });
     }
   }
@@ -196,13 +201,16 @@ final class GeneratedService {
   /** Returns the lines of an interval. The finding begins when messages have waited for 2 s. */
   private String findings(double second) {
     StringBuilder lines = new StringBuilder();
-    backlogs.subMap(Objects.requireNonNullElse(backlogs.floorKey(second), second), second + INTERVAL).forEach((from, to) -> {
-      long began = from.longValue() + 2;
-      long until = (long) Math.min(to, second + INTERVAL);
-      if (to > second && until > began) {
-        lines.append(Logs.finding("handlers-busy", Logs.START + began, Logs.START + until));
-      }
-    });
+    backlogs
+        .subMap(Objects.requireNonNullElse(backlogs.floorKey(second), second), second + INTERVAL)
+        .forEach(
+            (from, to) -> {
+              long began = from.longValue() + 2;
+              long until = (long) Math.min(to, second + INTERVAL);
+              if (to > second && until > began) {
+                lines.append(Logs.finding("handlers-busy", Logs.START + began, Logs.START + until));
+              }
+            });
     return lines.toString();
   }
 }

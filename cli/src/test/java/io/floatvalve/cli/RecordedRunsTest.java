@@ -1,6 +1,5 @@
 package io.floatvalve.cli;
 
-import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
@@ -8,6 +7,7 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -39,7 +39,13 @@ final class RecordedRunsTest {
           "was probably paused",
           "pause",
           "was probably restarted",
-          "restart", "behind a few keys", "keys", "fewer instances", "instances", "there was no connection", "connection");
+          "restart",
+          "behind a few keys",
+          "keys",
+          "fewer instances",
+          "instances",
+          "there was no connection",
+          "connection");
 
   private final Logs logs;
 
@@ -60,7 +66,9 @@ final class RecordedRunsTest {
     List<Path> folders = new ArrayList<>();
     for (Path run : runs()) {
       folders.add(run.resolve("10s"));
-      if (!truth(run).containsKey("needsFindings")) { folders.add(run.resolve("1s")); }
+      if (!truth(run).containsKey("needsFindings")) {
+        folders.add(run.resolve("1s"));
+      }
     }
     return folders.stream().filter(Files::exists);
   }
@@ -68,7 +76,9 @@ final class RecordedRunsTest {
   static List<Path> runsWithPublishTimes() throws IOException {
     List<Path> runs = new ArrayList<>();
     for (Path run : runs()) {
-      if (!truth(run).containsKey("foreignProducer")) { runs.add(run); }
+      if (!truth(run).containsKey("foreignProducer")) {
+        runs.add(run);
+      }
     }
     return runs;
   }

@@ -26,27 +26,49 @@ final class ReportFindingsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"handlers-idle, behind a few keys, Look for a key", "handlers-busy, all handlers were busy, Look for a burst"})
-  void backlogWithoutACause_getsItFromItsFinding(String code, String cause, String advice) throws IOException {
-    assertThat(only(logs.output(log("a", ReportFindingsTest::backlog))).cause()).isEqualTo(NO_CAUSE);
+  @CsvSource({
+    "handlers-idle, behind a few keys, Look for a key",
+    "handlers-busy, all handlers were busy, Look for a burst"
+  })
+  void backlogWithoutACause_getsItFromItsFinding(String code, String cause, String advice)
+      throws IOException {
+    assertThat(only(logs.output(log("a", ReportFindingsTest::backlog))).cause())
+        .isEqualTo(NO_CAUSE);
 
     String output = logs.output(log("a", ReportFindingsTest::backlog, finding(code, 303, 360)));
 
     assertThat(only(output).cause()).contains(cause);
-    assertThat(output).contains("finding: " + code + " of billing for 57 s in a", "What to try for incident 1: " + advice);
-    assertThat(logs.page()).contains("Findings: " + code).containsPattern("<li>" + code + " of billing<svg[^>]*><path d=\"M253 .5H300\"");
+    assertThat(output)
+        .contains(
+            "finding: " + code + " of billing for 57 s in a",
+            "What to try for incident 1: " + advice);
+    assertThat(logs.page())
+        .contains("Findings: " + code)
+        .containsPattern("<li>" + code + " of billing<svg[^>]*><path d=\"M253 .5H300\"");
   }
 
   @Test
   void lostConnection_isTheCause_andNotTheBusyHandlersAfterIt() throws IOException {
-    String log = log("a", ReportFindingsTest::standstill, finding("not-connected", 301, 360), finding("handlers-busy", 362, 460));
+    String log =
+        log(
+            "a",
+            ReportFindingsTest::standstill,
+            finding("not-connected", 301, 360),
+            finding("handlers-busy", 362, 460));
 
     assertThat(only(logs.output(log)).cause()).contains("no connection");
   }
 
   @ParameterizedTest
-  @CsvSource({"handlers-busy, 362, 460", "handlers-idle, 362, 460", "not-connected, 320, 324", "not-connected, 60, 400", "restricted, 300, 360"})
-  void findingThatDoesNotFitTheWait_isListed_butIsNoCause(String code, int from, int to) throws IOException {
+  @CsvSource({
+    "handlers-busy, 362, 460",
+    "handlers-idle, 362, 460",
+    "not-connected, 320, 324",
+    "not-connected, 60, 400",
+    "restricted, 300, 360"
+  })
+  void findingThatDoesNotFitTheWait_isListed_butIsNoCause(String code, int from, int to)
+      throws IOException {
     String output = logs.output(log("a", ReportFindingsTest::standstill, finding(code, from, to)));
 
     assertThat(only(output).cause()).isEqualTo(NO_CAUSE);
@@ -65,10 +87,11 @@ final class ReportFindingsTest {
 
   @Test
   void instancesThatAreGone_areCounted_andAreTheCause() throws IOException {
-    String output = logs.output(
-        log("a", ReportFindingsTest::backlog, finding("handlers-busy", 303, 360)),
-        log("b", at -> at < 300 ? calls(at, 5) : ""),
-        log("c", at -> at < 300 ? calls(at, 5) : ""));
+    String output =
+        logs.output(
+            log("a", ReportFindingsTest::backlog, finding("handlers-busy", 303, 360)),
+            log("b", at -> at < 300 ? calls(at, 5) : ""),
+            log("c", at -> at < 300 ? calls(at, 5) : ""));
 
     assertThat(only(output).measured()).contains("only 1 of 3 instances was running");
     assertThat(only(output).cause()).startsWith("fewer instances");
@@ -76,9 +99,10 @@ final class ReportFindingsTest {
 
   @Test
   void idleInstance_isNotGone() throws IOException {
-    String output = logs.output(
-        log("a", ReportFindingsTest::backlog, finding("handlers-idle", 303, 360)),
-        log("b", at -> at < 300 || at > 400 ? calls(at, 5) : ""));
+    String output =
+        logs.output(
+            log("a", ReportFindingsTest::backlog, finding("handlers-idle", 303, 360)),
+            log("b", at -> at < 300 || at > 400 ? calls(at, 5) : ""));
 
     assertThat(output).contains("behind a few keys").doesNotContain("running");
   }
@@ -87,21 +111,25 @@ final class ReportFindingsTest {
   void busyHandlers_areAnIncident_unlessLatenciesShowThatNothingWaited() throws IOException {
     String busy = finding("handlers-busy", 300, 360);
 
-    assertThat(only(logs.output(log("a", at -> foreignCalls(at, 100), busy))).start()).isEqualTo(START + 300);
-    assertThat(logs.output(log("a", at -> calls(at, 5), busy))).contains("No incident", "no incident: handlers-busy of billing for 60 s");
+    assertThat(only(logs.output(log("a", at -> foreignCalls(at, 100), busy))).start())
+        .isEqualTo(START + 300);
+    assertThat(logs.output(log("a", at -> calls(at, 5), busy)))
+        .contains("No incident", "no incident: handlers-busy of billing for 60 s");
   }
 
   @Test
   void closerLook_keepsTheIncident_andOtherTimesLackIt() throws IOException {
     String log = log("a", at -> foreignCalls(at, 100), finding("handlers-busy", 300, 360));
 
-    assertThat(logs.output(log, "--from=" + (START + 300), "--to=" + (START + 360))).contains("1 incident");
+    assertThat(logs.output(log, "--from=" + (START + 300), "--to=" + (START + 360)))
+        .contains("1 incident");
     assertThat(logs.output(log, "--to=" + (START + 200))).doesNotContain("handlers-busy");
   }
 
   @Test
   void tagOption_selectsTheFindingsToo() throws IOException {
-    String log = log("a", at -> calls(at, 5), finding("not-connected", 300, 360).replace("billing", "mail"));
+    String log =
+        log("a", at -> calls(at, 5), finding("not-connected", 300, 360).replace("billing", "mail"));
 
     assertThat(logs.output(log)).contains("not-connected of mail");
     assertThat(logs.output(log, "--tag=billing")).doesNotContain("mail");
@@ -110,10 +138,16 @@ final class ReportFindingsTest {
   @Test
   void shortBursts_regularBursts_andLongJobs_areNoIncidents() throws IOException {
     String busy = finding("handlers-busy", 300, 360);
-    for (String log : List.of(
-        log("short", at -> foreignCalls(at, 100), finding("handlers-busy", 300, 320)),
-        log("regular", at -> foreignCalls(at, 100), finding("handlers-busy", 100, 140), busy, finding("handlers-busy", 500, 550)),
-        log("jobs", at -> foreignCalls(at, 8_000), busy))) {
+    for (String log :
+        List.of(
+            log("short", at -> foreignCalls(at, 100), finding("handlers-busy", 300, 320)),
+            log(
+                "regular",
+                at -> foreignCalls(at, 100),
+                finding("handlers-busy", 100, 140),
+                busy,
+                finding("handlers-busy", 500, 550)),
+            log("jobs", at -> foreignCalls(at, 8_000), busy))) {
       assertThat(logs.output(log)).contains("No incident", "no incident: handlers-busy");
     }
   }
@@ -121,13 +155,21 @@ final class ReportFindingsTest {
   @Test
   void findingOfTheWholeLog_isOnlyANote() throws IOException {
     assertThat(logs.output(log("a", at -> foreignCalls(at, 100), finding("handlers-busy", 4, 600))))
-        .contains("No incident", "Findings that last the whole log: handlers-busy of billing in a.");
+        .contains(
+            "No incident", "Findings that last the whole log: handlers-busy of billing in a.");
   }
 
   @Test
   void connectionThatIsStillLostAtTheEnd_isAnIncident_alsoAcrossFiles() throws IOException {
-    String first = log("a", at -> at < 300 ? calls(at, 5) : "", finding("not-connected", 300, 310).replace("ended", "lasts"));
-    String next = logs.file("next.hlog", "#[Process: a]\n" + finding("not-connected", 300, 390).replace("ended", "lasts"));
+    String first =
+        log(
+            "a",
+            at -> at < 300 ? calls(at, 5) : "",
+            finding("not-connected", 300, 310).replace("ended", "lasts"));
+    String next =
+        logs.file(
+            "next.hlog",
+            "#[Process: a]\n" + finding("not-connected", 300, 390).replace("ended", "lasts"));
 
     String output = logs.output(next, first);
 
@@ -137,29 +179,48 @@ final class ReportFindingsTest {
 
   @Test
   void lostConnectionOfOneInstance_isNoIncidentIfAnotherKeepsUp() throws IOException {
-    assertThat(logs.output(log("a", at -> calls(at, 5)), log("b", at -> at < 300 ? calls(at, 5) : "", finding("not-connected", 300, 400))))
+    assertThat(
+            logs.output(
+                log("a", at -> calls(at, 5)),
+                log("b", at -> at < 300 ? calls(at, 5) : "", finding("not-connected", 300, 400))))
         .contains("No incident", "not-connected of billing");
   }
 
   @Test
   void logWithoutLatencies_namesItsFindings() throws IOException {
-    assertThat(logs.report(log("a", at -> "", finding("not-connected", 0, 60))).err()).contains("no latencies", "not-connected of billing");
+    assertThat(logs.report(log("a", at -> "", finding("not-connected", 0, 60))).err())
+        .contains("no latencies", "not-connected of billing");
   }
 
   @Test
   void unknownCode_isShownAsText() throws IOException {
     String line = finding("<b>new</b>", 300, 360).replace("]", " more=1]");
 
-    assertThat(logs.output(log("a", ReportFindingsTest::backlog, line))).contains("finding: <b>new</b>", NO_CAUSE);
+    assertThat(logs.output(log("a", ReportFindingsTest::backlog, line)))
+        .contains("finding: <b>new</b>", NO_CAUSE);
     assertThat(logs.page()).contains("&lt;b&gt;new").doesNotContain("<b>new");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "began=1699999500 ended=16999", "began=NaN ended=1699999560]", "began=1699999560 ended=1699999500]", "began=169999950 ended=1699999560]"})
+  @ValueSource(
+      strings = {
+        "",
+        "began=1699999500 ended=16999",
+        "began=NaN ended=1699999560]",
+        "began=1699999560 ended=1699999500]",
+        "began=169999950 ended=1699999560]"
+      })
   void damagedLine_isSkippedWithAWarning(String times) throws IOException {
     String damaged = "#[Finding: not-connected consumer=billing " + times + "\n";
 
-    Run run = logs.report(log("a", ReportFindingsTest::backlog, damaged, damaged, finding("handlers-idle", 303, 360)));
+    Run run =
+        logs.report(
+            log(
+                "a",
+                ReportFindingsTest::backlog,
+                damaged,
+                damaged,
+                finding("handlers-idle", 303, 360)));
 
     assertThat(run.code()).isZero();
     assertThat(run.err()).contains("line 182: the finding is damaged", "2 damaged findings");
@@ -168,25 +229,40 @@ final class ReportFindingsTest {
 
   @Test
   void tooManyFindings_leaveTheLongest() throws IOException {
-    String many = IntStream.range(0, 100_001).mapToObj(i -> finding("restricted", 1_000 + 10 * i, 1_002 + 10 * i)).collect(Collectors.joining());
+    String many =
+        IntStream.range(0, 100_001)
+            .mapToObj(i -> finding("restricted", 1_000 + 10 * i, 1_002 + 10 * i))
+            .collect(Collectors.joining());
 
-    assertThat(logs.output(log("a", ReportFindingsTest::backlog, finding("handlers-idle", 303, 360), many))).contains("behind a few keys", "the shortest were left out");
+    assertThat(
+            logs.output(
+                log("a", ReportFindingsTest::backlog, finding("handlers-idle", 303, 360), many)))
+        .contains("behind a few keys", "the shortest were left out");
   }
 
   @Test
   void advice_namesItsIncidents() throws IOException {
-    String log = log("a", at -> foreignCalls(at, 100), finding("handlers-busy", 100, 160), finding("handlers-idle", 300, 360), finding("handlers-busy", 500, 560));
+    String log =
+        log(
+            "a",
+            at -> foreignCalls(at, 100),
+            finding("handlers-busy", 100, 160),
+            finding("handlers-idle", 300, 360),
+            finding("handlers-busy", 500, 560));
 
-    assertThat(logs.output(log)).contains("for incidents 1 and 3: Look for a burst", "for incident 2: Look for a key");
+    assertThat(logs.output(log))
+        .contains("for incidents 1 and 3: Look for a burst", "for incident 2: Look for a key");
   }
 
   @Test
   void outage_countsTheFailuresThatShareAnIntervalWithHealthyCalls() throws IOException {
-    IntFunction<String> outage = at -> switch (at) {
-      case 300, 340 -> calls(at, 5) + failures(at, 9);
-      case 310, 320, 330 -> line("handler", at, 1, 3) + failures(at, 3);
-      default -> calls(at, 5);
-    };
+    IntFunction<String> outage =
+        at ->
+            switch (at) {
+              case 300, 340 -> calls(at, 5) + failures(at, 9);
+              case 310, 320, 330 -> line("handler", at, 1, 3) + failures(at, 3);
+              default -> calls(at, 5);
+            };
 
     assertThat(only(logs.output(log("a", outage))).measured()).startsWith("27 calls reported");
   }
@@ -221,9 +297,12 @@ final class ReportFindingsTest {
     return Logs.finding(code, START + from, START + to);
   }
 
-  private String log(String process, IntFunction<String> interval, String... findings) throws IOException {
-    String intervals = IntStream.range(0, 60).mapToObj(i -> interval.apply(10 * i)).collect(Collectors.joining());
-    return logs.file(process + ".hlog", "#[Process: " + process + "]\n" + intervals + String.join("", findings));
+  private String log(String process, IntFunction<String> interval, String... findings)
+      throws IOException {
+    String intervals =
+        IntStream.range(0, 60).mapToObj(i -> interval.apply(10 * i)).collect(Collectors.joining());
+    return logs.file(
+        process + ".hlog", "#[Process: " + process + "]\n" + intervals + String.join("", findings));
   }
 
   private static ListedIncident only(String output) {

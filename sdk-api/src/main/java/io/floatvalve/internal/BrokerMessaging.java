@@ -1,7 +1,5 @@
 package io.floatvalve.internal;
 
-import io.floatvalve.internal.latencylog.FindingSources;
-import java.util.stream.Stream;
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.DeadLetters;
@@ -19,6 +17,7 @@ import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.latency.LatencyView;
+import io.floatvalve.internal.latencylog.FindingSources;
 import io.floatvalve.internal.latencylog.LatencyLogger;
 import io.floatvalve.internal.latencylog.LatencySources;
 import io.floatvalve.internal.metrics.HealthMetrics;
@@ -39,6 +38,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,25 +96,25 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
     metrics.publishers().add(publisher);
     latencies.add(
         publisher, publisher.settings().name(), () -> LatencyView.ofPublisher(publisher.latency()));
-findingSources.addPublisher(publisher, publisher.settings().name(), publisher::findingCodes);
+    findingSources.addPublisher(publisher, publisher.settings().name(), publisher::findingCodes);
   }
 
   private void publisherClosed(PublisherEngine publisher) {
     metrics.publishers().remove(publisher);
     latencies.remove(publisher);
-findingSources.remove(publisher);
+    findingSources.remove(publisher);
   }
 
   private void consumerOpened(ConsumerMetricsSource consumer) {
     metrics.consumers().add(consumer);
     latencies.add(consumer, consumer.name(), () -> LatencyView.ofConsumer(consumer.latency()));
-findingSources.addConsumer(consumer, consumer.name(), consumer::findingCodes);
+    findingSources.addConsumer(consumer, consumer.name(), consumer::findingCodes);
   }
 
   private void consumerClosed(ConsumerMetricsSource consumer) {
     metrics.consumers().remove(consumer);
     latencies.remove(consumer);
-findingSources.remove(consumer);
+    findingSources.remove(consumer);
   }
 
   /**
@@ -213,7 +213,9 @@ findingSources.remove(consumer);
   }
 
   private List<String> ownFindingCodes() {
-    return Stream.concat(problems.values().stream(), limitations.values().stream()).map(Health.Finding::code).toList();
+    return Stream.concat(problems.values().stream(), limitations.values().stream())
+        .map(Health.Finding::code)
+        .toList();
   }
 
   private static String key(String code, String source) {

@@ -24,28 +24,34 @@ import org.junit.jupiter.api.io.TempDir;
 @NeedsRabbit
 final class LoggedFindingsTest {
   private static final Duration INTERVAL = Duration.ofMillis(200);
-  private static final String IDLE = "#\\[Finding: handlers-idle consumer=new_orders began=[\\d.]+ ";
+  private static final String IDLE =
+      "#\\[Finding: handlers-idle consumer=new_orders began=[\\d.]+ ";
 
   private final String queue = "logged-" + UUID.randomUUID();
   private final CountDownLatch release = new CountDownLatch(1);
-private final CountDownLatch handled = new CountDownLatch(20);
+  private final CountDownLatch handled = new CountDownLatch(20);
 
   @TempDir Path folder;
 
   @Test
-  void finding_isLoggedUntilItEnds_withoutItsText_andWithoutARequest(RabbitNode node) throws Exception {
+  void finding_isLoggedUntilItEnds_withoutItsText_andWithoutARequest(RabbitNode node)
+      throws Exception {
     try (AdminServer api = AdminServer.start();
-        RabbitMessaging messaging = RabbitMessaging.builder().uri(node.uri()).managementUri(api.url()).build()) {
+        RabbitMessaging messaging =
+            RabbitMessaging.builder().uri(node.uri()).managementUri(api.url()).build()) {
       api.answer(200, "{}");
       messaging.logLatencies(folder, INTERVAL, 1 << 26);
       blockAKey(messaging);
       awaitLine(IDLE + "lasts=[\\d.]+]");
-      release.countDown(); handled.await();
+      release.countDown();
+      handled.await();
       awaitLine(IDLE + "ended=[\\d.]+]");
 
       assertThat(api.requests().toString()).doesNotContain("/api/nodes", queue + ".dead");
       var unused = messaging.health();
-      eventually().untilAsserted(() -> assertThat(api.requests().toString()).contains("/api/nodes", queue + ".dead"));
+      eventually()
+          .untilAsserted(
+              () -> assertThat(api.requests().toString()).contains("/api/nodes", queue + ".dead"));
     }
     assertThat(text()).doesNotContain("secret");
     assertThat(countWithHdrHistogram("new_orders.handler")).isEqualTo(20);
@@ -74,7 +80,18 @@ private final CountDownLatch handled = new CountDownLatch(20);
     for (int i = 0; i < 20; i++) {
       orders.publish("secret payload", message -> message.key("secret key"));
     }
-    messaging.consumer(queue).name("new orders").orderedBy(Message::key).concurrency(4).prefetch(50).deadLetter(queue + ".dead").start(delivery -> { release.await(); handled.countDown(); });
+    messaging
+        .consumer(queue)
+        .name("new orders")
+        .orderedBy(Message::key)
+        .concurrency(4)
+        .prefetch(50)
+        .deadLetter(queue + ".dead")
+        .start(
+            delivery -> {
+              release.await();
+              handled.countDown();
+            });
   }
 
   private void awaitLine(String pattern) {

@@ -456,7 +456,9 @@ final class ConsumerEngine {
     handlerTimeout.finding().ifPresent(all::add);
     ConsumerChannel channel = channel();
     if (channel != null && !channel.isLost()) {
-if (asksBroker) { channel.link().refreshFindings(); }
+      if (asksBroker) {
+        channel.link().refreshFindings();
+      }
       for (Health.Finding each : channel.link().findings()) {
         all.add(new Finding(each.code(), each.problem(), List.of(each.source()), each.advice()));
       }

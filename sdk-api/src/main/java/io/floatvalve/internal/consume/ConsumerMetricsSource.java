@@ -29,5 +29,5 @@ public interface ConsumerMetricsSource {
   LatencySnapshot latency();
 
   /** Returns the codes of the findings that are known without a request to the broker. */
-List<String> findingCodes();
+  List<String> findingCodes();
 }

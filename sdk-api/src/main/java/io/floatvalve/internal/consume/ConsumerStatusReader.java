@@ -89,14 +89,16 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
   Explanation explain() {
     ConsumerChannel channel = engine.channel();
     Observation observation = ConsumerEngine.observe(channel);
-    return Explanation.of(snapshot(System.nanoTime(), channel, observation, /* asksBroker= */ true));
+    return Explanation.of(
+        snapshot(System.nanoTime(), channel, observation, /* asksBroker= */ true));
   }
 
   @Override
   public List<String> findingCodes() {
     ConsumerChannel channel = engine.channel();
     Observation observation = ConsumerEngine.observe(channel);
-    return Explanation.findingCodes(snapshot(System.nanoTime(), channel, observation, /* asksBroker= */ false));
+    return Explanation.findingCodes(
+        snapshot(System.nanoTime(), channel, observation, /* asksBroker= */ false));
   }
 
   /**
@@ -158,7 +160,10 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
   }
 
   private synchronized ConsumerSnapshot snapshot(
-      long now, @Nullable ConsumerChannel channel, @Nullable Observation observation, boolean asksBroker) {
+      long now,
+      @Nullable ConsumerChannel channel,
+      @Nullable Observation observation,
+      boolean asksBroker) {
     LatencySnapshot all = recentLatencies();
     Timing allHandling = Timing.of(all, "started-handled");
     ConsumerEngine.Receiver receiver = engine.receiver();
@@ -205,6 +210,8 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
         Duration.ofNanos(timer.longestPause(now)),
         throttle,
         peaks,
-        asksBroker ? timer.statisticsReader().of(addresses(), settings.group(), consumerName).orElse(null) : null);
+        asksBroker
+            ? timer.statisticsReader().of(addresses(), settings.group(), consumerName).orElse(null)
+            : null);
   }
 }

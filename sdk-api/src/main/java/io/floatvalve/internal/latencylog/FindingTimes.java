@@ -31,8 +31,11 @@ final class FindingTimes {
 
   /** Adds the findings that have ended since the last call, and those that last. */
   void writeTo(LogLines lines, long nowMillis) {
-    ended.forEach(each -> lines.addFinding(each.finding, each.beganMillis, "ended", each.endedMillis));
+    ended.forEach(
+        each -> lines.addFinding(each.finding, each.beganMillis, "ended", each.endedMillis));
     ended.clear();
-    beganMillis.forEach((finding, began) -> lines.addFinding(finding, Math.min(began, nowMillis), "lasts", nowMillis));
+    beganMillis.forEach(
+        (finding, began) ->
+            lines.addFinding(finding, Math.min(began, nowMillis), "lasts", nowMillis));
   }
 }

@@ -93,7 +93,14 @@ public final class LogLines {
 
   /** Adds a comment, which HdrHistogram's tools skip. */
   void addFinding(String finding, long beganMillis, String state, long untilMillis) {
-    writer.outputComment(String.format(Locale.ROOT, "[Finding: %s began=%.3f %s=%.3f]", finding, beganMillis / 1e3, state, untilMillis / 1e3));
+    writer.outputComment(
+        String.format(
+            Locale.ROOT,
+            "[Finding: %s began=%.3f %s=%.3f]",
+            finding,
+            beganMillis / 1e3,
+            state,
+            untilMillis / 1e3));
   }
 
   public byte[] toBytes() {

@@ -515,7 +515,9 @@ public final class PublisherEngine implements AutoCloseable {
   }
 
   /** Returns the codes of the findings that are known without a request to the broker. */
-public List<String> findingCodes() { return report.findingCodes(); }
+  public List<String> findingCodes() {
+    return report.findingCodes();
+  }
 
   /** Returns the latencies since the publisher was opened. */
   public LatencySnapshot latency() {

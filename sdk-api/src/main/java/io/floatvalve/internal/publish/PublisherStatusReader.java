@@ -1,6 +1,5 @@
 package io.floatvalve.internal.publish;
 
-import org.jspecify.annotations.Nullable;
 import io.floatvalve.internal.flow.InFlightWindow;
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.Explanation;
@@ -19,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the state and the counters of a publisher from its parts into a {@link PublisherStatus},
@@ -107,7 +107,8 @@ final class PublisherStatusReader {
 
   /** Diagnoses the publisher. Does not wait for the broker. */
   Explanation explain() {
-    return explain(publishers.statisticsReader().of(List.of(settings.address()), null, "").orElse(null));
+    return explain(
+        publishers.statisticsReader().of(List.of(settings.address()), null, "").orElse(null));
   }
 
   private Explanation explain(@Nullable BrokerStatistics view) {
@@ -147,5 +148,7 @@ final class PublisherStatusReader {
     return outage.map(explanation::withCause).orElse(explanation);
   }
 
-List<String> findingCodes() { return explain(null).findings().stream().map(Finding::code).toList(); }
+  List<String> findingCodes() {
+    return explain(null).findings().stream().map(Finding::code).toList();
+  }
 }

@@ -4,8 +4,9 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Recognises the error messages of a broker that report a rate limit or a quota, such as "too many requests". These have no common error code, so the text is
- * searched. A match causes the event {@code THROTTLED}.
+ * Recognises the error messages of a broker that report a rate limit or a quota, such as "too many
+ * requests". These have no common error code, so the text is searched. A match causes the event
+ * {@code THROTTLED}.
  */
 public final class RateLimitErrors {
   private static final Pattern LIMIT =
@@ -16,9 +17,7 @@ public final class RateLimitErrors {
 
   private RateLimitErrors() {}
 
-  /**
-   * Returns whether an error message of the broker reports a rate limit or a quota.
-   */
+  /** Returns whether an error message of the broker reports a rate limit or a quota. */
   public static boolean isLimit(String words) {
     return LIMIT.matcher(words.toLowerCase(Locale.ROOT)).find();
   }

@@ -94,7 +94,10 @@ public interface ReceiveLink {
    */
   Observation observe();
 
-  /** Returns the current problems that only the adapter knows. Their source is a queue or topic. Causes no request to the broker. */
+  /**
+   * Returns the current problems that only the adapter knows. Their source is a queue or topic.
+   * Causes no request to the broker.
+   */
   default List<Health.Finding> findings() {
     return List.of();
   }

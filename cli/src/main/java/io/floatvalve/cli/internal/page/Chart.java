@@ -70,8 +70,10 @@ public final class Chart {
     xValues.accept(x);
   }
 
-/** Returns the place of a value on the horizontal axis, from 0 to 1. */
-double share(double x) { return Axis.exact(xScale, xValues).share(x); }
+  /** Returns the place of a value on the horizontal axis, from 0 to 1. */
+  double share(double x) {
+    return Axis.exact(xScale, xValues).share(x);
+  }
 
   public final class Line {
     private final String name;
@@ -134,7 +136,9 @@ double share(double x) { return Axis.exact(xScale, xValues).share(x); }
         + new Drawing("wide", 520, 260).svg()
         + new Drawing("narrow", 340, 230).svg()
         + readoutsHtml()
-        + "</div>" + htmlBelow + "</figure>\n";
+        + "</div>"
+        + htmlBelow
+        + "</figure>\n";
   }
 
   /**

@@ -21,7 +21,10 @@ final class FindingBands {
     }
     StringBuilder html = new StringBuilder("<ul class=\"findings\" aria-label=\"Findings\">\n");
     for (Summary.Band band : bands) {
-      html.append(Html.format("<li>%s<svg viewBox=\"0 0 %d 1\" preserveAspectRatio=\"none\" aria-hidden=\"true\"><path d=\"%s\"/></svg></li>\n", band.label(), PARTS, path(band.times(), share)));
+      html.append(
+          Html.format(
+              "<li>%s<svg viewBox=\"0 0 %d 1\" preserveAspectRatio=\"none\" aria-hidden=\"true\"><path d=\"%s\"/></svg></li>\n",
+              band.label(), PARTS, path(band.times(), share)));
     }
     return html + "</ul>";
   }
@@ -30,10 +33,13 @@ final class FindingBands {
     BitSet parts = new BitSet();
     for (Span time : times) {
       int from = Math.min(PARTS - 1, (int) Math.round(PARTS * share.applyAsDouble(time.start())));
-      parts.set(from, Math.max(from + 1, (int) Math.round(PARTS * share.applyAsDouble(time.end()))));
+      parts.set(
+          from, Math.max(from + 1, (int) Math.round(PARTS * share.applyAsDouble(time.end()))));
     }
     StringBuilder path = new StringBuilder();
-    for (int from = parts.nextSetBit(0); from >= 0; from = parts.nextSetBit(parts.nextClearBit(from))) {
+    for (int from = parts.nextSetBit(0);
+        from >= 0;
+        from = parts.nextSetBit(parts.nextClearBit(from))) {
       path.append('M').append(from).append(" .5H").append(parts.nextClearBit(from));
     }
     return path.toString();

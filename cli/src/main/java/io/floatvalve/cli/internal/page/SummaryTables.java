@@ -31,10 +31,13 @@ public final class SummaryTables {
               row.names(),
               row.instances(),
               row.measured().replaceAll("(?<=\\d) ", "\u00a0"),
-row.cause()));
-if (!row.findings().isEmpty()) {
- html.append(Html.format("<tr class=\"found\"><td><td colspan=\"5\">Findings: %s</tr>\n", String.join("; ", row.findings())));
-}
+              row.cause()));
+      if (!row.findings().isEmpty()) {
+        html.append(
+            Html.format(
+                "<tr class=\"found\"><td><td colspan=\"5\">Findings: %s</tr>\n",
+                String.join("; ", row.findings())));
+      }
     }
     return html + "</table>\n";
   }

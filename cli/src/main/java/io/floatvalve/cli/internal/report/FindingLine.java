@@ -15,8 +15,13 @@ record FindingLine(Finding finding, Span span) {
   static final String START = "#[Finding";
 
   private static final String TIME = "(\\d{10}(?:[.,]\\d{1,9})?)";
-  private static final Pattern LINE = Pattern.compile(
-      "#\\[Finding:\\h+(\\H{1,200})\\h+(?:messaging|(consumer|publisher)=(\\H*))\\h+began=" + TIME + "\\h+(?:ended|lasts)=" + TIME + "(?:\\h[^]]*)?]");
+  private static final Pattern LINE =
+      Pattern.compile(
+          "#\\[Finding:\\h+(\\H{1,200})\\h+(?:messaging|(consumer|publisher)=(\\H*))\\h+began="
+              + TIME
+              + "\\h+(?:ended|lasts)="
+              + TIME
+              + "(?:\\h[^]]*)?]");
 
   /** Returns empty if the line is damaged. */
   static Optional<FindingLine> parse(String line) {
@@ -24,9 +29,15 @@ record FindingLine(Finding finding, Span span) {
     if (!fields.matches()) {
       return Optional.empty();
     }
-    SeriesName owner = fields.group(2) == null ? Finding.MESSAGING : new SeriesName(fields.group(3), fields.group(2).equals("consumer") ? "handler" : "confirm");
+    SeriesName owner =
+        fields.group(2) == null
+            ? Finding.MESSAGING
+            : new SeriesName(
+                fields.group(3), fields.group(2).equals("consumer") ? "handler" : "confirm");
     Span span = new Span(seconds(fields.group(4)), seconds(fields.group(5)));
-    return span.seconds() < 0 ? Optional.empty() : Optional.of(new FindingLine(new Finding(fields.group(1), owner), span));
+    return span.seconds() < 0
+        ? Optional.empty()
+        : Optional.of(new FindingLine(new Finding(fields.group(1), owner), span));
   }
 
   private static double seconds(String text) {

@@ -39,7 +39,7 @@ final class LogReader {
   private LongConsumer progress = bytes -> {};
   private Consumer<String> process = name -> {};
   private Consumer<FindingLine> findings = line -> {};
-private long damagedFindings;
+  private long damagedFindings;
   private boolean isLog;
 
   LogReader(Path file, double nanosPerValue, Consumer<String> warnings) {
@@ -67,13 +67,18 @@ private long damagedFindings;
     return this;
   }
 
-LogReader onFinding(Consumer<FindingLine> findings) { this.findings = findings; return this; }
+  LogReader onFinding(Consumer<FindingLine> findings) {
+    this.findings = findings;
+    return this;
+  }
 
   void read(Consumer<Interval> intervals) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
       read(in, intervals);
     }
-if (damagedFindings > 1) { warnings.accept(file + ": in all, " + damagedFindings + " damaged findings were left out."); }
+    if (damagedFindings > 1) {
+      warnings.accept(file + ": in all, " + damagedFindings + " damaged findings were left out.");
+    }
     if (!isLog) {
       warnings.accept(file + " contains no intervals.");
     }
@@ -100,7 +105,10 @@ if (damagedFindings > 1) { warnings.accept(file + ": in all, " + damagedFindings
   }
 
   private void skipFinding(long lineNumber) {
-    if (++damagedFindings == 1) { warnings.accept(file + ", line " + lineNumber + ": the finding is damaged or cut, and was left out."); }
+    if (++damagedFindings == 1) {
+      warnings.accept(
+          file + ", line " + lineNumber + ": the finding is damaged or cut, and was left out.");
+    }
   }
 
   private @Nullable Interval parseUnlessCut(String line, LineReader lines) {

@@ -25,7 +25,7 @@ record ReportPage(Recording run, Recording baseline, Summary summary) {
   void addTo(Page page) {
     page.summary("", summary);
     Charts charts = new Charts(run, baseline, summary.rows());
-page.addHtml(charts.rates(summary.bands()));
+    page.addHtml(charts.rates(summary.bands()));
     page.addHtml(SummaryTables.instances(summary.instances()));
     Set<SeriesName> names = new TreeSet<>(run.names());
     names.addAll(baseline.names());

@@ -1,8 +1,8 @@
 package io.floatvalve.cli.internal.report;
 
-import io.floatvalve.cli.internal.series.Finding;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.common.Progress;
+import io.floatvalve.cli.internal.series.Finding;
 import io.floatvalve.cli.internal.series.Interval;
 import io.floatvalve.cli.internal.series.LogHistory;
 import io.floatvalve.cli.internal.series.Recording;
@@ -54,8 +54,12 @@ final class RunReader {
       progress.clear();
     }
     if (!logs.paths().isEmpty() && recording.names().isEmpty()) {
-String findings = recording.describeFindings(window);
-      throw new IOException("There are no latencies in " + logs.names() + whyEmpty() + (findings.isEmpty() ? "" : ". The findings of that time: " + findings));
+      String findings = recording.describeFindings(window);
+      throw new IOException(
+          "There are no latencies in "
+              + logs.names()
+              + whyEmpty()
+              + (findings.isEmpty() ? "" : ". The findings of that time: " + findings));
     }
     return recording;
   }
@@ -72,8 +76,8 @@ String findings = recording.describeFindings(window);
               })
           .onProgress(this::count)
           .onProcess(history::setProcess)
-.onFinding(line -> addFinding(history, line))
-.read(interval -> add(log, history, interval));
+          .onFinding(line -> addFinding(history, line))
+          .read(interval -> add(log, history, interval));
     } catch (NoSuchFileException e) {
       // A running application deletes its oldest logs.
       warnings.accept(log + " was deleted before it was read.");
@@ -81,7 +85,8 @@ String findings = recording.describeFindings(window);
   }
 
   private void addFinding(LogHistory history, FindingLine line) {
-    if (line.finding().owner().equals(Finding.MESSAGING) || line.finding().tags().anyMatch(tags.asPredicate())) {
+    if (line.finding().owner().equals(Finding.MESSAGING)
+        || line.finding().tags().anyMatch(tags.asPredicate())) {
       recording.addFinding(line.finding(), line.span(), history, window);
     }
   }

@@ -123,11 +123,19 @@ record Failures(Timelines logs, Instances instances, SeriesName work) {
    */
   Incident withCount(Incident incident) {
     Span time = incident.span();
-if (!backedOff(time)) { return incident.measuring(List.of(share(work.failures(), time) + " calls failed")); }
-if (usualShare(outage()) == 0) {
-      time = timesOf(outage(), any -> true).stream().filter(time::overlaps).reduce(time, Span::including);
+    if (!backedOff(time)) {
+      return incident.measuring(List.of(share(work.failures(), time) + " calls failed"));
     }
-return incident.measuring(List.of(Html.count(Math.round(outage().count(time))) + " calls reported an outage (backOffOn), so the consumer backed off"));
+    if (usualShare(outage()) == 0) {
+      time =
+          timesOf(outage(), any -> true).stream()
+              .filter(time::overlaps)
+              .reduce(time, Span::including);
+    }
+    return incident.measuring(
+        List.of(
+            Html.count(Math.round(outage().count(time)))
+                + " calls reported an outage (backOffOn), so the consumer backed off"));
   }
 
   private Incident ofHandler(Span time) {

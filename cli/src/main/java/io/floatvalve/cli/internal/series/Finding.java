@@ -15,7 +15,10 @@ public record Finding(String code, SeriesName owner) {
 
   /** Returns the tags that the publisher or consumer can have. */
   public Stream<String> tags() {
-    return Stream.of(Stage.values()).map(owner::with).filter(owner::hasSameOwner).map(SeriesName::tag);
+    return Stream.of(Stage.values())
+        .map(owner::with)
+        .filter(owner::hasSameOwner)
+        .map(SeriesName::tag);
   }
 
   boolean concerns(Incident incident) {

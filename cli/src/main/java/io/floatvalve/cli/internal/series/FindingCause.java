@@ -19,44 +19,78 @@ record FindingCause(Recording run, Instances instances, Findings findings) {
 
   Incident explain(Incident incident) {
     Optional<MissingInstances> missing = MissingInstances.during(instances, incident);
-    Incident explained = incident.kind() == Kind.UNKNOWN ? fromFindings(incident, missing.filter(each -> each.loweredTheRate(run)).isPresent()) : incident;
+    Incident explained =
+        incident.kind() == Kind.UNKNOWN
+            ? fromFindings(incident, missing.filter(each -> each.loweredTheRate(run)).isPresent())
+            : incident;
     return missing.map(each -> explained.alsoMeasuring(each.describe())).orElse(explained);
   }
 
   private Incident fromFindings(Incident incident, boolean lacksInstances) {
-    double earliest = incident.span().start() - Math.max(MAX_LEAD_SECONDS, incident.span().seconds());
-    List<Occurrence> own = findings.during(incident.span()).stream().filter(each -> each.finding().concerns(incident) && each.span().start() >= earliest).toList();
+    double earliest =
+        incident.span().start() - Math.max(MAX_LEAD_SECONDS, incident.span().seconds());
+    List<Occurrence> own =
+        findings.during(incident.span()).stream()
+            .filter(each -> each.finding().concerns(incident) && each.span().start() >= earliest)
+            .toList();
     return Findings.grouped(own, incident.span()).stream()
-        .flatMap(times -> FindingMeaning.of(times.get(0).finding()).filter(meaning -> explains(meaning, times, incident, lacksInstances)).stream())
+        .flatMap(
+            times ->
+                FindingMeaning.of(times.get(0).finding())
+                    .filter(meaning -> explains(meaning, times, incident, lacksInstances))
+                    .stream())
         .min(Comparator.naturalOrder())
-        .map(meaning -> meaning == FindingMeaning.HANDLERS_BUSY ? ofBusyHandlers(incident, lacksInstances) : incident.causedBy(meaning.cause, meaning.advice))
+        .map(
+            meaning ->
+                meaning == FindingMeaning.HANDLERS_BUSY
+                    ? ofBusyHandlers(incident, lacksInstances)
+                    : incident.causedBy(meaning.cause, meaning.advice))
         .orElse(incident);
   }
 
-  private boolean explains(FindingMeaning meaning, List<Occurrence> times, Incident incident, boolean lacksInstances) {
+  private boolean explains(
+      FindingMeaning meaning, List<Occurrence> times, Incident incident, boolean lacksInstances) {
     double seconds = Findings.seconds(times, incident.span());
-    double wait = incident.waitMillis() > 0 ? incident.waitMillis() / 1e3 : incident.span().seconds();
+    double wait =
+        incident.waitMillis() > 0 ? incident.waitMillis() / 1e3 : incident.span().seconds();
     if (meaning.effect == Effect.STOPS || meaning.effect == Effect.DELAYS) {
       return seconds >= wait / 3;
     }
     // A limit that causes a backlog is reached for as long as that lasts.
     double certain = incident.span().seconds() - 2 * run.timeline(incident.owner()).stepSeconds();
-    return seconds >= Math.max(wait, certain) / 3 && (lacksInstances || !followsTheWait(times, incident));
+    return seconds >= Math.max(wait, certain) / 3
+        && (lacksInstances || !followsTheWait(times, incident));
   }
 
   private boolean followsTheWait(List<Occurrence> times, Incident incident) {
-    double start = times.stream().map(Occurrence::span).max(Comparator.comparingDouble(Span::seconds)).orElseThrow().start();
+    double start =
+        times.stream()
+            .map(Occurrence::span)
+            .max(Comparator.comparingDouble(Span::seconds))
+            .orElseThrow()
+            .start();
     Span before = new Span(Math.min(incident.span().start(), start - 1), start);
-    return incident.waitMillis() > 0 && incident.series().stream().anyMatch(stage -> run.timeline(stage).maxMillis(before) >= 0.8 * incident.waitMillis());
+    return incident.waitMillis() > 0
+        && incident.series().stream()
+            .anyMatch(
+                stage -> run.timeline(stage).maxMillis(before) >= 0.8 * incident.waitMillis());
   }
 
   private Incident ofBusyHandlers(Incident incident, boolean lacksInstances) {
     if (lacksInstances) {
-      return incident.causedBy("fewer instances were running, and the others could not keep up",
+      return incident.causedBy(
+          "fewer instances were running, and the others could not keep up",
           "Look at why the instances ended. Keep enough instances or concurrency to do without some.");
     }
     return Traffic.during(run, Incidents.workOf(incident.owner()), incident.span())
-        .map(traffic -> incident.causedBy(traffic.cause(), traffic.advice()).alsoMeasuring(traffic.measured().get(0)))
-        .orElseGet(() -> incident.causedBy(FindingMeaning.HANDLERS_BUSY.cause, FindingMeaning.HANDLERS_BUSY.advice));
+        .map(
+            traffic ->
+                incident
+                    .causedBy(traffic.cause(), traffic.advice())
+                    .alsoMeasuring(traffic.measured().get(0)))
+        .orElseGet(
+            () ->
+                incident.causedBy(
+                    FindingMeaning.HANDLERS_BUSY.cause, FindingMeaning.HANDLERS_BUSY.advice));
   }
 }

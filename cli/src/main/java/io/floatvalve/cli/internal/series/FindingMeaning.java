@@ -11,31 +11,56 @@ import java.util.stream.Stream;
  * consequences. Other codes are only listed.
  */
 enum FindingMeaning {
-  NOT_CONNECTED(Effect.STOPS, "there was no connection to the broker, or to the queue or topic",
+  NOT_CONNECTED(
+      Effect.STOPS,
+      "there was no connection to the broker, or to the queue or topic",
       "Look in the application's log for why the connection was lost, and at the network and the broker."),
-  CONNECTION_BLOCKED(Effect.STOPS, "the broker blocked the connection",
+  CONNECTION_BLOCKED(
+      Effect.STOPS,
+      "the broker blocked the connection",
       "Look for a memory or disk alarm of the broker."),
-  PARTITION_UNAVAILABLE(Effect.STOPS, "a partition or topic was unavailable",
+  PARTITION_UNAVAILABLE(
+      Effect.STOPS,
+      "a partition or topic was unavailable",
       "Look in the application's log for its name, and at the broker that owns it."),
-  PUBLISHING_THROTTLED(Effect.DELAYS, "the broker limited the rate of publishing",
+  PUBLISHING_THROTTLED(
+      Effect.DELAYS,
+      "the broker limited the rate of publishing",
       "Set a rateLimit below the broker's limit, or ask for a higher limit."),
-  BROKER_SILENT(Effect.STOPS, "the broker stopped confirming messages",
+  BROKER_SILENT(
+      Effect.STOPS,
+      "the broker stopped confirming messages",
       "Look at the log and the load of the broker, and at the network."),
-  IN_FLIGHT_LIMIT_LOW(Effect.SHOWS_LIMIT, "maxInFlight limited the rate of publishing", "Raise maxInFlight."),
-  HANDLERS_NOT_STARTED(Effect.STOPS, "the consumer's executor did not start handlers",
+  IN_FLIGHT_LIMIT_LOW(
+      Effect.SHOWS_LIMIT, "maxInFlight limited the rate of publishing", "Raise maxInFlight."),
+  HANDLERS_NOT_STARTED(
+      Effect.STOPS,
+      "the consumer's executor did not start handlers",
       "Check whether all threads of the executor were busy, or whether it was shut down."),
-  DELIVERY_LIMIT_NEAR(Effect.STOPS, "the consumer paused itself after repeated consumer timeouts",
+  DELIVERY_LIMIT_NEAR(
+      Effect.STOPS,
+      "the consumer paused itself after repeated consumer timeouts",
       "Make the handler faster or raise the broker's consumer timeout. Then call resume(), or restart."),
   BACKING_OFF(Effect.DELAYS, Incident.Kind.FAILURES.cause, Incident.Kind.FAILURES.advice),
-  WAITING_FOR_RETRY(Effect.DELAYS, "messages waited for the retry of a failed message",
+  WAITING_FOR_RETRY(
+      Effect.DELAYS,
+      "messages waited for the retry of a failed message",
       "Look for the handler's exceptions in the application's log. Shorten retryDelays, or dead-letter a message that keeps failing."),
-  UNACKNOWLEDGED_LIMIT(Effect.SHOWS_LIMIT, "too many messages were unacknowledged",
+  UNACKNOWLEDGED_LIMIT(
+      Effect.SHOWS_LIMIT,
+      "too many messages were unacknowledged",
       "Acknowledge messages sooner, or raise the limit."),
-  DELIVERY_THROTTLED(Effect.SHOWS_LIMIT, "the broker limited the rate of deliveries",
+  DELIVERY_THROTTLED(
+      Effect.SHOWS_LIMIT,
+      "the broker limited the rate of deliveries",
       "Ask for a higher limit. More concurrency does not help."),
-  HANDLERS_IDLE(Effect.SHOWS_BACKLOG, "handlers were free, but messages waited behind a few keys or a limit",
+  HANDLERS_IDLE(
+      Effect.SHOWS_BACKLOG,
+      "handlers were free, but messages waited behind a few keys or a limit",
       "Look for a key that has most of the messages, or whose message keeps failing: use finer keys, or dead-letter that message. Without orderedBy, raise prefetch or memoryLimit. More concurrency does not help."),
-  HANDLERS_BUSY(Effect.SHOWS_BACKLOG, "all handlers were busy, and more messages waited",
+  HANDLERS_BUSY(
+      Effect.SHOWS_BACKLOG,
+      "all handlers were busy, and more messages waited",
       "Look for a burst of messages. Raise concurrency if the handlers mostly wait for I/O, or add instances.");
 
   enum Effect {
@@ -49,7 +74,11 @@ enum FindingMeaning {
     SHOWS_BACKLOG
   }
 
-  private static final Map<String, FindingMeaning> BY_CODE = Stream.of(values()).collect(Collectors.toMap(each -> each.name().toLowerCase(Locale.ROOT).replace('_', '-'), each -> each));
+  private static final Map<String, FindingMeaning> BY_CODE =
+      Stream.of(values())
+          .collect(
+              Collectors.toMap(
+                  each -> each.name().toLowerCase(Locale.ROOT).replace('_', '-'), each -> each));
 
   final Effect effect;
   final String cause;

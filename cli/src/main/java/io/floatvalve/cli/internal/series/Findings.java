@@ -17,10 +17,11 @@ final class Findings {
 
   /** A time in which at least one instance had a finding. */
   record Occurrence(Finding finding, Span span, List<Period> parts) {
- boolean belongsTo(Incident incident) {
-   return span.overlaps(incident.span()) && (finding.concerns(incident) || finding.owner().equals(Finding.MESSAGING));
- }
-}
+    boolean belongsTo(Incident incident) {
+      return span.overlaps(incident.span())
+          && (finding.concerns(incident) || finding.owner().equals(Finding.MESSAGING));
+    }
+  }
 
   private final Recording run;
   private final Instances instances;
@@ -30,7 +31,9 @@ final class Findings {
   Findings(Recording run, Instances instances) {
     this.run = run;
     this.instances = instances;
-    run.findings().all().stream().collect(Collectors.groupingBy(Period::finding)).forEach(this::add);
+    run.findings().all().stream()
+        .collect(Collectors.groupingBy(Period::finding))
+        .forEach(this::add);
     temporary.sort(Comparator.comparingDouble(each -> each.span.start()));
   }
 
@@ -38,7 +41,10 @@ final class Findings {
   private void add(Finding finding, List<Period> periods) {
     Span logged = loggedTime(finding, periods);
     List<Period> rest = new ArrayList<>();
-    for (List<Period> own : periods.stream().collect(Collectors.groupingBy(each -> instances.nameOf(each.log()))).values()) {
+    for (List<Period> own :
+        periods.stream()
+            .collect(Collectors.groupingBy(each -> instances.nameOf(each.log())))
+            .values()) {
       List<Occurrence> times = join(own);
       if (fill(times, logged)) {
         permanent.addAll(times);
@@ -52,13 +58,19 @@ final class Findings {
 
   /** Ignores {@code --from} and {@code --to}, so that a closer look shows the same cause. */
   private Span loggedTime(Finding finding, List<Period> periods) {
-    Span ofOwner = run.logs().stream().filter(log -> log.has(finding.owner())).map(LogHistory::span).reduce(run.span(), Span::including);
+    Span ofOwner =
+        run.logs().stream()
+            .filter(log -> log.has(finding.owner()))
+            .map(LogHistory::span)
+            .reduce(run.span(), Span::including);
     return periods.stream().map(each -> each.log().span()).reduce(ofOwner, Span::including);
   }
 
   private static boolean fill(List<Occurrence> times, Span logged) {
     Span inner = logged.widenedBy(-Math.min(EDGE_SECONDS, logged.seconds() / 4));
-    return seconds(times, inner) >= PERMANENT_SHARE * inner.seconds() && times.stream().anyMatch(each -> each.span.start() <= inner.start() + inner.seconds() / 100);
+    return seconds(times, inner) >= PERMANENT_SHARE * inner.seconds()
+        && times.stream()
+            .anyMatch(each -> each.span.start() <= inner.start() + inner.seconds() / 100);
   }
 
   private static List<Occurrence> join(List<Period> periods) {
@@ -67,10 +79,13 @@ final class Findings {
     for (int next = 0; next < periods.size(); ) {
       int first = next++;
       Span span = periods.get(first).span();
-      while (next < periods.size() && periods.get(next).span().start() < span.end() + FindingPeriods.MAX_BREAK_SECONDS) {
+      while (next < periods.size()
+          && periods.get(next).span().start() < span.end() + FindingPeriods.MAX_BREAK_SECONDS) {
         span = span.including(periods.get(next++).span());
       }
-      joined.add(new Occurrence(periods.get(first).finding(), span, List.copyOf(periods.subList(first, next))));
+      joined.add(
+          new Occurrence(
+              periods.get(first).finding(), span, List.copyOf(periods.subList(first, next))));
     }
     return joined;
   }
@@ -81,7 +96,7 @@ final class Findings {
   }
 
   List<Occurrence> of(Incident incident) {
-return temporary.stream().filter(each -> each.belongsTo(incident)).toList();
+    return temporary.stream().filter(each -> each.belongsTo(incident)).toList();
   }
 
   /** Returns those that last the whole log. */
@@ -90,13 +105,25 @@ return temporary.stream().filter(each -> each.belongsTo(incident)).toList();
   }
 
   List<String> instancesOf(List<Occurrence> times, Span within) {
-    return times.stream().flatMap(each -> each.parts.stream()).filter(part -> part.span().overlaps(within)).map(part -> instances.nameOf(part.log())).distinct().sorted().toList();
+    return times.stream()
+        .flatMap(each -> each.parts.stream())
+        .filter(part -> part.span().overlaps(within))
+        .map(part -> instances.nameOf(part.log()))
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   /** Returns a list for each finding. The one that has the most of this time is first. */
   static List<List<Occurrence>> grouped(List<Occurrence> all, Span time) {
-    Map<String, List<Occurrence>> byLabel = all.stream().collect(Collectors.groupingBy(each -> each.finding.label(), TreeMap::new, Collectors.toList()));
-    return byLabel.values().stream().sorted(Comparator.comparingDouble(times -> -seconds(times, time))).toList();
+    Map<String, List<Occurrence>> byLabel =
+        all.stream()
+            .collect(
+                Collectors.groupingBy(
+                    each -> each.finding.label(), TreeMap::new, Collectors.toList()));
+    return byLabel.values().stream()
+        .sorted(Comparator.comparingDouble(times -> -seconds(times, time)))
+        .toList();
   }
 
   static double seconds(List<Occurrence> times, Span within) {

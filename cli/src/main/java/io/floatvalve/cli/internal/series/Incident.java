@@ -56,8 +56,10 @@ record Incident(
       this.advice = advice;
     }
 
-/** Returns whether such trouble also reaches other publishers and consumers. */
-boolean affectsAll() { return this == BROKER || this == PAUSE || this == RESTART; }
+    /** Returns whether such trouble also reaches other publishers and consumers. */
+    boolean affectsAll() {
+      return this == BROKER || this == PAUSE || this == RESTART;
+    }
   }
 
   Incident(Kind kind, SeriesName series, Span span, String measured) {
@@ -68,7 +70,8 @@ boolean affectsAll() { return this == BROKER || this == PAUSE || this == RESTART
         span,
         measured.isEmpty() ? List.of() : List.of(measured),
         0,
-        kind.cause, kind.advice);
+        kind.cause,
+        kind.advice);
   }
 
   SeriesName owner() {
@@ -80,15 +83,19 @@ boolean affectsAll() { return this == BROKER || this == PAUSE || this == RESTART
   }
 
   Incident advising(String text) {
-return causedBy(cause, text); }
+    return causedBy(cause, text);
+  }
 
-Incident causedBy(String newCause, String newAdvice) {
- return new Incident(kind, series, instances, span, measured, waitMillis, newCause, newAdvice); }
+  Incident causedBy(String newCause, String newAdvice) {
+    return new Incident(kind, series, instances, span, measured, waitMillis, newCause, newAdvice);
+  }
 
-Incident measuring(List<String> texts) {
- return new Incident(kind, series, instances, span, texts, waitMillis, cause, advice); }
+  Incident measuring(List<String> texts) {
+    return new Incident(kind, series, instances, span, texts, waitMillis, cause, advice);
+  }
 
-Incident alsoMeasuring(String text) { return measuring(union(measured, List.of(text)));
+  Incident alsoMeasuring(String text) {
+    return measuring(union(measured, List.of(text)));
   }
 
   Incident withWait(SeriesName stage, double millis) {
@@ -98,7 +105,9 @@ Incident alsoMeasuring(String text) { return measuring(union(measured, List.of(t
         instances,
         span,
         measured,
-        Math.max(waitMillis, millis), cause, advice);
+        Math.max(waitMillis, millis),
+        cause,
+        advice);
   }
 
   /** Adds another sign of the same trouble. A consequence does not make it last longer. */
@@ -119,7 +128,9 @@ Incident alsoMeasuring(String text) { return measuring(union(measured, List.of(t
         onlySome ? union(instances, other.instances) : List.of(),
         same ? span.including(other.span) : span,
         isNews ? union(measured, other.measured) : main.measured,
-        Math.max(waitMillis, other.waitMillis), cause, advice);
+        Math.max(waitMillis, other.waitMillis),
+        cause,
+        advice);
   }
 
   private static <T> List<T> union(List<T> first, List<T> second) {

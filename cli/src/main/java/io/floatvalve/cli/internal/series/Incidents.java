@@ -13,7 +13,8 @@ import java.util.stream.Collectors;
 
 /**
  * Finds the incidents of a run. It begins with what the logs show directly, failures and slowdowns,
- * then explains the stalls, and joins the signs of the same trouble. At last, findings add what the latencies do not show.
+ * then explains the stalls, and joins the signs of the same trouble. At last, findings add what the
+ * latencies do not show.
  */
 final class Incidents {
   static final double MIN_WAIT_MILLIS = 5_000;
@@ -171,10 +172,16 @@ final class Incidents {
 
   /** Returns the incidents in the order of time. */
   List<Incident> list(Findings findings) {
-    return new UnmeasuredBacklogs(run, instances, findings).addTo(joinSigns()).stream()
-      .map(each -> each.kind() == Kind.FAILURES ? new Failures(run::timeline, instances, each.owner()).withCount(each) : each)
-      .map(new FindingCause(run, instances, findings)::explain)
-      .sorted(Comparator.comparingDouble(each -> each.span().start())).toList();
+    return new UnmeasuredBacklogs(run, instances, findings)
+        .addTo(joinSigns()).stream()
+            .map(
+                each ->
+                    each.kind() == Kind.FAILURES
+                        ? new Failures(run::timeline, instances, each.owner()).withCount(each)
+                        : each)
+            .map(new FindingCause(run, instances, findings)::explain)
+            .sorted(Comparator.comparingDouble(each -> each.span().start()))
+            .toList();
   }
 
   private List<Incident> joinSigns() {

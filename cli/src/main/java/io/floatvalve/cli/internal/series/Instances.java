@@ -38,7 +38,7 @@ public final class Instances {
 
   private final Map<String, List<LogHistory>> logsByName = new TreeMap<>();
   private final Map<LogHistory, String> names = new HashMap<>();
-private final Map<SeriesName, List<LogHistory>> logsByWork = new HashMap<>();
+  private final Map<SeriesName, List<LogHistory>> logsByWork = new HashMap<>();
 
   Instances(List<LogHistory> logs) {
     logs.stream()
@@ -72,7 +72,11 @@ private final Map<SeriesName, List<LogHistory>> logsByWork = new HashMap<>();
 
   /** Returns the instances with this publisher or consumer whose logs go on at this moment. */
   List<String> runningAt(SeriesName work, double moment) {
-    return logsWith(work).stream().filter(log -> log.lifetime().start() <= moment && moment <= log.lifetime().end()).map(this::nameOf).distinct().toList();
+    return logsWith(work).stream()
+        .filter(log -> log.lifetime().start() <= moment && moment <= log.lifetime().end())
+        .map(this::nameOf)
+        .distinct()
+        .toList();
   }
 
   /**
@@ -80,11 +84,14 @@ private final Map<SeriesName, List<LogHistory>> logsByWork = new HashMap<>();
    * that ends with the last latency, less an interval that other instances may still have to write.
    */
   Span loggedTime(SeriesName work) {
-    return logsWith(work).stream().map(log -> new Span(log.span().start(), log.span().end() - log.intervalSeconds())).reduce(Span.NEVER, Span::including);
+    return logsWith(work).stream()
+        .map(log -> new Span(log.span().start(), log.span().end() - log.intervalSeconds()))
+        .reduce(Span.NEVER, Span::including);
   }
 
   private List<LogHistory> logsWith(SeriesName work) {
-    return logsByWork.computeIfAbsent(work, any -> names.keySet().stream().filter(log -> log.has(work)).toList());
+    return logsByWork.computeIfAbsent(
+        work, any -> names.keySet().stream().filter(log -> log.has(work)).toList());
   }
 
   /** Returns a row for each instance that had calls or outcomes in this time. */

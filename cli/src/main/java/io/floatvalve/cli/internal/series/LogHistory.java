@@ -91,12 +91,18 @@ public final class LogHistory {
     return span;
   }
 
-  void addFinding(Span time) { ofFindings = ofFindings.including(time); }
+  void addFinding(Span time) {
+    ofFindings = ofFindings.including(time);
+  }
 
   /** Returns the time in which the process is known to have run. */
-  Span lifetime() { return span.including(ofFindings); }
+  Span lifetime() {
+    return span.including(ofFindings);
+  }
 
-  double intervalSeconds() { return usualSeconds; }
+  double intervalSeconds() {
+    return usualSeconds;
+  }
 
   List<Span> pauses() {
     return pauses;

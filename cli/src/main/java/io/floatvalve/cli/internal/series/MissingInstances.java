@@ -35,21 +35,33 @@ record MissingInstances(SeriesName work, int running, int usual, Span before, Sp
   }
 
   private static int count(Instances instances, SeriesName work, Span time, int rank) {
-    return moments(time).stream().map(moment -> instances.runningAt(work, moment).size()).sorted().toList().get(rank);
+    return moments(time).stream()
+        .map(moment -> instances.runningAt(work, moment).size())
+        .sorted()
+        .toList()
+        .get(rank);
   }
 
   private static List<Double> moments(Span time) {
-    return IntStream.range(0, MOMENTS).mapToObj(i -> time.start() + (i + 0.5) * time.seconds() / MOMENTS).toList();
+    return IntStream.range(0, MOMENTS)
+        .mapToObj(i -> time.start() + (i + 0.5) * time.seconds() / MOMENTS)
+        .toList();
   }
 
   /** If the others handled more than all did before, there were more messages too. */
   boolean loweredTheRate(Recording run) {
     Timeline calls = run.timeline(work);
     Span earlier = before.within(calls.span());
-    return running > 0 && (earlier.seconds() <= 0 || calls.count(time) / time.seconds() <= 1.1 * calls.count(earlier) / earlier.seconds());
+    return running > 0
+        && (earlier.seconds() <= 0
+            || calls.count(time) / time.seconds()
+                <= 1.1 * calls.count(earlier) / earlier.seconds());
   }
 
   String describe() {
-    return running == 0 ? "no instance was running" : "only %d of %d instances %s running".formatted(running, usual, running == 1 ? "was" : "were");
+    return running == 0
+        ? "no instance was running"
+        : "only %d of %d instances %s running"
+            .formatted(running, usual, running == 1 ? "was" : "were");
   }
 }

@@ -77,8 +77,8 @@ public final class Recording {
   }
 
   /**
-   * Adds a finding. One that stops the messages also extends the run within {@code window},
-   * because no latencies may follow it.
+   * Adds a finding. One that stops the messages also extends the run within {@code window}, because
+   * no latencies may follow it.
    */
   public void addFinding(Finding finding, Span time, LogHistory log, Span window) {
     findings.add(finding, log, time);
@@ -88,11 +88,19 @@ public final class Recording {
     }
   }
 
-  FindingPeriods findings() { return findings; }
+  FindingPeriods findings() {
+    return findings;
+  }
 
   /** Names the findings of this time, or returns an empty text. */
   public String describeFindings(Span time) {
-    return Notes.list(findings.all().stream().filter(each -> each.span().overlaps(time)).map(each -> each.finding().label()).distinct().sorted().toList());
+    return Notes.list(
+        findings.all().stream()
+            .filter(each -> each.span().overlaps(time))
+            .map(each -> each.finding().label())
+            .distinct()
+            .sorted()
+            .toList());
   }
 
   List<LogHistory> logs() {

@@ -1,6 +1,5 @@
 package io.floatvalve.cli.internal.series;
 
-import java.util.stream.IntStream;
 import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.series.Incident.Kind;
@@ -9,6 +8,7 @@ import io.floatvalve.cli.internal.series.Timeline.Step;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The texts at the top of a latency report, which the terminal also prints. */
@@ -23,16 +23,17 @@ public final class Summary {
       String names,
       String instances,
       String measured,
-      String cause, List<String> findings) {}
+      String cause,
+      List<String> findings) {}
 
-/** The times of a finding. */
-public record Band(String label, List<Span> times) {}
+  /** The times of a finding. */
+  public record Band(String label, List<Span> times) {}
 
   /** An instance, and the number of incidents that name it. */
   public record Compared(Instances.Row row, long incidents, boolean standsOut) {}
 
   private final Recording run;
-private final FindingTexts findingTexts;
+  private final FindingTexts findingTexts;
   private final List<Incident> incidents;
   private final List<Incident> listed;
   private final List<List<Compared>> instances = new ArrayList<>();
@@ -43,8 +44,8 @@ private final FindingTexts findingTexts;
     Instances all = new Instances(run.logs());
     Incidents found = new Incidents(run, all);
     Findings findings = new Findings(run, all);
-findingTexts = new FindingTexts(run, findings);
-incidents = found.list(findings);
+    findingTexts = new FindingTexts(run, findings);
+    incidents = found.list(findings);
     listed =
         incidents.stream()
             .sorted(Comparator.comparingDouble((Incident each) -> each.span().seconds()).reversed())
@@ -61,8 +62,8 @@ incidents = found.list(findings);
             Notes.oddInstances(oddWithoutIncident()),
             Notes.gaps(run, incidents),
             Notes.usualWaits(found.usualWaits()),
-findingTexts.notes(incidents),
-Notes.accuracy(run, incidents))
+            findingTexts.notes(incidents),
+            Notes.accuracy(run, incidents))
         .forEach(each -> each.forEach(notes::add));
   }
 
@@ -145,9 +146,14 @@ Notes.accuracy(run, incidents))
                     names(each),
                     Notes.list(each.instances()),
                     measured(each),
-                    each.cause(), findingTexts.of(each))).toList(); }
+                    each.cause(),
+                    findingTexts.of(each)))
+        .toList();
+  }
 
-public List<Band> bands() { return findingTexts.bands(listed); }
+  public List<Band> bands() {
+    return findingTexts.bands(listed);
+  }
 
   private static String names(Incident incident) {
     return Notes.list(
@@ -201,9 +207,16 @@ public List<Band> bands() { return findingTexts.bands(listed); }
   }
 
   private String incidentsWith(String advice) {
-    List<String> numbers = IntStream.range(0, listed.size()).filter(i -> listed.get(i).advice().equals(advice)).mapToObj(i -> Integer.toString(i + 1)).toList();
+    List<String> numbers =
+        IntStream.range(0, listed.size())
+            .filter(i -> listed.get(i).advice().equals(advice))
+            .mapToObj(i -> Integer.toString(i + 1))
+            .toList();
     int last = numbers.size() - 1;
-    return (last == 0 ? "incident " : "incidents " + String.join(", ", numbers.subList(0, last)) + " and ") + numbers.get(last);
+    return (last == 0
+            ? "incident "
+            : "incidents " + String.join(", ", numbers.subList(0, last)) + " and ")
+        + numbers.get(last);
   }
 
   /** Returns all this for a terminal, in which a row of the table would be too wide. */
@@ -221,7 +234,7 @@ public List<Band> bands() { return findingTexts.bands(listed); }
                   row.instances.isEmpty() ? "" : ", in " + row.instances));
       lines.add("   measured: " + row.measured);
       lines.add("   cause: " + row.cause);
-row.findings.forEach(finding -> lines.add("   finding: " + finding));
+      row.findings.forEach(finding -> lines.add("   finding: " + finding));
     }
     lines.addAll(notes());
     return lines;

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds the incidents that only findings show. The wait of a message is missing in the latencies
- * if Floatvalve did not publish it, or if it still waits when the log ends.
+ * Finds the incidents that only findings show. The wait of a message is missing in the latencies if
+ * Floatvalve did not publish it, or if it still waits when the log ends.
  */
 record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings) {
   private static final double MIN_SECONDS = 30;
@@ -20,7 +20,9 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
   /** Returns the known incidents together with new ones, which have no cause yet. */
   List<Incident> addTo(List<Incident> known) {
     List<Incident> all = new ArrayList<>(known);
-    lasting(Effect.STOPS, MIN_SECONDS).stream().filter(this::stopsAll).forEach(each -> add(all, each, true));
+    lasting(Effect.STOPS, MIN_SECONDS).stream()
+        .filter(this::stopsAll)
+        .forEach(each -> add(all, each, true));
     List<Occurrence> similar = lasting(Effect.SHOWS_BACKLOG, MIN_SECONDS / 3);
     lasting(Effect.SHOWS_BACKLOG, MIN_SECONDS).stream()
         .filter(each -> isUnmeasured(each) && !recurs(each, similar) && !followsLongJobs(each))
@@ -29,7 +31,10 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
   }
 
   private List<Occurrence> lasting(Effect effect, double seconds) {
-    return findings.during(run.span()).stream().filter(each -> each.span().seconds() >= seconds && FindingMeaning.has(each.finding(), effect)).toList();
+    return findings.during(run.span()).stream()
+        .filter(
+            each -> each.span().seconds() >= seconds && FindingMeaning.has(each.finding(), effect))
+        .toList();
   }
 
   private void add(List<Incident> all, Occurrence time, boolean stops) {
@@ -48,17 +53,27 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
         return;
       }
     }
-    all.add(new Incident(Kind.UNKNOWN, owner, span, stops ? "messages could not pass" : "messages waited without a break"));
+    all.add(
+        new Incident(
+            Kind.UNKNOWN,
+            owner,
+            span,
+            stops ? "messages could not pass" : "messages waited without a break"));
   }
 
   private boolean hasSameCode(Incident known, Occurrence time) {
-    return known.kind() == Kind.UNKNOWN && findings.of(known).stream().anyMatch(each -> each.finding().code().equals(time.finding().code()));
+    return known.kind() == Kind.UNKNOWN
+        && findings.of(known).stream()
+            .anyMatch(each -> each.finding().code().equals(time.finding().code()));
   }
 
   /** While another instance works, it takes over, or has findings of its own. */
   private boolean stopsAll(Occurrence time) {
     double middle = (time.span().start() + time.span().end()) / 2;
-    return !time.finding().owner().equals(Finding.MESSAGING) && findings.instancesOf(List.of(time), time.span()).containsAll(instances.runningAt(time.finding().owner(), middle));
+    return !time.finding().owner().equals(Finding.MESSAGING)
+        && findings
+            .instancesOf(List.of(time), time.span())
+            .containsAll(instances.runningAt(time.finding().owner(), middle));
   }
 
   private boolean isUnmeasured(Occurrence time) {
@@ -67,20 +82,29 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
     if (!run.has(transit)) {
       return run.logs().stream().noneMatch(log -> log.has(transit)); // or --tag has left it out
     }
-    return 2 * run.timeline(transit).count(time.span()) < run.timeline(consumer.with(Stage.PREFETCH)).count(time.span());
+    return 2 * run.timeline(transit).count(time.span())
+        < run.timeline(consumer.with(Stage.PREFETCH)).count(time.span());
   }
 
   /** As in {@link Incidents}, but a backlog lasts longer than any of its messages waits. */
   private boolean recurs(Occurrence time, List<Occurrence> all) {
     long enough = Math.max(3, (long) (run.span().seconds() / 86_400));
     return time.span().seconds() < MAX_RECURRING_SECONDS
-        && all.stream().filter(each -> each.finding().equals(time.finding()) && each.span().seconds() >= time.span().seconds() / 3).limit(enough).count() == enough;
+        && all.stream()
+                .filter(
+                    each ->
+                        each.finding().equals(time.finding())
+                            && each.span().seconds() >= time.span().seconds() / 3)
+                .limit(enough)
+                .count()
+            == enough;
   }
 
   private boolean followsLongJobs(Occurrence time) {
     Timeline calls = run.timeline(time.finding().owner());
     List<Step> steps = calls.steps(time.span().widenedBy(FindingPeriods.MAX_BREAK_SECONDS));
-    double longest = steps.stream().mapToDouble(Step::maxMillis).max().orElse(Double.POSITIVE_INFINITY);
+    double longest =
+        steps.stream().mapToDouble(Step::maxMillis).max().orElse(Double.POSITIVE_INFINITY);
     double usual = Timeline.quantile(steps, Step::maxMillis, 0.5);
     return 1e3 * time.span().seconds() < Math.max(2 * longest, MIN_CALLS_IN_A_ROW * usual);
   }

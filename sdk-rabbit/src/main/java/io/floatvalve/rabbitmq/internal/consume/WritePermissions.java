@@ -86,10 +86,10 @@ final class WritePermissions {
       checkedNanos = System.nanoTime();
       inBackground(this::removeGranted);
     }
-}
+  }
 
-/** Returns the last result. */
-synchronized List<Health.Finding> findings() {
+  /** Returns the last result. */
+  synchronized List<Health.Finding> findings() {
     return missing.stream().map(Missing::finding).toList();
   }
 

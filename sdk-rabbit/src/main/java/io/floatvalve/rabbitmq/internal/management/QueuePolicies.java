@@ -54,7 +54,8 @@ public final class QueuePolicies {
 
   /** Returns the findings from the last answer about a queue. Causes no request. */
   public List<Health.Finding> findings(String queue) {
-    List<String> rules = queues.last(queue).map(last -> harmfulRules(last.value())).orElse(List.of());
+    List<String> rules =
+        queues.last(queue).map(last -> harmfulRules(last.value())).orElse(List.of());
     return rules.isEmpty()
         ? List.of()
         : List.of(

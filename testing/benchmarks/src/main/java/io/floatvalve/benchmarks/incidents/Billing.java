@@ -1,9 +1,9 @@
 package io.floatvalve.benchmarks.incidents;
 
-import io.floatvalve.Message;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.LatencyLog;
+import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.benchmarks.broker.Address;
@@ -48,7 +48,9 @@ record Billing(Scenario scenario, Shape shape, int instance) {
     } else {
       builder.concurrency(4);
     }
-if (scenario.hasKeys()) { builder.orderedBy(Message::key); }
+    if (scenario.hasKeys()) {
+      builder.orderedBy(Message::key);
+    }
     if (scenario.backsOff()) {
       builder.backOffOn(ConnectException.class);
     }
@@ -75,7 +77,11 @@ if (scenario.hasKeys()) { builder.orderedBy(Message::key); }
     if (incident && scenario.failsInIncident(ThreadLocalRandom.current())) {
       throw new ConnectException("the database is down");
     }
-if (incident && scenario == Scenario.FAILING_KEY && Scenario.TROUBLED_KEY.equals(batch.get(0).message().key())) { throw new IllegalStateException("the customer is locked"); }
+    if (incident
+        && scenario == Scenario.FAILING_KEY
+        && Scenario.TROUBLED_KEY.equals(batch.get(0).message().key())) {
+      throw new IllegalStateException("the customer is locked");
+    }
     batch.forEach(each -> print(Order.of(each.value())));
   }
 

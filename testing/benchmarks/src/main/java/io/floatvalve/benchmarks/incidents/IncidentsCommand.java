@@ -65,11 +65,7 @@ public final class IncidentsCommand implements Callable<Integer> {
                 () ->
                     record(
                         () ->
-                            new Run(
-                                each,
-                                each.shape(fleet),
-                                brokers.get(kind),
-                                out.resolve(name)),
+                            new Run(each, each.shape(fleet), brokers.get(kind), out.resolve(name)),
                         name));
           }
         }

@@ -104,8 +104,8 @@ final class Run implements AutoCloseable {
             + (scenario.affectsOneInstance() && shape == Shape.FLEET
                 ? "instance=" + instances.get(0).pid() + "\n"
                 : "")
-+ (scenario.needsFindings() ? "needsFindings=true\n" : "")
-+ (scenario.hasForeignProducer() ? "foreignProducer=true\n" : "")
+            + (scenario.needsFindings() ? "needsFindings=true\n" : "")
+            + (scenario.hasForeignProducer() ? "foreignProducer=true\n" : "")
             + percentiles("orders.publish", confirmMicros.values())
             + percentiles("billing.end_to_end", handledMicros.values()));
   }
@@ -115,7 +115,8 @@ final class Run implements AutoCloseable {
     for (int number = 0; millis < shape.endMillis; number++) {
       sleepUntil(millis);
       publish(new Order(number, startMicros, Order.nowMicros()), shape.isIncident(millis));
-      millis += 1e3 * ThreadLocalRandom.current().nextExponential() / scenario.perSecond(shape, millis);
+      millis +=
+          1e3 * ThreadLocalRandom.current().nextExponential() / scenario.perSecond(shape, millis);
     }
     queue.awaitConfirms();
     publisher.flush(Duration.ofMinutes(1));
@@ -128,12 +129,21 @@ final class Run implements AutoCloseable {
       confirmMicros.put(number, order.ageMicros());
       return;
     }
-    var unused = publisher.publishAsync(order.payload(), message -> {
-              if (scenario.hasKeys()) { message.key(scenario.key(incident, ThreadLocalRandom.current())); }
-            })
-        .thenAccept(outcome -> {
-              if (outcome instanceof PublishOutcome.Confirmed) { confirmMicros.put(number, order.ageMicros()); }
-            });
+    var unused =
+        publisher
+            .publishAsync(
+                order.payload(),
+                message -> {
+                  if (scenario.hasKeys()) {
+                    message.key(scenario.key(incident, ThreadLocalRandom.current()));
+                  }
+                })
+            .thenAccept(
+                outcome -> {
+                  if (outcome instanceof PublishOutcome.Confirmed) {
+                    confirmMicros.put(number, order.ageMicros());
+                  }
+                });
   }
 
   private void setIncident(boolean on) throws Exception {
@@ -161,18 +171,33 @@ final class Run implements AutoCloseable {
       case INSTANCES_GONE -> setStopped(instances.subList(1, instances.size()), on);
       case ROLLING_RESTART -> {
         if (on) {
-          for (BillingProcess each : instances) { each.stop(); each.start(); Thread.sleep(10_000); }
+          for (BillingProcess each : instances) {
+            each.stop();
+            each.start();
+            Thread.sleep(10_000);
+          }
         }
       }
       case CUT_OFF -> {
-        if (on) { ofConsumer.proxy().refuse().cut(FaultProxy.Cut.RESET); } else { ofConsumer.proxy().accept(); }
+        if (on) {
+          ofConsumer.proxy().refuse().cut(FaultProxy.Cut.RESET);
+        } else {
+          ofConsumer.proxy().accept();
+        }
       }
       default -> {} // The handler and the rate follow the clock.
     }
   }
 
-  private static void setStopped(List<BillingProcess> processes, boolean stopped) throws IOException, InterruptedException {
-    for (BillingProcess each : processes) { if (stopped) { each.stop(); } else { each.start(); } }
+  private static void setStopped(List<BillingProcess> processes, boolean stopped)
+      throws IOException, InterruptedException {
+    for (BillingProcess each : processes) {
+      if (stopped) {
+        each.stop();
+      } else {
+        each.start();
+      }
+    }
   }
 
   private void setRoundTrip(int millis) {

@@ -60,7 +60,8 @@ enum Scenario {
     return switch (this) {
       case ROLLING_RESTART, INSTANCES_GONE -> Shape.FLEET;
       case HOT_KEY, FAILING_KEY -> Shape.LONG;
-      case BURSTS, FOREIGN_BURSTS, LONG_JOBS, CUT_OFF, FOREIGN_BURST -> fleet ? Shape.FLEET : Shape.LONG;
+      case BURSTS, FOREIGN_BURSTS, LONG_JOBS, CUT_OFF, FOREIGN_BURST ->
+          fleet ? Shape.FLEET : Shape.LONG;
       default -> fleet ? Shape.FLEET : Shape.SINGLE;
     };
   }
@@ -80,7 +81,9 @@ enum Scenario {
   }
 
   String key(boolean incident, RandomGenerator random) {
-    return incident && this == HOT_KEY && random.nextDouble() < 0.9 ? TROUBLED_KEY : "customer-" + random.nextInt(20);
+    return incident && this == HOT_KEY && random.nextDouble() < 0.9
+        ? TROUBLED_KEY
+        : "customer-" + random.nextInt(20);
   }
 
   boolean affectsOneInstance() {
@@ -90,7 +93,8 @@ enum Scenario {
   double perSecond(Shape shape, double millis) {
     return switch (this) {
       case TRAFFIC, BUSY_HOUR -> shape.isIncident(millis) ? 3 * perSecond : perSecond;
-      case FOREIGN_BURST -> millis >= shape.fromMillis && millis < shape.fromMillis + 6_000 ? 200 : perSecond;
+      case FOREIGN_BURST ->
+          millis >= shape.fromMillis && millis < shape.fromMillis + 6_000 ? 200 : perSecond;
       case BURSTS -> (millis + 20_000) % 55_000 < 2_000 ? 200 : perSecond;
       case FOREIGN_BURSTS -> (millis + 35_000) % 55_000 < 3_500 ? 200 : perSecond;
       default -> perSecond;
