@@ -98,6 +98,23 @@ final class ReportFindingsTest {
   }
 
   @Test
+  void burstOfOneKey_getsNoAdviceToRaiseConcurrency() throws IOException {
+    IntFunction<String> burst = at -> backlog(at).repeat(at >= 300 && at < 360 ? 3 : 1);
+    assertThat(logs.output(log("a", burst))).contains("Raise concurrency");
+
+    assertThat(logs.output(log("a", burst, finding("handlers-idle", 303, 360)))).contains("behind a few keys").doesNotContain("Raise concurrency");
+  }
+
+  @Test
+  void keyThatStillFailsAtTheEnd_isAnIncident() throws IOException {
+    String idle = finding("handlers-idle", 310, 600);
+    IntFunction<String> failing = at -> calls(at, 5) + (at >= 300 && at % 60 == 0 ? line("failed_calls", at, 1, 1) : "");
+
+    assertThat(only(logs.output(log("a", failing, idle))).cause()).contains("behind a few keys");
+    assertThat(logs.output(log("a", at -> calls(at, 5), idle))).contains("No incident");
+  }
+
+  @Test
   void idleInstance_isNotGone() throws IOException {
     String output =
         logs.output(

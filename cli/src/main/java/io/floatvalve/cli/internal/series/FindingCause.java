@@ -20,7 +20,7 @@ record FindingCause(Recording run, Instances instances, Findings findings) {
   Incident explain(Incident incident) {
     Optional<MissingInstances> missing = MissingInstances.during(instances, incident);
     Incident explained =
-        incident.kind() == Kind.UNKNOWN
+        incident.kind() == Kind.UNKNOWN || incident.kind() == Kind.TRAFFIC
             ? fromFindings(incident, missing.filter(each -> each.loweredTheRate(run)).isPresent())
             : incident;
     return missing.map(each -> explained.alsoMeasuring(each.describe())).orElse(explained);
@@ -39,6 +39,8 @@ record FindingCause(Recording run, Instances instances, Findings findings) {
                 FindingMeaning.of(times.get(0).finding())
                     .filter(meaning -> explains(meaning, times, incident, lacksInstances))
                     .stream())
+// More messages for one key look like any traffic, but need other advice.
+.filter(meaning -> incident.kind() == Kind.UNKNOWN || meaning == FindingMeaning.HANDLERS_IDLE)
         .min(Comparator.naturalOrder())
         .map(
             meaning ->

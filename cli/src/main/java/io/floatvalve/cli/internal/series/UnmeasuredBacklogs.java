@@ -25,7 +25,7 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
         .forEach(each -> add(all, each, true));
     List<Occurrence> similar = lasting(Effect.SHOWS_BACKLOG, MIN_SECONDS / 3);
     lasting(Effect.SHOWS_BACKLOG, MIN_SECONDS).stream()
-        .filter(each -> isUnmeasured(each) && !recurs(each, similar) && !followsLongJobs(each))
+        .filter(each -> (isUnmeasured(each) || hasStuckKey(each)) && !recurs(each, similar) && !followsLongJobs(each))
         .forEach(each -> add(all, each, false));
     return all;
   }
@@ -84,6 +84,14 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
     }
     return 2 * run.timeline(transit).count(time.span())
         < run.timeline(consumer.with(Stage.PREFETCH)).count(time.span());
+  }
+
+  /** Other keys pass quickly, while the messages behind a failing one have no latency yet. */
+  private boolean hasStuckKey(Occurrence time) {
+    SeriesName consumer = time.finding().owner();
+    return FindingMeaning.of(time.finding()).orElseThrow() == FindingMeaning.HANDLERS_IDLE
+        && time.span().end() >= run.timeline(consumer).span().end() - Incidents.SAME_TROUBLE_SECONDS
+        && run.timeline(consumer.failures()).count(time.span().widenedBy(MIN_SECONDS)) > 0;
   }
 
   /** As in {@link Incidents}, but a backlog lasts longer than any of its messages waits. */
