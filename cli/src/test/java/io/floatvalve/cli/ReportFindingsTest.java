@@ -102,16 +102,76 @@ final class ReportFindingsTest {
     IntFunction<String> burst = at -> backlog(at).repeat(at >= 300 && at < 360 ? 3 : 1);
     assertThat(logs.output(log("a", burst))).contains("Raise concurrency");
 
-    assertThat(logs.output(log("a", burst, finding("handlers-idle", 303, 360)))).contains("behind a few keys").doesNotContain("Raise concurrency");
+    assertThat(logs.output(log("a", burst, finding("handlers-idle", 303, 360))))
+        .contains("behind a few keys")
+        .doesNotContain("Raise concurrency");
   }
 
   @Test
   void keyThatStillFailsAtTheEnd_isAnIncident() throws IOException {
     String idle = finding("handlers-idle", 310, 600);
-    IntFunction<String> failing = at -> calls(at, 5) + (at >= 300 && at % 60 == 0 ? line("failed_calls", at, 1, 1) : "");
+    IntFunction<String> failing =
+        at -> calls(at, 5) + (at >= 300 && at % 60 == 0 ? line("failed_calls", at, 1, 1) : "");
 
     assertThat(only(logs.output(log("a", failing, idle))).cause()).contains("behind a few keys");
     assertThat(logs.output(log("a", at -> calls(at, 5), idle))).contains("No incident");
+  }
+
+  @Test
+  void catchingUpWithoutMeasuredWaits_isNoBurst() throws IOException {
+    String busy = finding("handlers-busy", 322, 380);
+    IntFunction<String> calls = at -> at >= 300 && at < 320 ? "" : foreignCalls(at, 100);
+
+    assertThat(only(logs.output(log("a", calls, busy))).cause()).isEqualTo(NO_CAUSE);
+    assertThat(only(logs.output(log("a", calls, finding("not-connected", 300, 320), busy))).cause())
+        .contains("no connection");
+    assertThat(
+            only(logs.output(
+                    log("a", at -> at < 300 ? calls.apply(at) : ""),
+                    log("b", at -> at < 300 ? "" : calls.apply(at), busy)))
+                .cause())
+        .contains("restarted");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {300, 345})
+  void lostConnectionOfOneInstance_doesNotOutrankAHotKey(int from) throws IOException {
+    String output =
+        logs.output(
+            log("a", ReportFindingsTest::backlog, finding("handlers-idle", 303, 360)),
+            log("b", at -> calls(at, 5), finding("not-connected", from, from + 25)));
+
+    assertThat(only(output).cause()).contains("behind a few keys");
+  }
+
+  @Test
+  void connectionThatIsLostLateInABacklog_isNotItsCause() throws IOException {
+    assertThat(
+            only(logs.output(
+                    log("a", ReportFindingsTest::backlog, finding("not-connected", 345, 370))))
+                .cause())
+        .isEqualTo(NO_CAUSE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"handler-slow, hung", "waiting-for-retry, retry of a failed message"})
+  void standstillUntilTheEnd_isAnIncident_unlessOtherMessagesPass(String code, String cause)
+      throws IOException {
+    String lasting = finding(code, 303, 600);
+
+    assertThat(only(logs.output(log("a", at -> at < 300 ? calls(at, 5) : "", lasting))).cause())
+        .contains(cause);
+    assertThat(logs.output(log("a", at -> calls(at, 5), lasting))).contains("No incident");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, No incident", "1000, 1 incident"})
+  void lostConnectionOfAPublisher_isAnIncidentOnlyIfItIsInUse(int messages, String verdict)
+      throws IOException {
+    String lost = finding("not-connected", 300, 340).replace("consumer=", "publisher=");
+
+    assertThat(logs.output(log("a", at -> at == 200 ? line("confirm", at, 1, messages) : "", lost)))
+        .contains(verdict);
   }
 
   @Test

@@ -10,9 +10,9 @@ import java.util.Optional;
 /**
  * Takes the cause of an incident from its findings, if the latencies show none.
  *
- * <p>A finding must have come with the incident, and have lasted a third of the longest wait. For
- * example, 3 seconds without a connection do not explain a wait of a minute. Nor do handlers that
- * became busy only when the messages had already waited that minute.
+ * <p>A finding must have come with the incident, and have lasted for a good part of the longest
+ * wait. For example, 3 seconds without a connection do not explain a wait of a minute. Nor do
+ * handlers that became busy only when the messages had already waited that minute.
  */
 record FindingCause(Recording run, Instances instances, Findings findings) {
   private static final double MAX_LEAD_SECONDS = 60;
@@ -39,9 +39,14 @@ record FindingCause(Recording run, Instances instances, Findings findings) {
                 FindingMeaning.of(times.get(0).finding())
                     .filter(meaning -> explains(meaning, times, incident, lacksInstances))
                     .stream())
-// More messages for one key look like any traffic, but need other advice.
-.filter(meaning -> incident.kind() == Kind.UNKNOWN || meaning == FindingMeaning.HANDLERS_IDLE)
-        .min(Comparator.naturalOrder())
+        // More messages for one key look like any traffic, but need other advice.
+        .filter(
+            meaning -> incident.kind() == Kind.UNKNOWN || meaning == FindingMeaning.HANDLERS_IDLE)
+        .min(
+            Comparator.comparing(
+                    (FindingMeaning meaning) ->
+                        meaning != FindingMeaning.HANDLERS_IDLE && !stopsAll(meaning, own))
+                .thenComparing(Comparator.naturalOrder()))
         .map(
             meaning ->
                 meaning == FindingMeaning.HANDLERS_BUSY
@@ -50,32 +55,49 @@ record FindingCause(Recording run, Instances instances, Findings findings) {
         .orElse(incident);
   }
 
+  /** While handlers are free elsewhere, the trouble of one instance does not explain a backlog. */
+  private boolean stopsAll(FindingMeaning meaning, List<Occurrence> own) {
+    return meaning.compareTo(FindingMeaning.HANDLERS_IDLE) < 0
+        && own.stream()
+            .anyMatch(
+                each ->
+                    FindingMeaning.of(each.finding()).equals(Optional.of(meaning))
+                        && findings.isInAllInstances(each));
+  }
+
   private boolean explains(
       FindingMeaning meaning, List<Occurrence> times, Incident incident, boolean lacksInstances) {
     double seconds = Findings.seconds(times, incident.span());
-    double wait =
-        incident.waitMillis() > 0 ? incident.waitMillis() / 1e3 : incident.span().seconds();
-    if (meaning.effect == Effect.STOPS || meaning.effect == Effect.DELAYS) {
-      return seconds >= wait / 3;
-    }
-    // A limit that causes a backlog is reached for as long as that lasts.
-    double certain = incident.span().seconds() - 2 * run.timeline(incident.owner()).stepSeconds();
-    return seconds >= Math.max(wait, certain) / 3
-        && (lacksInstances || !followsTheWait(times, incident));
-  }
-
-  private boolean followsTheWait(List<Occurrence> times, Incident incident) {
     double start =
         times.stream()
             .map(Occurrence::span)
             .max(Comparator.comparingDouble(Span::seconds))
             .orElseThrow()
             .start();
-    Span before = new Span(Math.min(incident.span().start(), start - 1), start);
-    return incident.waitMillis() > 0
+    double wait =
+        incident.waitMillis() > 0 ? incident.waitMillis() / 1e3 : incident.span().seconds();
+    if (meaning.effect == Effect.STOPS || meaning.effect == Effect.DELAYS) {
+      // The waits that a short stop causes can be logged in the interval in which it began.
+      double certainlyBefore =
+          start - Incidents.SAME_TROUBLE_SECONDS - run.timeline(incident.owner()).stepSeconds();
+      return seconds >= wait / 3 && !hadWaited(incident, certainlyBefore, 0.5);
+    }
+    // A limit that causes a backlog is reached for as long as that lasts.
+    double certain = incident.span().seconds() - 2 * run.timeline(incident.owner()).stepSeconds();
+    return seconds >= Math.max(wait, certain) / 4
+        && (lacksInstances || !hadWaited(incident, start, 0.8));
+  }
+
+  /** Returns whether the wait had reached this share of its maximum by that moment. */
+  private boolean hadWaited(Incident incident, double moment, double share) {
+    Span before = new Span(incident.span().start(), moment);
+    if (incident.waitMillis() == 0) {
+      return before.seconds() > FindingPeriods.MAX_BREAK_SECONDS;
+    }
+    return before.seconds() > 0
         && incident.series().stream()
             .anyMatch(
-                stage -> run.timeline(stage).maxMillis(before) >= 0.8 * incident.waitMillis());
+                stage -> run.timeline(stage).maxMillis(before) >= share * incident.waitMillis());
   }
 
   private Incident ofBusyHandlers(Incident incident, boolean lacksInstances) {

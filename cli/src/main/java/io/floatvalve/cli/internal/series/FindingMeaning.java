@@ -61,7 +61,11 @@ enum FindingMeaning {
   HANDLERS_BUSY(
       Effect.SHOWS_BACKLOG,
       "all handlers were busy, and more messages waited",
-      "Look for a burst of messages. Raise concurrency if the handlers mostly wait for I/O, or add instances.");
+      "Look for a burst of messages. Raise concurrency if the handlers mostly wait for I/O, or add instances."),
+  HANDLER_SLOW(
+      Effect.DELAYS,
+      "a call of the handler hung, or took much longer than usual",
+      "Look at what the handler waits for, such as a database or a lock. A handlerTimeout ends calls that hang.");
 
   enum Effect {
     /** Messages cannot pass, so they leave no latencies until it ends. */

@@ -104,6 +104,12 @@ final class Findings {
     return permanent.stream().filter(each -> each.span.overlaps(run.span())).toList();
   }
 
+  boolean isInAllInstances(Occurrence time) {
+    double middle = (time.span.start() + time.span.end()) / 2;
+    return instancesOf(List.of(time), time.span)
+        .containsAll(instances.runningAt(time.finding.owner(), middle));
+  }
+
   List<String> instancesOf(List<Occurrence> times, Span within) {
     return times.stream()
         .flatMap(each -> each.parts.stream())

@@ -77,13 +77,13 @@ public final class Recording {
   }
 
   /**
-   * Adds a finding. One that stops the messages also extends the run within {@code window}, because
+   * Adds a finding. One that can explain a wait also extends the run within {@code window}, because
    * no latencies may follow it.
    */
   public void addFinding(Finding finding, Span time, LogHistory log, Span window) {
     findings.add(finding, log, time);
     log.addFinding(time);
-    if (time.overlaps(window) && FindingMeaning.has(finding, FindingMeaning.Effect.STOPS)) {
+    if (time.overlaps(window) && FindingMeaning.of(finding).isPresent()) {
       span = new Span(span.start(), Math.max(span.end(), time.within(window).end()));
     }
   }

@@ -174,6 +174,12 @@ final class Timeline {
     return totals(during).count();
   }
 
+  /** Returns how many messages this time would have had at the rate of the 5 minutes before. */
+  double expectedCount(Span time) {
+    Span earlier = before(time, (int) Math.ceil(300 / width));
+    return earlier.seconds() > 0 ? time.seconds() * count(earlier) / earlier.seconds() : 0;
+  }
+
   /** Returns NaN for a time without latencies. */
   double meanMillis(Span during) {
     return totals(during).mean();

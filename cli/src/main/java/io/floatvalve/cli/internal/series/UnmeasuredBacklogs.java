@@ -16,17 +16,26 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
   private static final double MIN_SECONDS = 30;
   private static final double MAX_RECURRING_SECONDS = 300;
   private static final double MIN_CALLS_IN_A_ROW = 20;
+  private static final double MIN_MISSED_MESSAGES = 10;
 
-  /** Returns the known incidents together with new ones, which have no cause yet. */
+  /** Returns the known incidents together with new ones. */
   List<Incident> addTo(List<Incident> known) {
     List<Incident> all = new ArrayList<>(known);
     lasting(Effect.STOPS, MIN_SECONDS).stream()
         .filter(this::stopsAll)
-        .forEach(each -> add(all, each, true));
+        .forEach(each -> add(all, each, incident(each, "messages could not pass")));
+    lasting(Effect.DELAYS, MIN_SECONDS).stream()
+        .filter(this::standsStillUntilTheEnd)
+        .forEach(
+            each -> add(all, each, incident(each, "no message was handled until the logs end")));
     List<Occurrence> similar = lasting(Effect.SHOWS_BACKLOG, MIN_SECONDS / 3);
     lasting(Effect.SHOWS_BACKLOG, MIN_SECONDS).stream()
-        .filter(each -> (isUnmeasured(each) || hasStuckKey(each)) && !recurs(each, similar) && !followsLongJobs(each))
-        .forEach(each -> add(all, each, false));
+        .filter(
+            each ->
+                (isUnmeasured(each) || hasStuckKey(each))
+                    && !recurs(each, similar)
+                    && !followsLongJobs(each))
+        .forEach(each -> add(all, each, backlog(each)));
     return all;
   }
 
@@ -37,12 +46,23 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
         .toList();
   }
 
-  private void add(List<Incident> all, Occurrence time, boolean stops) {
-    Span span = time.span().within(run.span());
+  private Incident backlog(Occurrence time) {
+    return new Downtime(run, instances, findings, time.finding().owner())
+        .before(time.span().within(run.span()))
+        .orElseGet(() -> incident(time, "messages waited without a break"));
+  }
+
+  private Incident incident(Occurrence time, String measured) {
+    return new Incident(
+        Kind.UNKNOWN, time.finding().owner(), time.span().within(run.span()), measured);
+  }
+
+  private void add(List<Incident> all, Occurrence time, Incident found) {
+    boolean stops = FindingMeaning.has(time.finding(), Effect.STOPS);
     SeriesName owner = time.finding().owner();
     for (int i = 0; i < all.size(); i++) {
       Incident known = all.get(i);
-      if (!known.span().widenedBy(Incidents.SAME_TROUBLE_SECONDS).overlaps(span)) {
+      if (!known.span().widenedBy(Incidents.SAME_TROUBLE_SECONDS).overlaps(found.span())) {
         continue;
       }
       if (time.finding().concerns(known)) {
@@ -53,12 +73,7 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
         return;
       }
     }
-    all.add(
-        new Incident(
-            Kind.UNKNOWN,
-            owner,
-            span,
-            stops ? "messages could not pass" : "messages waited without a break"));
+    all.add(found);
   }
 
   private boolean hasSameCode(Incident known, Occurrence time) {
@@ -69,11 +84,28 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
 
   /** While another instance works, it takes over, or has findings of its own. */
   private boolean stopsAll(Occurrence time) {
-    double middle = (time.span().start() + time.span().end()) / 2;
-    return !time.finding().owner().equals(Finding.MESSAGING)
-        && findings
-            .instancesOf(List.of(time), time.span())
-            .containsAll(instances.runningAt(time.finding().owner(), middle));
+    SeriesName owner = time.finding().owner();
+    return !owner.equals(Finding.MESSAGING)
+        && findings.isInAllInstances(time)
+        && (!owner.isOfPublisher() || missesMessages(time));
+  }
+
+  private boolean missesMessages(Occurrence time) {
+    return run.timeline(time.finding().owner()).expectedCount(time.span()) >= MIN_MISSED_MESSAGES;
+  }
+
+  private boolean standsStillUntilTheEnd(Occurrence time) {
+    SeriesName owner = time.finding().owner();
+    Timeline calls = run.timeline(owner);
+    Span rest =
+        new Span(
+            time.span().start() + Incidents.SAME_TROUBLE_SECONDS + calls.stepSeconds(),
+            run.span().end());
+    return !owner.isOfPublisher()
+        && rest.seconds() > 0
+        && missesMessages(time)
+        && calls.count(rest) - run.timeline(owner.failures()).count(rest) < 0.5
+        && 1e3 * time.span().seconds() > 2 * calls.maxMillis(run.span());
   }
 
   private boolean isUnmeasured(Occurrence time) {
