@@ -122,6 +122,8 @@ final class ReportFindingsTest {
     String busy = finding("handlers-busy", 322, 380);
     IntFunction<String> calls = at -> at >= 300 && at < 320 ? "" : foreignCalls(at, 100);
 
+    assertThat(only(logs.output(log("a", calls, finding("handlers-busy", 360, 420)))).cause())
+        .isEqualTo(NO_CAUSE);
     assertThat(only(logs.output(log("a", calls, busy))).cause()).isEqualTo(NO_CAUSE);
     assertThat(only(logs.output(log("a", calls, finding("not-connected", 300, 320), busy))).cause())
         .contains("no connection");
@@ -172,6 +174,35 @@ final class ReportFindingsTest {
 
     assertThat(logs.output(log("a", at -> at == 200 ? line("confirm", at, 1, messages) : "", lost)))
         .contains(verdict);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"20, No incident", "400, fewer instances"})
+  void missingInstance_isAnIncidentOnlyIfTheOthersFallFarBehind(int itsCalls, String text)
+      throws IOException {
+    String stays = log("a", at -> foreignCalls(at, 100), finding("handlers-busy", 302, 350));
+    String leaves = log("b", at -> at < 300 ? line("handler", at, 100, itsCalls) : "");
+
+    assertThat(logs.output(stays, leaves)).contains(text);
+  }
+
+  @Test
+  void slowConfirmsAtTheEndOfABacklog_doNotHideItsCause() throws IOException {
+    String publisher = log("p", at -> line("confirm", at, at >= 350 && at < 380 ? 300 : 5, 200));
+
+    assertThat(
+            logs.output(
+                publisher,
+                log("a", ReportFindingsTest::backlog, finding("handlers-idle", 303, 360))))
+        .contains("behind a few keys", "the broker or the network");
+  }
+
+  @Test
+  void connectionThatIsMissingAtStartup_hasItsCause() throws IOException {
+    assertThat(
+            only(logs.output(log("a", at -> calls(at, 5), finding("not-connected", -120, 5))))
+                .cause())
+        .contains("no connection");
   }
 
   @Test

@@ -16,30 +16,52 @@ record Downtime(Recording run, Instances instances, Findings findings, SeriesNam
 
   /** Returns an incident that includes the backlog. */
   Optional<Incident> before(Span backlog) {
-    Span start = new Span(backlog.start(), backlog.start()).widenedBy(Incidents.SAME_TROUBLE_SECONDS);
+    // The finding can come and go at first, so its longest time can begin well after the downtime.
+    Span start =
+        new Span(
+            backlog.start() - backlog.seconds(), backlog.start() + Incidents.SAME_TROUBLE_SECONDS);
     return Stream.of(restarts(), stops(start), gaps())
         .flatMap(each -> each)
         .filter(each -> each.span().overlaps(start) && accountsFor(each.span(), backlog))
         .findFirst()
-        .map(each -> new Incident(each.kind(), consumer, each.span().including(backlog),
-                "it stood still for " + Durations.ofSeconds(each.span().seconds()) + ", and then had a backlog for " + Durations.ofSeconds(backlog.seconds()))
-            .causedBy(each.cause(), each.advice()));
+        .map(
+            each ->
+                new Incident(
+                        each.kind(),
+                        consumer,
+                        each.span().including(backlog),
+                        "it stood still for "
+                            + Durations.ofSeconds(each.span().seconds())
+                            + ", and then had a backlog for "
+                            + Durations.ofSeconds(backlog.seconds()))
+                    .causedBy(each.cause(), each.advice()));
   }
 
   private Stream<Incident> restarts() {
-    return Interruptions.findIn(run, instances, consumer).stream().filter(each -> each.kind() == Kind.RESTART);
+    return Interruptions.findIn(run, instances, consumer).stream()
+        .filter(each -> each.kind() == Kind.RESTART);
   }
 
   private Stream<Incident> stops(Span time) {
     return findings.during(time).stream()
         .filter(each -> each.finding().owner().equals(consumer) && findings.isInAllInstances(each))
-        .flatMap(each -> FindingMeaning.of(each.finding()).filter(meaning -> meaning.effect == Effect.STOPS || meaning.effect == Effect.DELAYS)
-            .map(meaning -> unknown(each.span()).causedBy(meaning.cause, meaning.advice)).stream());
+        .flatMap(
+            each ->
+                FindingMeaning.of(each.finding())
+                    .filter(
+                        meaning ->
+                            meaning.effect == Effect.STOPS || meaning.effect == Effect.DELAYS)
+                    .map(meaning -> unknown(each.span()).causedBy(meaning.cause, meaning.advice))
+                    .stream());
   }
 
   private Stream<Incident> gaps() {
     return run.timeline(consumer).gaps(run.span().end()).stream()
-        .map(gap -> unknown(gap).advising("Look for a consumer that was paused, or a producer that held its messages back."));
+        .map(
+            gap ->
+                unknown(gap)
+                    .advising(
+                        "Look for a consumer that was paused, or a producer that held its messages back."));
   }
 
   private Incident unknown(Span time) {
@@ -51,6 +73,7 @@ record Downtime(Recording run, Instances instances, Findings findings, SeriesNam
     Span all = downtime.including(backlog);
     return downtime.seconds() >= Math.max(MIN_SECONDS, backlog.seconds() / MAX_RATIO)
         && downtime.seconds() <= MAX_RATIO * backlog.seconds()
-        && calls.count(all) <= 1.25 * calls.expectedCount(all);
+        && calls.count(all)
+            <= 1.25 * Math.max(calls.expectedCount(all), calls.expectedCount(all, 30));
   }
 }

@@ -26,6 +26,15 @@ record FindingCause(Recording run, Instances instances, Findings findings) {
     return missing.map(each -> explained.alsoMeasuring(each.describe())).orElse(explained);
   }
 
+  /** Returns whether a stall began well before trouble of the broker, and has its own cause. */
+  boolean showsEarlierCause(Incident stall, Incident other) {
+    return stall.kind() == Kind.UNKNOWN
+        && other.kind() == Kind.BROKER
+        && !stall.owner().isOfPublisher()
+        && stall.span().start() < other.span().start() - 2 * Incidents.SAME_TROUBLE_SECONDS
+        && !explain(stall).cause().equals(stall.cause());
+  }
+
   private Incident fromFindings(Incident incident, boolean lacksInstances) {
     double earliest =
         incident.span().start() - Math.max(MAX_LEAD_SECONDS, incident.span().seconds());

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  */
 final class Incidents {
   static final double MIN_WAIT_MILLIS = 5_000;
-  private static final double MIN_BACKLOG_MILLIS = 10_000;
+  static final double MIN_BACKLOG_MILLIS = 10_000;
   private static final double MAX_RECURRING_MILLIS = 120_000;
   static final double SAME_TROUBLE_SECONDS = 15;
 
@@ -172,22 +172,27 @@ final class Incidents {
 
   /** Returns the incidents in the order of time. */
   List<Incident> list(Findings findings) {
+    FindingCause fromFindings = new FindingCause(run, instances, findings);
     return new UnmeasuredBacklogs(run, instances, findings)
-        .addTo(joinSigns()).stream()
+        .addTo(joinSigns(fromFindings)).stream()
             .map(
                 each ->
                     each.kind() == Kind.FAILURES
                         ? new Failures(run::timeline, instances, each.owner()).withCount(each)
                         : each)
-            .map(new FindingCause(run, instances, findings)::explain)
+            .map(fromFindings::explain)
             .sorted(Comparator.comparingDouble(each -> each.span().start()))
             .toList();
   }
 
-  private List<Incident> joinSigns() {
+  private List<Incident> joinSigns(FindingCause fromFindings) {
     List<Incident> joined = new ArrayList<>();
     for (Incident sign : signs.stream().sorted(Comparator.comparing(Incident::kind)).toList()) {
-      List<Incident> same = joined.stream().filter(each -> isSameTrouble(each, sign)).toList();
+      List<Incident> same =
+          joined.stream()
+              .filter(
+                  each -> isSameTrouble(each, sign) && !fromFindings.showsEarlierCause(sign, each))
+              .toList();
       if (same.isEmpty()) {
         joined.add(sign);
       } else {

@@ -176,7 +176,11 @@ final class Timeline {
 
   /** Returns how many messages this time would have had at the rate of the 5 minutes before. */
   double expectedCount(Span time) {
-    Span earlier = before(time, (int) Math.ceil(300 / width));
+    return expectedCount(time, 300);
+  }
+
+  double expectedCount(Span time, double secondsBefore) {
+    Span earlier = before(time, (int) Math.ceil(secondsBefore / width));
     return earlier.seconds() > 0 ? time.seconds() * count(earlier) / earlier.seconds() : 0;
   }
 

@@ -23,11 +23,11 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
     List<Incident> all = new ArrayList<>(known);
     lasting(Effect.STOPS, MIN_SECONDS).stream()
         .filter(this::stopsAll)
-        .forEach(each -> add(all, each, incident(each, "messages could not pass")));
+        .forEach(each -> add(all, each, standstill(each, "messages could not pass")));
     lasting(Effect.DELAYS, MIN_SECONDS).stream()
         .filter(this::standsStillUntilTheEnd)
         .forEach(
-            each -> add(all, each, incident(each, "no message was handled until the logs end")));
+            each -> add(all, each, standstill(each, "no message was handled until the logs end")));
     List<Occurrence> similar = lasting(Effect.SHOWS_BACKLOG, MIN_SECONDS / 3);
     lasting(Effect.SHOWS_BACKLOG, MIN_SECONDS).stream()
         .filter(
@@ -35,6 +35,7 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
                 (isUnmeasured(each) || hasStuckKey(each))
                     && !recurs(each, similar)
                     && !followsLongJobs(each))
+        .filter(each -> !isMildLackOfInstances(each))
         .forEach(each -> add(all, each, backlog(each)));
     return all;
   }
@@ -44,6 +45,11 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
         .filter(
             each -> each.span().seconds() >= seconds && FindingMeaning.has(each.finding(), effect))
         .toList();
+  }
+
+  private Incident standstill(Occurrence time, String measured) {
+    FindingMeaning meaning = FindingMeaning.of(time.finding()).orElseThrow();
+    return incident(time, measured).causedBy(meaning.cause, meaning.advice);
   }
 
   private Incident backlog(Occurrence time) {
@@ -124,6 +130,24 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
     return FindingMeaning.of(time.finding()).orElseThrow() == FindingMeaning.HANDLERS_IDLE
         && time.span().end() >= run.timeline(consumer).span().end() - Incidents.SAME_TROUBLE_SECONDS
         && run.timeline(consumer.failures()).count(time.span().widenedBy(MIN_SECONDS)) > 0;
+  }
+
+  /**
+   * In a rolling restart, the other instances can be busy for long although few messages wait. If
+   * they handle 80 % of the earlier rate for 30 seconds, messages wait only about 6 seconds.
+   */
+  private boolean isMildLackOfInstances(Occurrence time) {
+    Timeline calls = run.timeline(time.finding().owner());
+    Span span = time.span();
+    double rate = calls.expectedCount(span) / span.seconds();
+    double behind = 0;
+    for (Step step : calls.steps(span)) {
+      behind += step.span().seconds() - calls.count(step.span()) / rate;
+      if (1e3 * Math.abs(behind) >= Incidents.MIN_BACKLOG_MILLIS) {
+        return false;
+      }
+    }
+    return MissingInstances.during(instances, incident(time, "")).isPresent();
   }
 
   /** As in {@link Incidents}, but a backlog lasts longer than any of its messages waits. */
