@@ -206,6 +206,39 @@ final class ReportFindingsTest {
   }
 
   @Test
+  void nightWithoutAConnection_doesNotLastTheWholeLog() throws IOException {
+    assertThat(
+            logs.output(
+                log(
+                    "a",
+                    at -> at < 200 ? calls(at, 5) : "",
+                    finding("not-connected", 200, 36_000))))
+        .contains("1 incident");
+  }
+
+  @Test
+  void findingThatEndsYearsAfterItsFileBegan_isDamaged() throws IOException {
+    String log =
+        logs.file(
+            "a.hlog",
+            "#[StartTime: "
+                + START
+                + "]\n"
+                + calls(0, 5)
+                + finding("not-connected", 10, 100_000_000));
+
+    assertThat(logs.report(log).err()).contains("the finding is damaged");
+  }
+
+  @Test
+  void backlogThatFillsTheSelectedTime_isStillAnIncident() throws IOException {
+    String log = log("a", ReportFindingsTest::backlog, finding("handlers-idle", 303, 360));
+
+    assertThat(only(logs.output(log, "--from=" + (START + 290), "--to=" + (START + 360))).cause())
+        .contains("behind a few keys");
+  }
+
+  @Test
   void idleInstance_isNotGone() throws IOException {
     String output =
         logs.output(

@@ -126,6 +126,13 @@ final class ConsumerHistory {
     return latencies.stage("started-handled").map(LatencySnapshot.Stage::count).orElse(0L);
   }
 
+  /** Returns whether the consumer runs, has no messages, and has not changed for this time. */
+  boolean isIdle(long now, Duration time) {
+    return last.state() == ConsumerStatus.State.RUNNING
+        && !hadWork
+        && Math.min(now - settledNanos, now - openedNanos) >= time.toNanos();
+  }
+
   StallDetector stall() {
     return stall;
   }

@@ -33,12 +33,16 @@ import org.jspecify.annotations.Nullable;
  * holds the engine's lock.
  */
 final class ConsumerStatusReader implements ConsumerMetricsSource {
+  /** No health rule needs longer to notice a problem. */
+  private static final Duration IDLE = Duration.ofSeconds(10);
+
   private final ConsumerEngine engine;
   private final ConsumerSettings settings;
   private final Broker broker;
   private final ConsumerTimer timer;
 
   private final ConsumerHistory history;
+  private volatile boolean hadNoFindings;
 
   ConsumerStatusReader(ConsumerEngine engine, Broker broker, ConsumerTimer timer, long now) {
     this.engine = engine;
@@ -97,8 +101,20 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
   public List<String> findingCodes() {
     ConsumerChannel channel = engine.channel();
     Observation observation = ConsumerEngine.observe(channel);
-    return Explanation.findingCodes(
-        snapshot(System.nanoTime(), channel, observation, /* asksBroker= */ false));
+    long now = System.nanoTime();
+    if (hadNoFindings
+        && isIdle(now)
+        && engine.reportedFindings(now, /* asksBroker= */ false).isEmpty()) {
+      return List.of(); // saves copying the histograms
+    }
+    List<String> codes =
+        Explanation.findingCodes(snapshot(now, channel, observation, /* asksBroker= */ false));
+    hadNoFindings = codes.isEmpty();
+    return codes;
+  }
+
+  private synchronized boolean isIdle(long now) {
+    return history.isIdle(now, IDLE);
   }
 
   /**

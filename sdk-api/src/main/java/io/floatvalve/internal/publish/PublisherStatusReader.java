@@ -35,6 +35,9 @@ final class PublisherStatusReader {
   private final RateMonitor throttling;
   private final PublisherHistory watch;
 
+  /** The outcomes with which the publisher was last seen idle and without findings. */
+  private volatile PublisherStatus.@Nullable Outcomes withoutFindings;
+
   PublisherStatusReader(
       PublisherEngine engine,
       SendQueue queue,
@@ -149,6 +152,26 @@ final class PublisherStatusReader {
   }
 
   List<String> findingCodes() {
-    return explain(null).findings().stream().map(Finding::code).toList();
+    PublisherStatus.Outcomes idle = outcomesIfIdle();
+    if (idle != null && idle.equals(withoutFindings)) {
+      return List.of(); // saves copying the histograms
+    }
+    List<String> codes = explain(null).findings().stream().map(Finding::code).toList();
+    withoutFindings = codes.isEmpty() ? idle : null;
+    return codes;
+  }
+
+  private PublisherStatus.@Nullable Outcomes outcomesIfIdle() {
+    engine.lock();
+    try {
+      PublisherStatus status = status(System.nanoTime());
+      boolean idle =
+          status.state() == PublisherStatus.State.OPEN
+              && status.pending() == 0
+              && engine.recovery().latest().outage().finding().isEmpty();
+      return idle ? status.outcomes() : null;
+    } finally {
+      engine.unlock();
+    }
   }
 }

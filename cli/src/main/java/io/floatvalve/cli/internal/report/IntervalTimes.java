@@ -50,6 +50,11 @@ final class IntervalTimes {
     return true;
   }
 
+  /** Returns whether a time is too late for a file that is replaced every day. */
+  boolean isWeeksAfterTheStart(double time) {
+    return startTime > 0 && time > startTime + 14 * 86_400;
+  }
+
   Span span(String first, String second) {
     double start = number(first);
     double length = length(start, number(second));

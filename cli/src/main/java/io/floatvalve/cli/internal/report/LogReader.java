@@ -113,7 +113,9 @@ final class LogReader {
 
   private @Nullable Interval parseUnlessCut(String line, LineReader lines) {
     if (line.startsWith(FindingLine.START)) {
-      FindingLine.parse(line).ifPresentOrElse(findings, () -> skipFinding(lines.number()));
+      FindingLine.parse(line)
+          .filter(each -> !times.isWeeksAfterTheStart(each.span().end()))
+          .ifPresentOrElse(findings, () -> skipFinding(lines.number()));
       return null;
     }
     if (line.isEmpty()

@@ -70,7 +70,8 @@ final class Findings {
     Span inner = logged.widenedBy(-Math.min(EDGE_SECONDS, logged.seconds() / 4));
     return seconds(times, inner) >= PERMANENT_SHARE * inner.seconds()
         && times.stream()
-            .anyMatch(each -> each.span.start() <= inner.start() + inner.seconds() / 100);
+            .anyMatch(
+                each -> each.span.start() <= inner.start() + Math.min(60, inner.seconds() / 100));
   }
 
   private static List<Occurrence> join(List<Period> periods) {

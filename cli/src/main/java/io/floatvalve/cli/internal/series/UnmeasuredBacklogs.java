@@ -32,7 +32,7 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
     lasting(Effect.SHOWS_BACKLOG, MIN_SECONDS).stream()
         .filter(
             each ->
-                (isUnmeasured(each) || hasStuckKey(each))
+                (isUnmeasured(each) || hasStuckKey(each) || growsWithoutAStall(each))
                     && !recurs(each, similar)
                     && !followsLongJobs(each))
         .filter(each -> !isMildLackOfInstances(each))
@@ -68,7 +68,8 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
     SeriesName owner = time.finding().owner();
     for (int i = 0; i < all.size(); i++) {
       Incident known = all.get(i);
-      if (!known.span().widenedBy(Incidents.SAME_TROUBLE_SECONDS).overlaps(found.span())) {
+      if (!known.span().widenedBy(Incidents.SAME_TROUBLE_SECONDS).overlaps(found.span())
+          || new FindingCause(run, instances, findings).showsEarlierCause(found, known)) {
         continue;
       }
       if (time.finding().concerns(known)) {
@@ -122,6 +123,16 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
     }
     return 2 * run.timeline(transit).count(time.span())
         < run.timeline(consumer.with(Stage.PREFETCH)).count(time.span());
+  }
+
+  /** If the logs have little healthy time, a long wait does not stand out as a {@link Stall}. */
+  private boolean growsWithoutAStall(Occurrence time) {
+    Timeline transit = run.timeline(time.finding().owner().with(Stage.TRANSIT));
+    List<Step> steps = transit.steps(time.span());
+    double wait = Timeline.quantile(steps, Step::maxMillis, 0.5);
+    return wait >= Incidents.MIN_BACKLOG_MILLIS
+        && wait >= 2 * steps.get(0).maxMillis()
+        && wait < Timeline.unusualMillis(transit.steps());
   }
 
   /** Other keys pass quickly, while the messages behind a failing one have no latency yet. */
