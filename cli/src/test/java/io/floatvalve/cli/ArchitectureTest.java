@@ -13,7 +13,14 @@ final class ArchitectureTest {
   @Test
   void eachPackage_usesOnlyThoseBelowIt() throws IOException {
     PackageLayers.check(
-        "io.floatvalve.cli", "deadletters", "latency", "report", "page", "series", "common");
+        "io.floatvalve.cli",
+        "deadletters",
+        "latency",
+        "report",
+        "page",
+        "incidents",
+        "series",
+        "common");
   }
 
   @Test

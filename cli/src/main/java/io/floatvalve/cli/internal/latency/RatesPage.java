@@ -1,6 +1,7 @@
 package io.floatvalve.cli.internal.latency;
 
 import io.floatvalve.cli.internal.common.Html;
+import io.floatvalve.cli.internal.incidents.Summary;
 import io.floatvalve.cli.internal.page.Axis.Scale;
 import io.floatvalve.cli.internal.page.Chart;
 import io.floatvalve.cli.internal.page.Charts;
@@ -8,7 +9,6 @@ import io.floatvalve.cli.internal.page.Page;
 import io.floatvalve.cli.internal.page.StageTable;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.SeriesName;
-import io.floatvalve.cli.internal.series.Summary;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;

@@ -1,12 +1,12 @@
 package io.floatvalve.cli.internal.page;
 
 import io.floatvalve.cli.internal.common.Html;
+import io.floatvalve.cli.internal.incidents.Summary;
 import io.floatvalve.cli.internal.page.Axis.Scale;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.Series;
 import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.Span;
-import io.floatvalve.cli.internal.series.Summary;
 import io.floatvalve.cli.internal.series.Throughput;
 import java.util.List;
 import java.util.Locale;

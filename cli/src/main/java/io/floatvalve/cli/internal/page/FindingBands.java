@@ -1,8 +1,8 @@
 package io.floatvalve.cli.internal.page;
 
 import io.floatvalve.cli.internal.common.Html;
+import io.floatvalve.cli.internal.incidents.Summary;
 import io.floatvalve.cli.internal.series.Span;
-import io.floatvalve.cli.internal.series.Summary;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.DoubleUnaryOperator;

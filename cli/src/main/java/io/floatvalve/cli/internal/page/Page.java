@@ -1,7 +1,7 @@
 package io.floatvalve.cli.internal.page;
 
 import io.floatvalve.cli.internal.common.Html;
-import io.floatvalve.cli.internal.series.Summary;
+import io.floatvalve.cli.internal.incidents.Summary;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -2,8 +2,8 @@ package io.floatvalve.cli.internal.page;
 
 import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
-import io.floatvalve.cli.internal.series.Instances;
-import io.floatvalve.cli.internal.series.Summary;
+import io.floatvalve.cli.internal.incidents.Instances;
+import io.floatvalve.cli.internal.incidents.Summary;
 import java.util.Comparator;
 import java.util.List;
 

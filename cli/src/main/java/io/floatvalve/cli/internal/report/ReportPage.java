@@ -2,13 +2,13 @@ package io.floatvalve.cli.internal.report;
 
 import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
+import io.floatvalve.cli.internal.incidents.Summary;
 import io.floatvalve.cli.internal.page.Charts;
 import io.floatvalve.cli.internal.page.Page;
 import io.floatvalve.cli.internal.page.StageTable;
 import io.floatvalve.cli.internal.page.SummaryTables;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.SeriesName;
-import io.floatvalve.cli.internal.series.Summary;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.floatvalve.cli.internal.report;
 
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.common.Progress;
+import io.floatvalve.cli.internal.incidents.FindingMeaning;
 import io.floatvalve.cli.internal.series.Finding;
 import io.floatvalve.cli.internal.series.Interval;
 import io.floatvalve.cli.internal.series.LogHistory;
@@ -87,7 +88,11 @@ final class RunReader {
   private void addFinding(LogHistory history, FindingLine line) {
     if (line.finding().owner().equals(Finding.MESSAGING)
         || line.finding().tags().anyMatch(tags.asPredicate())) {
-      recording.addFinding(line.finding(), line.span(), history, window);
+      recording.addFinding(line.finding(), line.span(), history);
+      // While messages are stuck, only the finding shows that time passes.
+      if (line.span().overlaps(window) && FindingMeaning.of(line.finding()).isPresent()) {
+        recording.extendTo(line.span().within(window).end());
+      }
     }
   }
 

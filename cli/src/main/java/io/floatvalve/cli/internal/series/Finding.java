@@ -21,11 +21,7 @@ public record Finding(String code, SeriesName owner) {
         .map(SeriesName::tag);
   }
 
-  boolean concerns(Incident incident) {
-    return incident.series().stream().anyMatch(owner::hasSameOwner);
-  }
-
-  String label() {
+  public String label() {
     return code + " of " + (owner.isOfPublisher() ? "the publisher " : "") + owner.source();
   }
 }

@@ -10,13 +10,13 @@ import java.util.Map;
  * Collects the times of findings while logs are read. If there are too many, it keeps the longest,
  * so that its memory does not depend on the length of the logs.
  */
-final class FindingPeriods {
+public final class FindingPeriods {
   /** A log looks for findings every 2 seconds, and a lasting one can be missing once or twice. */
-  static final double MAX_BREAK_SECONDS = 5;
+  public static final double MAX_BREAK_SECONDS = 5;
 
   private static final int MAX_PERIODS = 100_000;
 
-  record Period(Finding finding, LogHistory log, Span span) {}
+  public record Period(Finding finding, LogHistory log, Span span) {}
 
   private final List<Period> periods = new ArrayList<>();
   private final Map<Finding, Period> latest = new HashMap<>();
@@ -39,13 +39,13 @@ final class FindingPeriods {
     }
   }
 
-  List<Period> all() {
+  public List<Period> all() {
     periods.addAll(latest.values());
     latest.clear();
     return periods;
   }
 
-  boolean isComplete() {
+  public boolean isComplete() {
     return complete;
   }
 }

@@ -78,16 +78,16 @@ public final class LogHistory {
     timelines.values().forEach(each -> each.limitSteps(steps));
   }
 
-  Timeline timeline(SeriesName name) {
+  public Timeline timeline(SeriesName name) {
     return timelines.getOrDefault(name, Timeline.EMPTY);
   }
 
   /** This and the times are those of the whole file, whatever the options have selected. */
-  boolean has(SeriesName name) {
+  public boolean has(SeriesName name) {
     return tags.contains(name.tag());
   }
 
-  Span span() {
+  public Span span() {
     return span;
   }
 
@@ -96,24 +96,24 @@ public final class LogHistory {
   }
 
   /** Returns the time in which the process is known to have run. */
-  Span lifetime() {
+  public Span lifetime() {
     return span.including(ofFindings);
   }
 
-  double intervalSeconds() {
+  public double intervalSeconds() {
     return usualSeconds;
   }
 
-  List<Span> pauses() {
+  public List<Span> pauses() {
     return pauses;
   }
 
-  Path file() {
+  public Path file() {
     return file;
   }
 
   /** Returns an empty text if the log does not name its process. */
-  String process() {
+  public String process() {
     return process;
   }
 }

@@ -76,39 +76,39 @@ public final class Recording {
     return log;
   }
 
-  /**
-   * Adds a finding. One that can explain a wait also extends the run within {@code window}, because
-   * no latencies may follow it.
-   */
-  public void addFinding(Finding finding, Span time, LogHistory log, Span window) {
+  public void addFinding(Finding finding, Span time, LogHistory log) {
     findings.add(finding, log, time);
     log.addFinding(time);
-    if (time.overlaps(window) && FindingMeaning.of(finding).isPresent()) {
-      span = new Span(span.start(), Math.max(span.end(), time.within(window).end()));
-    }
   }
 
-  FindingPeriods findings() {
+  /** Makes the run last at least until this time, even without latencies. */
+  public void extendTo(double end) {
+    span = new Span(span.start(), Math.max(span.end(), end));
+  }
+
+  public FindingPeriods findings() {
     return findings;
   }
 
-  /** Names the findings of this time, or returns an empty text. */
+  /** Names some findings of this time, or returns an empty text. */
   public String describeFindings(Span time) {
-    return Notes.list(
+    return String.join(
+        ", ",
         findings.all().stream()
             .filter(each -> each.span().overlaps(time))
             .map(each -> each.finding().label())
             .distinct()
             .sorted()
+            .limit(10)
             .toList());
   }
 
-  List<LogHistory> logs() {
+  public List<LogHistory> logs() {
     return logs;
   }
 
   /** Returns an empty timeline if there is no such series. */
-  Timeline timeline(SeriesName name) {
+  public Timeline timeline(SeriesName name) {
     return has(name) ? get(name).timeline() : Timeline.EMPTY;
   }
 

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 /** A tag, split into a publisher or consumer and a stage. Tags of other tools have no stage. */
 public record SeriesName(String source, String stage) implements Comparable<SeriesName> {
   /** The series about failures, which only logs have. */
-  enum Subset {
+  public enum Subset {
     FAILED_CALLS,
     OUTAGE_FAILURES,
     RETRIED_MESSAGES,
@@ -54,11 +54,11 @@ public record SeriesName(String source, String stage) implements Comparable<Seri
    * Returns the name of another {@link Stage} or a {@link Subset} of the same publisher or
    * consumer.
    */
-  SeriesName with(Enum<?> other) {
+  public SeriesName with(Enum<?> other) {
     return new SeriesName(source, other.name().toLowerCase(Locale.ROOT));
   }
 
-  boolean isOfPublisher() {
+  public boolean isOfPublisher() {
     return is(Stage.PUBLISH)
         || is(Stage.SEND_QUEUE)
         || is(Stage.CONFIRM)
@@ -67,16 +67,16 @@ public record SeriesName(String source, String stage) implements Comparable<Seri
   }
 
   /** Returns whether the stage is work, a call or a confirm, and not a wait for other messages. */
-  boolean isWork() {
+  public boolean isWork() {
     return is(Stage.HANDLER) || is(Stage.CONFIRM);
   }
 
   /** Returns the failed calls of this consumer, or the unconfirmed messages of this publisher. */
-  SeriesName failures() {
+  public SeriesName failures() {
     return with(isOfPublisher() ? Subset.UNCONFIRMED_MESSAGES : Subset.FAILED_CALLS);
   }
 
-  boolean hasSameOwner(SeriesName other) {
+  public boolean hasSameOwner(SeriesName other) {
     return source.equals(other.source) && isOfPublisher() == other.isOfPublisher();
   }
 
@@ -84,7 +84,7 @@ public record SeriesName(String source, String stage) implements Comparable<Seri
     return Stream.of(Subset.values()).anyMatch(this::is);
   }
 
-  boolean is(Enum<?> other) {
+  public boolean is(Enum<?> other) {
     return stage.equalsIgnoreCase(other.name());
   }
 

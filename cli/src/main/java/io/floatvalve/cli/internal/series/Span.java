@@ -16,15 +16,15 @@ public record Span(double start, double end) {
     return start < other.end && other.start < end;
   }
 
-  Span within(Span other) {
+  public Span within(Span other) {
     return new Span(Math.max(start, other.start), Math.min(end, other.end));
   }
 
-  Span widenedBy(double seconds) {
+  public Span widenedBy(double seconds) {
     return new Span(start - seconds, end + seconds);
   }
 
-  double sharedSeconds(Span other) {
+  public double sharedSeconds(Span other) {
     return Math.max(0, Math.min(end, other.end) - Math.max(start, other.start));
   }
 
@@ -42,7 +42,7 @@ public record Span(double start, double end) {
     return describe(true);
   }
 
-  String describeStart() {
+  public String describeStart() {
     return hasDates() ? Html.date(start) : "second " + Html.count((long) Math.max(0, start));
   }
 

@@ -12,18 +12,18 @@ import java.util.stream.LongStream;
  * <p>Its steps are much shorter than the periods of the charts. A step is one second, and doubles
  * whenever the log would need more than 8,192 steps. So a log of one day has steps of 16 seconds.
  */
-final class Timeline {
+public final class Timeline {
   static final int MAX_STEPS = 8192;
-  static final Timeline EMPTY = new Timeline(false, 1);
+  public static final Timeline EMPTY = new Timeline(false, 1);
 
-  record Step(Span span, double maxMillis) {
+  public record Step(Span span, double maxMillis) {
     /** A latency is recorded at its end, so the slowest message may have begun before the step. */
-    Span wholeWait() {
+    public Span wholeWait() {
       return new Span(span.start() - maxMillis / 1e3, span.end());
     }
 
     /** Returns whether the slowest message spent at least half of its wait in that time. */
-    boolean waitedMostlyIn(Span time) {
+    public boolean waitedMostlyIn(Span time) {
       return time.sharedSeconds(wholeWait()) * 1e3 >= maxMillis / 2;
     }
   }
@@ -88,27 +88,27 @@ final class Timeline {
     span = all;
   }
 
-  Span span() {
+  public Span span() {
     return span;
   }
 
-  double stepSeconds() {
+  public double stepSeconds() {
     return width;
   }
 
   /** Returns the steps that have latencies, in the order of time. */
-  List<Step> steps() {
+  public List<Step> steps() {
     return steps(span);
   }
 
   /** Returns ten times the usual maximum of a step. */
-  static double unusualMillis(List<Step> steps) {
+  public static double unusualMillis(List<Step> steps) {
     // The lower quartile is still usual if a report is cut closely around an incident.
     return 10 * quantile(steps, Step::maxMillis, 0.25);
   }
 
   /** Returns the maximum that a tenth of the steps reach, apart from those of this time. */
-  double usualMaxApartFrom(Span time) {
+  public double usualMaxApartFrom(Span time) {
     List<Step> near = steps(time.widenedBy(300 * width));
     List<Step> others =
         (near.size() < 100 ? steps() : near)
@@ -117,18 +117,18 @@ final class Timeline {
   }
 
   /** Returns the value below which this share of the steps lies, or 0 if there are none. */
-  static double quantile(List<Step> steps, ToDoubleFunction<Step> value, double share) {
+  public static double quantile(List<Step> steps, ToDoubleFunction<Step> value, double share) {
     long below = (long) (share * steps.size());
     return steps.stream().mapToDouble(value).sorted().skip(below).findFirst().orElse(0);
   }
 
   /** Returns whether more than half of the steps meet the condition. */
-  static boolean most(List<Step> steps, Predicate<Step> condition) {
+  public static boolean most(List<Step> steps, Predicate<Step> condition) {
     return 2 * steps.stream().filter(condition).count() > steps.size();
   }
 
   /** Returns the times without latencies, from the first latency until {@code end}. */
-  List<Span> gaps(double end) {
+  public List<Span> gaps(double end) {
     List<Span> gaps = new ArrayList<>();
     double covered = Double.POSITIVE_INFINITY;
     for (Step step : steps()) {
@@ -145,7 +145,7 @@ final class Timeline {
   }
 
   /** A step that lies partly in this time counts with that part. */
-  Totals totals(Span during) {
+  public Totals totals(Span during) {
     Totals sum = Totals.NONE;
     if (during.overlaps(span)) {
       Span part = during.within(span);
@@ -157,12 +157,12 @@ final class Timeline {
     return sum;
   }
 
-  double maxMillis(Span during) {
+  public double maxMillis(Span during) {
     return totals(during).max();
   }
 
   /** Returns how many messages were in the stage at once in the busiest step (Little's law). */
-  double messagesInStage(Span during) {
+  public double messagesInStage(Span during) {
     return stepsOf(during)
         .mapToDouble(step -> get(step).sum() / 1e3 / spanOf(step).seconds())
         .max()
@@ -170,39 +170,39 @@ final class Timeline {
   }
 
   /** Returns how many messages have finished the stage. */
-  double count(Span during) {
+  public double count(Span during) {
     return totals(during).count();
   }
 
   /** Returns how many messages this time would have had at the rate of the 5 minutes before. */
-  double expectedCount(Span time) {
+  public double expectedCount(Span time) {
     return expectedCount(time, 300);
   }
 
-  double expectedCount(Span time, double secondsBefore) {
+  public double expectedCount(Span time, double secondsBefore) {
     Span earlier = before(time, (int) Math.ceil(secondsBefore / width));
     return earlier.seconds() > 0 ? time.seconds() * count(earlier) / earlier.seconds() : 0;
   }
 
   /** Returns NaN for a time without latencies. */
-  double meanMillis(Span during) {
+  public double meanMillis(Span during) {
     return totals(during).mean();
   }
 
   /** Returns whether messages finished at least twice as often in this time as before it. */
-  boolean isBurst(Span time) {
+  public boolean isBurst(Span time) {
     Span earlier = before(time, 60);
     return earlier.seconds() > 0
         && count(time) / time.seconds() >= 2 * count(earlier) / earlier.seconds();
   }
 
   /** Returns the time of up to this many steps that ends where {@code time} begins. */
-  Span before(Span time, int steps) {
+  public Span before(Span time, int steps) {
     return new Span(Math.max(span.start(), (first(time) - steps) * width), first(time) * width);
   }
 
   /** Returns the steps with latencies that overlap this time. */
-  List<Step> steps(Span during) {
+  public List<Step> steps(Span during) {
     return stepsOf(during)
         .filter(step -> values[slot(step) + 1] > 0)
         .mapToObj(step -> new Step(spanOf(step), values[slot(step)]))

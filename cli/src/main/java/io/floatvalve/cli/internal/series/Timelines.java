@@ -3,7 +3,7 @@ package io.floatvalve.cli.internal.series;
 import io.floatvalve.Latency.Stage;
 
 /** The timelines of one log, or of all logs together. */
-interface Timelines {
+public interface Timelines {
   /** Returns an empty timeline if there is no such series. */
   Timeline timeline(SeriesName name);
 

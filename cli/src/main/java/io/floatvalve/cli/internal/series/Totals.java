@@ -3,8 +3,8 @@ package io.floatvalve.cli.internal.series;
 import org.HdrHistogram.Histogram;
 
 /** The number of some latencies, their sum, the sum of their squares, and their maximum, in ms. */
-record Totals(double count, double sum, double squares, double max) {
-  static final Totals NONE = new Totals(0, 0, 0, 0);
+public record Totals(double count, double sum, double squares, double max) {
+  public static final Totals NONE = new Totals(0, 0, 0, 0);
 
   /** The sums need a pass through the histogram, so they are optional. */
   static Totals of(Interval interval, boolean withSums) {
@@ -29,21 +29,21 @@ record Totals(double count, double sum, double squares, double max) {
         (double) values.getTotalCount(), sum, squares, values.getMaxValue() * millisPerValue);
   }
 
-  Totals plus(Totals other) {
+  public Totals plus(Totals other) {
     return new Totals(
         count + other.count, sum + other.sum, squares + other.squares, Math.max(max, other.max));
   }
 
-  Totals times(double share) {
+  public Totals times(double share) {
     return new Totals(share * count, share * sum, share * squares, max);
   }
 
   /** Returns NaN if there are no latencies. */
-  double mean() {
+  public double mean() {
     return sum / count;
   }
 
-  double deviation() {
+  public double deviation() {
     return Math.sqrt(Math.max(0, squares / count - mean() * mean()));
   }
 }

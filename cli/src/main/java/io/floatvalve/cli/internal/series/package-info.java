@@ -1,4 +1,4 @@
-/** Adds up latencies over time, and diagnoses stalls and slow stages. */
+/** Adds up latencies and findings over time. */
 @NullMarked
 package io.floatvalve.cli.internal.series;
 

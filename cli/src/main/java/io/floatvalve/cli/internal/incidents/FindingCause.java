@@ -1,8 +1,11 @@
-package io.floatvalve.cli.internal.series;
+package io.floatvalve.cli.internal.incidents;
 
-import io.floatvalve.cli.internal.series.FindingMeaning.Effect;
-import io.floatvalve.cli.internal.series.Findings.Occurrence;
-import io.floatvalve.cli.internal.series.Incident.Kind;
+import io.floatvalve.cli.internal.incidents.FindingMeaning.Effect;
+import io.floatvalve.cli.internal.incidents.Findings.Occurrence;
+import io.floatvalve.cli.internal.incidents.Incident.Kind;
+import io.floatvalve.cli.internal.series.FindingPeriods;
+import io.floatvalve.cli.internal.series.Recording;
+import io.floatvalve.cli.internal.series.Span;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +43,7 @@ record FindingCause(Recording run, Instances instances, Findings findings) {
         incident.span().start() - Math.max(MAX_LEAD_SECONDS, incident.span().seconds());
     List<Occurrence> own =
         findings.during(incident.span()).stream()
-            .filter(each -> each.finding().concerns(incident) && each.span().start() >= earliest)
+            .filter(each -> incident.concerns(each.finding()) && each.span().start() >= earliest)
             .toList();
     return Findings.grouped(own, incident.span()).stream()
         .flatMap(

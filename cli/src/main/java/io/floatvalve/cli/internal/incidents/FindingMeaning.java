@@ -1,5 +1,6 @@
-package io.floatvalve.cli.internal.series;
+package io.floatvalve.cli.internal.incidents;
 
+import io.floatvalve.cli.internal.series.Finding;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -10,7 +11,7 @@ import java.util.stream.Stream;
  * The findings that can explain why messages waited, named after their codes. A cause precedes its
  * consequences. Other codes are only listed.
  */
-enum FindingMeaning {
+public enum FindingMeaning {
   NOT_CONNECTED(
       Effect.STOPS,
       "there was no connection to the broker, or to the queue or topic",
@@ -94,7 +95,7 @@ enum FindingMeaning {
     this.advice = advice;
   }
 
-  static Optional<FindingMeaning> of(Finding finding) {
+  public static Optional<FindingMeaning> of(Finding finding) {
     return Optional.ofNullable(BY_CODE.get(finding.code()));
   }
 

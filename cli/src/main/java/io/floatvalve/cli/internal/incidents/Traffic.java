@@ -1,7 +1,11 @@
-package io.floatvalve.cli.internal.series;
+package io.floatvalve.cli.internal.incidents;
 
 import io.floatvalve.cli.internal.common.Html;
+import io.floatvalve.cli.internal.series.Recording;
+import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.SeriesName.Subset;
+import io.floatvalve.cli.internal.series.Span;
+import io.floatvalve.cli.internal.series.Timeline;
 import java.util.Optional;
 
 /**

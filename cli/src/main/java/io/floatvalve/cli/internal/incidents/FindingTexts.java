@@ -1,7 +1,10 @@
-package io.floatvalve.cli.internal.series;
+package io.floatvalve.cli.internal.incidents;
 
 import io.floatvalve.cli.internal.common.Durations;
-import io.floatvalve.cli.internal.series.Findings.Occurrence;
+import io.floatvalve.cli.internal.incidents.Findings.Occurrence;
+import io.floatvalve.cli.internal.series.Finding;
+import io.floatvalve.cli.internal.series.Recording;
+import io.floatvalve.cli.internal.series.Span;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

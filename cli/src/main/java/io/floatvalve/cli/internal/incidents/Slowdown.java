@@ -1,9 +1,14 @@
-package io.floatvalve.cli.internal.series;
+package io.floatvalve.cli.internal.incidents;
 
 import io.floatvalve.Latency.Stage;
 import io.floatvalve.cli.internal.common.Durations;
-import io.floatvalve.cli.internal.series.Incident.Kind;
+import io.floatvalve.cli.internal.incidents.Incident.Kind;
+import io.floatvalve.cli.internal.series.SeriesName;
+import io.floatvalve.cli.internal.series.Span;
+import io.floatvalve.cli.internal.series.Timeline;
 import io.floatvalve.cli.internal.series.Timeline.Step;
+import io.floatvalve.cli.internal.series.Timelines;
+import io.floatvalve.cli.internal.series.Totals;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

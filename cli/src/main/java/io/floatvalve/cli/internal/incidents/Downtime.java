@@ -1,8 +1,12 @@
-package io.floatvalve.cli.internal.series;
+package io.floatvalve.cli.internal.incidents;
 
 import io.floatvalve.cli.internal.common.Durations;
-import io.floatvalve.cli.internal.series.FindingMeaning.Effect;
-import io.floatvalve.cli.internal.series.Incident.Kind;
+import io.floatvalve.cli.internal.incidents.FindingMeaning.Effect;
+import io.floatvalve.cli.internal.incidents.Incident.Kind;
+import io.floatvalve.cli.internal.series.Recording;
+import io.floatvalve.cli.internal.series.SeriesName;
+import io.floatvalve.cli.internal.series.Span;
+import io.floatvalve.cli.internal.series.Timeline;
 import java.util.Optional;
 import java.util.stream.Stream;
 

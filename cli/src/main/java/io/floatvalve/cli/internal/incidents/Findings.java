@@ -1,6 +1,11 @@
-package io.floatvalve.cli.internal.series;
+package io.floatvalve.cli.internal.incidents;
 
+import io.floatvalve.cli.internal.series.Finding;
+import io.floatvalve.cli.internal.series.FindingPeriods;
 import io.floatvalve.cli.internal.series.FindingPeriods.Period;
+import io.floatvalve.cli.internal.series.LogHistory;
+import io.floatvalve.cli.internal.series.Recording;
+import io.floatvalve.cli.internal.series.Span;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -19,7 +24,7 @@ final class Findings {
   record Occurrence(Finding finding, Span span, List<Period> parts) {
     boolean belongsTo(Incident incident) {
       return span.overlaps(incident.span())
-          && (finding.concerns(incident) || finding.owner().equals(Finding.MESSAGING));
+          && (incident.concerns(finding) || finding.owner().equals(Finding.MESSAGING));
     }
   }
 

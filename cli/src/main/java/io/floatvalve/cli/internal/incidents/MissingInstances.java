@@ -1,5 +1,9 @@
-package io.floatvalve.cli.internal.series;
+package io.floatvalve.cli.internal.incidents;
 
+import io.floatvalve.cli.internal.series.Recording;
+import io.floatvalve.cli.internal.series.SeriesName;
+import io.floatvalve.cli.internal.series.Span;
+import io.floatvalve.cli.internal.series.Timeline;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;

@@ -1,5 +1,10 @@
-package io.floatvalve.cli.internal.series;
+package io.floatvalve.cli.internal.incidents;
 
+import io.floatvalve.cli.internal.series.LogHistory;
+import io.floatvalve.cli.internal.series.SeriesName;
+import io.floatvalve.cli.internal.series.Span;
+import io.floatvalve.cli.internal.series.Timelines;
+import io.floatvalve.cli.internal.series.Totals;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

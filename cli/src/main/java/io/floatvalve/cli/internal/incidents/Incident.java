@@ -1,6 +1,9 @@
-package io.floatvalve.cli.internal.series;
+package io.floatvalve.cli.internal.incidents;
 
+import io.floatvalve.cli.internal.series.Finding;
+import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.SeriesName.Subset;
+import io.floatvalve.cli.internal.series.Span;
 import io.floatvalve.cli.internal.series.Timeline.Step;
 import java.util.List;
 import java.util.stream.Stream;
@@ -76,6 +79,10 @@ record Incident(
 
   SeriesName owner() {
     return series.get(0);
+  }
+
+  boolean concerns(Finding finding) {
+    return series.stream().anyMatch(finding.owner()::hasSameOwner);
   }
 
   Incident in(List<String> affected) {

@@ -1,9 +1,15 @@
-package io.floatvalve.cli.internal.series;
+package io.floatvalve.cli.internal.incidents;
 
 import io.floatvalve.Latency.Stage;
-import io.floatvalve.cli.internal.series.FindingMeaning.Effect;
-import io.floatvalve.cli.internal.series.Findings.Occurrence;
-import io.floatvalve.cli.internal.series.Incident.Kind;
+import io.floatvalve.cli.internal.incidents.FindingMeaning.Effect;
+import io.floatvalve.cli.internal.incidents.Findings.Occurrence;
+import io.floatvalve.cli.internal.incidents.Incident.Kind;
+import io.floatvalve.cli.internal.series.Finding;
+import io.floatvalve.cli.internal.series.FindingPeriods;
+import io.floatvalve.cli.internal.series.Recording;
+import io.floatvalve.cli.internal.series.SeriesName;
+import io.floatvalve.cli.internal.series.Span;
+import io.floatvalve.cli.internal.series.Timeline;
 import io.floatvalve.cli.internal.series.Timeline.Step;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +78,7 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
           || new FindingCause(run, instances, findings).showsEarlierCause(found, known)) {
         continue;
       }
-      if (time.finding().concerns(known)) {
+      if (known.concerns(time.finding())) {
         return;
       }
       if (known.kind().affectsAll() || (stops && hasSameCode(known, time))) {
