@@ -34,7 +34,7 @@ final class LoggedFindingsTest {
   @TempDir Path folder;
 
   @Test
-  void finding_isLoggedUntilItEnds_withoutItsText_andWithoutARequest(RabbitNode node)
+  void finding_isLoggedUntilItEnds_withoutItsText_andWithoutStatistics(RabbitNode node)
       throws Exception {
     try (AdminServer api = AdminServer.start();
         RabbitMessaging messaging =
@@ -47,11 +47,10 @@ final class LoggedFindingsTest {
       handled.await();
       awaitLine(IDLE + "ended=[\\d.]+]");
 
-      assertThat(api.requests().toString()).doesNotContain("/api/nodes", queue + ".dead");
+      assertThat(api.requests().toString()).doesNotContain("/api/nodes");
       var unused = messaging.health();
       eventually()
-          .untilAsserted(
-              () -> assertThat(api.requests().toString()).contains("/api/nodes", queue + ".dead"));
+          .untilAsserted(() -> assertThat(api.requests().toString()).contains("/api/nodes"));
     }
     assertThat(text()).doesNotContain("secret");
     assertThat(countWithHdrHistogram("new_orders.handler")).isEqualTo(20);
@@ -86,7 +85,6 @@ final class LoggedFindingsTest {
         .orderedBy(Message::key)
         .concurrency(4)
         .prefetch(50)
-        .deadLetter(queue + ".dead")
         .start(
             delivery -> {
               release.await();

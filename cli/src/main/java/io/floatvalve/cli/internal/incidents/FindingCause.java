@@ -96,7 +96,9 @@ record FindingCause(Recording run, Instances instances, Findings findings) {
     }
     // A limit that causes a backlog is reached for as long as that lasts.
     double certain = incident.span().seconds() - 2 * run.timeline(incident.owner()).stepSeconds();
-    return seconds >= Math.max(wait, certain) / 4
+    // But handlers-idle comes and goes while other keys pass a blocked one.
+    double share = meaning == FindingMeaning.HANDLERS_IDLE ? 0.125 : 0.25;
+    return seconds >= share * Math.max(wait, certain)
         && (lacksInstances || !hadWaited(incident, start, 0.8));
   }
 
