@@ -33,12 +33,16 @@ import org.jspecify.annotations.Nullable;
  * holds the engine's lock.
  */
 final class ConsumerStatusReader implements ConsumerMetricsSource {
+  /** No health rule needs longer to notice a problem. */
+  private static final Duration IDLE = Duration.ofSeconds(10);
+
   private final ConsumerEngine engine;
   private final ConsumerSettings settings;
   private final Broker broker;
   private final ConsumerTimer timer;
 
   private final ConsumerHistory history;
+  private volatile boolean hadNoFindings;
 
   ConsumerStatusReader(ConsumerEngine engine, Broker broker, ConsumerTimer timer, long now) {
     this.engine = engine;
@@ -89,7 +93,28 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
   Explanation explain() {
     ConsumerChannel channel = engine.channel();
     Observation observation = ConsumerEngine.observe(channel);
-    return Explanation.of(snapshot(System.nanoTime(), channel, observation));
+    return Explanation.of(
+        snapshot(System.nanoTime(), channel, observation, /* asksBroker= */ true));
+  }
+
+  @Override
+  public List<String> findingCodes() {
+    ConsumerChannel channel = engine.channel();
+    Observation observation = ConsumerEngine.observe(channel);
+    long now = System.nanoTime();
+    if (hadNoFindings
+        && isIdle(now)
+        && engine.reportedFindings(now, /* asksBroker= */ false).isEmpty()) {
+      return List.of(); // saves copying the histograms
+    }
+    List<String> codes =
+        Explanation.findingCodes(snapshot(now, channel, observation, /* asksBroker= */ false));
+    hadNoFindings = codes.isEmpty();
+    return codes;
+  }
+
+  private synchronized boolean isIdle(long now) {
+    return history.isIdle(now, IDLE);
   }
 
   /**
@@ -151,7 +176,10 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
   }
 
   private synchronized ConsumerSnapshot snapshot(
-      long now, @Nullable ConsumerChannel channel, @Nullable Observation observation) {
+      long now,
+      @Nullable ConsumerChannel channel,
+      @Nullable Observation observation,
+      boolean asksBroker) {
     LatencySnapshot all = recentLatencies();
     Timing allHandling = Timing.of(all, "started-handled");
     ConsumerEngine.Receiver receiver = engine.receiver();
@@ -193,12 +221,14 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
         history.earlierHandling(now),
         overdue,
         failing,
-        engine.reportedFindings(now),
+        engine.reportedFindings(now, asksBroker),
         receiver == null ? NotStarted.NONE : receiver.notStarted(now),
         receiver != null && receiver.waitsForCallbacks(now),
         Duration.ofNanos(timer.longestPause(now)),
         throttle,
         peaks,
-        timer.statisticsReader().of(addresses(), settings.group(), consumerName).orElse(null));
+        asksBroker
+            ? timer.statisticsReader().of(addresses(), settings.group(), consumerName).orElse(null)
+            : null);
   }
 }

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the state and the counters of a publisher from its parts into a {@link PublisherStatus},
@@ -33,6 +34,9 @@ final class PublisherStatusReader {
   private final OutcomeCounter outcomes;
   private final RateMonitor throttling;
   private final PublisherHistory watch;
+
+  /** The outcomes with which the publisher was last seen idle and without findings. */
+  private volatile PublisherStatus.@Nullable Outcomes withoutFindings;
 
   PublisherStatusReader(
       PublisherEngine engine,
@@ -106,6 +110,11 @@ final class PublisherStatusReader {
 
   /** Diagnoses the publisher. Does not wait for the broker. */
   Explanation explain() {
+    return explain(
+        publishers.statisticsReader().of(List.of(settings.address()), null, "").orElse(null));
+  }
+
+  private Explanation explain(@Nullable BrokerStatistics view) {
     long now = System.nanoTime();
     PublisherStatus status;
     Throttle throttle;
@@ -129,8 +138,6 @@ final class PublisherStatusReader {
     } finally {
       engine.unlock();
     }
-    BrokerStatistics view =
-        publishers.statisticsReader().of(List.of(settings.address()), null, "").orElse(null);
     Explanation explanation =
         Explanation.of(
             watch.snapshot(
@@ -142,5 +149,29 @@ final class PublisherStatusReader {
                 peaks,
                 view));
     return outage.map(explanation::withCause).orElse(explanation);
+  }
+
+  List<String> findingCodes() {
+    PublisherStatus.Outcomes idle = outcomesIfIdle();
+    if (idle != null && idle.equals(withoutFindings)) {
+      return List.of(); // saves copying the histograms
+    }
+    List<String> codes = explain(null).findings().stream().map(Finding::code).toList();
+    withoutFindings = codes.isEmpty() ? idle : null;
+    return codes;
+  }
+
+  private PublisherStatus.@Nullable Outcomes outcomesIfIdle() {
+    engine.lock();
+    try {
+      PublisherStatus status = status(System.nanoTime());
+      boolean idle =
+          status.state() == PublisherStatus.State.OPEN
+              && status.pending() == 0
+              && engine.recovery().latest().outage().finding().isEmpty();
+      return idle ? status.outcomes() : null;
+    } finally {
+      engine.unlock();
+    }
   }
 }

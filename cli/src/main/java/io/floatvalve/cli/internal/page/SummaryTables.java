@@ -2,8 +2,8 @@ package io.floatvalve.cli.internal.page;
 
 import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
-import io.floatvalve.cli.internal.series.Instances;
-import io.floatvalve.cli.internal.series.Summary;
+import io.floatvalve.cli.internal.incidents.Instances;
+import io.floatvalve.cli.internal.incidents.Summary;
 import java.util.Comparator;
 import java.util.List;
 
@@ -32,6 +32,12 @@ public final class SummaryTables {
               row.instances(),
               row.measured().replaceAll("(?<=\\d) ", "\u00a0"),
               row.cause()));
+      if (!row.findings().isEmpty()) {
+        html.append(
+            Html.format(
+                "<tr class=\"found\"><td><td colspan=\"5\">Findings: %s</tr>\n",
+                String.join("; ", row.findings())));
+      }
     }
     return html + "</table>\n";
   }

@@ -2,6 +2,8 @@ package io.floatvalve.cli.internal.report;
 
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.common.Progress;
+import io.floatvalve.cli.internal.incidents.FindingMeaning;
+import io.floatvalve.cli.internal.series.Finding;
 import io.floatvalve.cli.internal.series.Interval;
 import io.floatvalve.cli.internal.series.LogHistory;
 import io.floatvalve.cli.internal.series.Recording;
@@ -53,7 +55,12 @@ final class RunReader {
       progress.clear();
     }
     if (!logs.paths().isEmpty() && recording.names().isEmpty()) {
-      throw new IOException("There are no latencies in " + logs.names() + whyEmpty());
+      String findings = recording.describeFindings(window);
+      throw new IOException(
+          "There are no latencies in "
+              + logs.names()
+              + whyEmpty()
+              + (findings.isEmpty() ? "" : ". The findings of that time: " + findings));
     }
     return recording;
   }
@@ -70,10 +77,22 @@ final class RunReader {
               })
           .onProgress(this::count)
           .onProcess(history::setProcess)
+          .onFinding(line -> addFinding(history, line))
           .read(interval -> add(log, history, interval));
     } catch (NoSuchFileException e) {
       // A running application deletes its oldest logs.
       warnings.accept(log + " was deleted before it was read.");
+    }
+  }
+
+  private void addFinding(LogHistory history, FindingLine line) {
+    if (line.finding().owner().equals(Finding.MESSAGING)
+        || line.finding().tags().anyMatch(tags.asPredicate())) {
+      recording.addFinding(line.finding(), line.span(), history);
+      // While messages are stuck, only the finding shows that time passes.
+      if (line.span().overlaps(window) && FindingMeaning.of(line.finding()).isPresent()) {
+        recording.extendTo(line.span().within(window).end());
+      }
     }
   }
 

@@ -22,6 +22,7 @@ public final class LogHistory {
   private final Set<String> tags = new HashSet<>();
   private final List<Span> pauses = new ArrayList<>();
   private Span span = Span.NEVER;
+  private Span ofFindings = Span.NEVER;
   private Span last = Span.NEVER;
   private double usualSeconds = Double.NaN;
 
@@ -77,29 +78,42 @@ public final class LogHistory {
     timelines.values().forEach(each -> each.limitSteps(steps));
   }
 
-  Timeline timeline(SeriesName name) {
+  public Timeline timeline(SeriesName name) {
     return timelines.getOrDefault(name, Timeline.EMPTY);
   }
 
   /** This and the times are those of the whole file, whatever the options have selected. */
-  boolean has(SeriesName name) {
+  public boolean has(SeriesName name) {
     return tags.contains(name.tag());
   }
 
-  Span span() {
+  public Span span() {
     return span;
   }
 
-  List<Span> pauses() {
+  void addFinding(Span time) {
+    ofFindings = ofFindings.including(time);
+  }
+
+  /** Returns the time in which the process is known to have run. */
+  public Span lifetime() {
+    return span.including(ofFindings);
+  }
+
+  public double intervalSeconds() {
+    return usualSeconds;
+  }
+
+  public List<Span> pauses() {
     return pauses;
   }
 
-  Path file() {
+  public Path file() {
     return file;
   }
 
   /** Returns an empty text if the log does not name its process. */
-  String process() {
+  public String process() {
     return process;
   }
 }

@@ -29,6 +29,7 @@ public final class Recording {
 
   private final NavigableMap<SeriesName, Series> series = new TreeMap<>();
   private final List<LogHistory> logs = new ArrayList<>();
+  private final FindingPeriods findings = new FindingPeriods();
   private Span span = Span.NEVER;
 
   private final Map<String, SeriesName> namesByTag = new HashMap<>();
@@ -75,12 +76,39 @@ public final class Recording {
     return log;
   }
 
-  List<LogHistory> logs() {
+  public void addFinding(Finding finding, Span time, LogHistory log) {
+    findings.add(finding, log, time);
+    log.addFinding(time);
+  }
+
+  /** Makes the run last at least until this time, even without latencies. */
+  public void extendTo(double end) {
+    span = new Span(span.start(), Math.max(span.end(), end));
+  }
+
+  public FindingPeriods findings() {
+    return findings;
+  }
+
+  /** Names some findings of this time, or returns an empty text. */
+  public String describeFindings(Span time) {
+    return String.join(
+        ", ",
+        findings.all().stream()
+            .filter(each -> each.span().overlaps(time))
+            .map(each -> each.finding().label())
+            .distinct()
+            .sorted()
+            .limit(10)
+            .toList());
+  }
+
+  public List<LogHistory> logs() {
     return logs;
   }
 
   /** Returns an empty timeline if there is no such series. */
-  Timeline timeline(SeriesName name) {
+  public Timeline timeline(SeriesName name) {
     return has(name) ? get(name).timeline() : Timeline.EMPTY;
   }
 

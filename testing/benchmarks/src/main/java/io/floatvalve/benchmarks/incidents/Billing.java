@@ -3,6 +3,7 @@ package io.floatvalve.benchmarks.incidents;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.LatencyLog;
+import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.benchmarks.broker.Address;
@@ -34,7 +35,6 @@ record Billing(Scenario scenario, Shape shape, int instance) {
           new Billing(Scenario.valueOf(args[0]), Shape.valueOf(args[5]), Integer.parseInt(args[6]))
                   .start(messaging, args[1])
               ::latency);
-      FindingsLog.start(messaging, Path.of(args[2], "findings-" + args[6] + ".txt"));
       System.out.println();
       System.in.readAllBytes();
     }
@@ -47,6 +47,9 @@ record Billing(Scenario scenario, Shape shape, int instance) {
       builder.ordered();
     } else {
       builder.concurrency(4);
+    }
+    if (scenario.hasKeys()) {
+      builder.orderedBy(Message::key);
     }
     if (scenario.backsOff()) {
       builder.backOffOn(ConnectException.class);
@@ -73,6 +76,11 @@ record Billing(Scenario scenario, Shape shape, int instance) {
     Thread.sleep(scenario.callMillis(shape, incident, ThreadLocalRandom.current()));
     if (incident && scenario.failsInIncident(ThreadLocalRandom.current())) {
       throw new ConnectException("the database is down");
+    }
+    if (incident
+        && scenario == Scenario.FAILING_KEY
+        && Scenario.TROUBLED_KEY.equals(batch.get(0).message().key())) {
+      throw new IllegalStateException("the customer is locked");
     }
     batch.forEach(each -> print(Order.of(each.value())));
   }

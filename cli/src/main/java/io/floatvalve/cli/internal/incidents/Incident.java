@@ -1,6 +1,9 @@
-package io.floatvalve.cli.internal.series;
+package io.floatvalve.cli.internal.incidents;
 
+import io.floatvalve.cli.internal.series.Finding;
+import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.SeriesName.Subset;
+import io.floatvalve.cli.internal.series.Span;
 import io.floatvalve.cli.internal.series.Timeline.Step;
 import java.util.List;
 import java.util.stream.Stream;
@@ -12,6 +15,7 @@ import java.util.stream.Stream;
  *     best
  * @param instances empty unless the logs show that only these were affected
  * @param waitMillis the longest wait of a message, or 0 if none has waited unusually long
+ * @param cause that of the kind, unless findings show what the latencies do not
  */
 record Incident(
     Kind kind,
@@ -20,6 +24,7 @@ record Incident(
     Span span,
     List<String> measured,
     double waitMillis,
+    String cause,
     String advice) {
   /** Each kind can look like those after it. For example, calls that time out are also slow. */
   enum Kind {
@@ -53,6 +58,11 @@ record Incident(
       this.cause = cause;
       this.advice = advice;
     }
+
+    /** Returns whether such trouble also reaches other publishers and consumers. */
+    boolean affectsAll() {
+      return this == BROKER || this == PAUSE || this == RESTART;
+    }
   }
 
   Incident(Kind kind, SeriesName series, Span span, String measured) {
@@ -63,6 +73,7 @@ record Incident(
         span,
         measured.isEmpty() ? List.of() : List.of(measured),
         0,
+        kind.cause,
         kind.advice);
   }
 
@@ -70,12 +81,28 @@ record Incident(
     return series.get(0);
   }
 
+  boolean concerns(Finding finding) {
+    return series.stream().anyMatch(finding.owner()::hasSameOwner);
+  }
+
   Incident in(List<String> affected) {
-    return new Incident(kind, series, affected, span, measured, waitMillis, advice);
+    return new Incident(kind, series, affected, span, measured, waitMillis, cause, advice);
   }
 
   Incident advising(String text) {
-    return new Incident(kind, series, instances, span, measured, waitMillis, text);
+    return causedBy(cause, text);
+  }
+
+  Incident causedBy(String newCause, String newAdvice) {
+    return new Incident(kind, series, instances, span, measured, waitMillis, newCause, newAdvice);
+  }
+
+  Incident measuring(List<String> texts) {
+    return new Incident(kind, series, instances, span, texts, waitMillis, cause, advice);
+  }
+
+  Incident alsoMeasuring(String text) {
+    return measuring(union(measured, List.of(text)));
   }
 
   Incident withWait(SeriesName stage, double millis) {
@@ -86,6 +113,7 @@ record Incident(
         span,
         measured,
         Math.max(waitMillis, millis),
+        cause,
         advice);
   }
 
@@ -108,6 +136,7 @@ record Incident(
         same ? span.including(other.span) : span,
         isNews ? union(measured, other.measured) : main.measured,
         Math.max(waitMillis, other.waitMillis),
+        cause,
         advice);
   }
 
