@@ -35,10 +35,12 @@ interface FleetContract {
   }
 
   /**
-   * Blocks after a few calls, so that the work is still there however late another consumer joins.
+   * Blocks after the slow calls, so that the work is still there however late another consumer
+   * joins.
    */
-  private static void workSlowly(int call, CountDownLatch release) throws InterruptedException {
-    if (call <= 8) {
+  private static void workSlowly(int call, int slowCalls, CountDownLatch release)
+      throws InterruptedException {
+    if (call <= slowCalls) {
       Thread.sleep(SLOW_CALL.toMillis());
     } else {
       release.await();
@@ -126,7 +128,7 @@ interface FleetContract {
             .start(
                 delivery -> {
                   if (delivery.value().startsWith("slow")) {
-                    workSlowly(slowCalls.incrementAndGet(), release);
+                    workSlowly(slowCalls.incrementAndGet(), 8, release);
                   }
                 });
     fixture.awaitAcknowledged(6_000);
@@ -156,7 +158,8 @@ interface FleetContract {
                 delivery -> {
                   failFirstAttempt(delivery);
                   if (delivery.attempt() > 1) {
-                    workSlowly(slowCalls.incrementAndGet(), release);
+                    // On a quorum queue, a consumer that is blocked in a retry sees nobody join.
+                    workSlowly(slowCalls.incrementAndGet(), 60, release);
                   }
                 });
     fixture.waitUntil(() -> slowCalls.get() > 2);
