@@ -4,6 +4,7 @@ import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
+import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -241,6 +242,8 @@ final class PulsarMessagingTest {
 
       assertThat(List.of(text(reader, typed), text(reader, typed)))
           .containsExactly("bad-plain", "bad-sdk");
+      // Until the first dead letter, the topic has no schema, and the broker can reject this one.
+      eventually().until(() -> count(messaging, "consumer.messages", "dead_lettered") == 2);
       try (Consumer<T> letters = subscribe(node, schema, topic + "-dead", "s")) {
         assertThat(List.of(text(letters, typed), text(letters, typed)))
             .containsExactlyInAnyOrder("bad-plain", "bad-sdk");
