@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
+import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarTap;
 import java.time.Instant;
@@ -69,9 +70,16 @@ final class LostPermitsTest {
   /** Runs the step on each connection, and expects the messages that are published after it. */
   private void assertContinues(PulsarConsumerBuilder<byte[]> consumer, int batchSize, Step step)
       throws Exception {
+    assertContinues(consumer, batchSize, step, () -> {});
+  }
+
+  private void assertContinues(
+      PulsarConsumerBuilder<byte[]> consumer, int batchSize, Step step, Step beforeCut)
+      throws Exception {
     consumer.start(delivery -> handled.add(numberOf(delivery)));
     for (int round = 0; round <= RECONNECTS; round++) {
       if (round > 0) {
+        beforeCut.run();
         assertThat(proxy.cut(FaultProxy.Cut.RESET)).isPositive();
       }
       step.run();
@@ -104,7 +112,15 @@ final class LostPermitsTest {
             .configureConsumer(c -> c.subscriptionMode(SubscriptionMode.NonDurable)),
         1,
         // Each connection has brought six messages, and the next one repeats the last twice.
-        () -> eventually().until(() -> tap.messagesSent() >= handled.size() / 6 * 8L));
+        () -> eventually().until(() -> tap.messagesSent() >= handled.size() / 6 * 8L),
+        // If the acknowledgement came on the next connection, the broker would repeat nothing.
+        () -> eventually().until(() -> lastMessageIsAcknowledged(tap)));
+  }
+
+  private static boolean lastMessageIsAcknowledged(PulsarTap tap) {
+    List<PulsarFrame.Message> sent = tap.frames(PulsarFrame.Message.class);
+    PulsarFrame.Entry last = sent.get(sent.size() - 1).entry();
+    return tap.frames(PulsarFrame.Ack.class).stream().anyMatch(ack -> ack.entries().contains(last));
   }
 
   /** A TTL, a seek or a key that has moved can separate them from the first one. */
