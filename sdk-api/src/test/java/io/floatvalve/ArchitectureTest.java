@@ -26,6 +26,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks the structure of the code, such as the dependencies between packages. */
 final class ArchitectureTest {
@@ -40,7 +43,12 @@ final class ArchitectureTest {
    * threads.
    */
   private static final Set<String> ALGORITHMS =
-      Set.of("PublisherState", "PeakSecond", "BrokerLimitDetector", "DeliveryBurstDetector");
+      Set.of(
+          "AdmissionRule",
+          "PublisherState",
+          "PeakSecond",
+          "BrokerLimitDetector",
+          "DeliveryBurstDetector");
 
   /** Packages whose classes must not read a clock or use threads. */
   private static final Set<String> ALGORITHM_PACKAGES =
@@ -113,6 +121,48 @@ final class ArchitectureTest {
               "TraceHeader",
               "UnsettledDeliveries"));
 
+  /** The layers of {@code internal.publish}, from the top. Its engine is a cycle too. */
+  private static final List<Set<String>> PUBLISH_LAYERS =
+      List.of(
+          // The builder, and what the application gets from it.
+          Set.of("AbstractPublisherBuilder", "CodecPublisher", "InterceptedPublish"),
+          // The engine.
+          Set.of(
+              "ChannelRecovery",
+              "ConfirmTracker",
+              "DelayCause",
+              "OutcomeDecider",
+              "OutcomeWaiters",
+              "PublishTimeouts",
+              "PublisherCloser",
+              "PublisherEngine",
+              "PublisherStatusReader",
+              "Publishers",
+              "SendLoop",
+              "SendQueueAdmission"),
+          // The rules, threads and counters, which do not know the engine.
+          Set.of(
+              "AdmissionRule",
+              "CallbackTurns",
+              "DuplicatePublishers",
+              "JvmKeepAlive",
+              "OutcomeCounter",
+              "OutcomeDispatcher",
+              "PublishLatency",
+              "PublisherHistory",
+              "PublisherState",
+              "SenderThread",
+              "UnfinishedPublishes"),
+          // The state of messages.
+          Set.of(
+              "CallbackQueue",
+              "FailedAttempts",
+              "PartitionOutage",
+              "PendingPublish",
+              "PublisherSettings",
+              "SendQueue",
+              "SharedDeadline"));
+
   private static final Set<String> VAGUE_WORDS =
       Set.of("Default", "Helper", "Impl", "Manager", "Util", "Utils");
 
@@ -146,6 +196,11 @@ final class ArchitectureTest {
   @Test
   void latencyPackage_usesOnlyTheJdkAndHdrHistogram() {
     check(subpackageUsesOnly("latency", "org.HdrHistogram"));
+  }
+
+  @Test
+  void memoryPackage_usesOnlyUtil() {
+    check(subpackageUsesOnly("memory", "io.floatvalve.internal.util"));
   }
 
   @Test
@@ -214,25 +269,32 @@ final class ArchitectureTest {
             .resideInAPackage("io.floatvalve.internal.publish.."));
   }
 
-  @Test
-  void consumePackage_hasEachClassInOneLayer() {
-    assertThat(CONSUME_LAYERS.stream().flatMap(Set::stream))
+  static Stream<Arguments> layeredPackages() {
+    return Stream.of(
+        Arguments.of("consume", CONSUME_LAYERS), Arguments.of("publish", PUBLISH_LAYERS));
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("layeredPackages")
+  void layeredPackage_hasEachClassInOneLayer(String subpackage, List<Set<String>> layers) {
+    assertThat(layers.stream().flatMap(Set::stream))
         .containsExactlyInAnyOrderElementsOf(
             FLOATVALVE_CLASSES.stream()
-                .filter(c -> isInConsumePackage(c) && c.isTopLevelClass())
+                .filter(c -> isIn(subpackage, c) && c.isTopLevelClass())
                 .map(JavaClass::getSimpleName)
                 .filter(name -> !name.equals("package-info"))
                 .toList());
   }
 
-  @Test
-  void consumeLayers_useNoLayerAboveThem() {
-    for (int i = 1; i < CONSUME_LAYERS.size(); i++) {
+  @ParameterizedTest(name = "{0}")
+  @MethodSource("layeredPackages")
+  void layers_useNoLayerAboveThem(String subpackage, List<Set<String>> layers) {
+    for (int i = 1; i < layers.size(); i++) {
       check(
           noClasses()
-              .that(isInAnyOf(CONSUME_LAYERS.subList(i, i + 1)))
+              .that(isInAnyOf(subpackage, layers.subList(i, i + 1)))
               .should()
-              .dependOnClassesThat(isInAnyOf(CONSUME_LAYERS.subList(0, i))));
+              .dependOnClassesThat(isInAnyOf(subpackage, layers.subList(0, i))));
     }
   }
 
@@ -377,15 +439,16 @@ final class ArchitectureTest {
         .resideInAnyPackage(allowed);
   }
 
-  private static boolean isInConsumePackage(JavaClass c) {
-    return c.getPackageName().equals("io.floatvalve.internal.consume");
+  private static boolean isIn(String subpackage, JavaClass c) {
+    return c.getPackageName().equals("io.floatvalve.internal." + subpackage);
   }
 
-  private static DescribedPredicate<JavaClass> isInAnyOf(List<Set<String>> layers) {
+  private static DescribedPredicate<JavaClass> isInAnyOf(
+      String subpackage, List<Set<String>> layers) {
     return describe(
         "are in " + layers,
         c ->
-            isInConsumePackage(c)
+            isIn(subpackage, c)
                 && layers.stream().anyMatch(layer -> layer.contains(outermost(c).getSimpleName())));
   }
 

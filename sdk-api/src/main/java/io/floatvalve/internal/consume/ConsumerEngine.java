@@ -7,13 +7,14 @@ import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
 import io.floatvalve.internal.health.ConsumerStatus;
 import io.floatvalve.internal.health.Finding;
+import io.floatvalve.internal.memory.ConsumerMemory;
+import io.floatvalve.internal.memory.HeapBudget;
 import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink.Observation;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
 import io.floatvalve.internal.spi.StartupWait;
-import io.floatvalve.internal.util.HeapBudget;
 import io.floatvalve.internal.util.Ticker;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,7 +98,7 @@ final class ConsumerEngine {
   private final Consumer<ConsumerEngine> onClosed;
   final ConsumerSettings settings;
   final int maxInHandlers;
-  final HeapBudget.OfConsumer memory;
+  final ConsumerMemory memory;
 
   private final boolean pulls;
 
@@ -140,7 +141,7 @@ final class ConsumerEngine {
     this.settings = settings;
     this.maxInHandlers = settings.maxInHandlers();
     this.pulls = pulls;
-    this.memory = heap.forConsumer(settings.memoryLimit(), maxInHandlers);
+    this.memory = new ConsumerMemory(heap, settings.memoryLimit(), maxInHandlers);
     this.ticks = timer.entry(this::runTimerTasks);
     this.checkedNanos = now;
     this.suspension = new Suspension(this, timer, recoveryThreads);

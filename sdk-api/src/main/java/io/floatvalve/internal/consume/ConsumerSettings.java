@@ -2,11 +2,11 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.Message;
 import io.floatvalve.RateLimit;
+import io.floatvalve.internal.memory.MemoryLimit;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Container;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.Timeouts;
-import io.floatvalve.internal.util.MemoryLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;

@@ -14,10 +14,10 @@ final class DuplicatePublishers {
   /** More than one for each of the 200 threads of a web server. */
   private static final int WARN_AT = 256;
 
-  private final Collection<PublisherEngine> open;
+  private final Collection<PublisherSettings> open;
   private boolean warned;
 
-  DuplicatePublishers(Collection<PublisherEngine> open) {
+  DuplicatePublishers(Collection<PublisherSettings> open) {
     this.open = open;
   }
 
@@ -39,7 +39,6 @@ final class DuplicatePublishers {
 
   private long countLike(PublisherSettings latest) {
     return open.stream()
-        .map(PublisherEngine::settings)
         .filter(
             each -> each.address().equals(latest.address()) && each.name().equals(latest.name()))
         .count();

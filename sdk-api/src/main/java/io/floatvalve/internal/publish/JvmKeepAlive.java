@@ -16,13 +16,13 @@ import org.slf4j.LoggerFactory;
 final class JvmKeepAlive {
   private static final Logger LOG = LoggerFactory.getLogger(JvmKeepAlive.class);
 
-  private final Iterable<PublisherEngine> publishers;
+  private final Iterable<UnfinishedPublishes> unfinished; // read anew from each publisher
   private volatile @Nullable Thread caller; // written under the lock of this object
   private @Nullable Thread keeper; // guarded by this object, like the next field
   private boolean closed;
 
-  JvmKeepAlive(Iterable<PublisherEngine> publishers) {
-    this.publishers = publishers;
+  JvmKeepAlive(Iterable<UnfinishedPublishes> unfinished) {
+    this.unfinished = unfinished;
   }
 
   /** Must be called by a thread that is not a daemon, after it has queued a message. */
@@ -52,8 +52,8 @@ final class JvmKeepAlive {
       try {
         next.join();
         forgetCaller(); // first, so that a message that the loop misses starts another round
-        for (PublisherEngine each : publishers) {
-          each.unfinished().awaitBeforeExit();
+        for (UnfinishedPublishes each : unfinished) {
+          each.awaitBeforeExit();
         }
       } catch (InterruptedException e) {
         forgetCaller();

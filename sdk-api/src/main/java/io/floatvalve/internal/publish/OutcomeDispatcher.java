@@ -104,18 +104,14 @@ final class OutcomeDispatcher {
     }
   }
 
-  void add(PendingPublish one) {
-    add(one, one);
-  }
-
-  /** Adds the publisher's messages with unfinished callbacks to {@code into}. */
-  void collectUnfinished(PublisherEngine owner, List<PendingPublish> into) {
+  /** Adds one publisher's messages with unfinished callbacks to {@code into}. */
+  void collectUnfinished(CallbackQueue queue, List<PendingPublish> into) {
     lock.lock();
     try {
-      owner.callbacks().addAllTo(into);
+      queue.addAllTo(into);
       for (Worker worker : running) {
         PendingPublish p = worker.current;
-        if (p != null && p.owner == owner) {
+        if (p != null && p.owner.callbacks() == queue) {
           into.add(p);
         }
       }
@@ -124,13 +120,13 @@ final class OutcomeDispatcher {
     }
   }
 
-  /** Returns whether futures of the publisher wait, and none of its callbacks is running. */
-  boolean waitsForItsTurn(PublisherEngine owner) {
+  /** Returns whether futures of one publisher wait, and none of its callbacks is running. */
+  boolean waitsForItsTurn(CallbackQueue queue) {
     lock.lock();
     try {
-      return !owner.callbacks().isEmpty()
+      return !queue.isEmpty()
           && running.stream()
-              .noneMatch(each -> each.current != null && each.current.owner == owner);
+              .noneMatch(each -> each.current != null && each.current.owner.callbacks() == queue);
     } finally {
       lock.unlock();
     }
@@ -277,7 +273,7 @@ final class OutcomeDispatcher {
       return "a callback of a publish future blocks thread "
           + getName()
           + ", and delays other futures. It belongs to "
-          + Objects.requireNonNull(current).owner
+          + Objects.requireNonNull(current).owner.name()
           + ". Run slow work with thenAcceptAsync and an executor of your own";
     }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * through a thread of the {@link OutcomeDispatcher}. A comment in {@link PendingPublish} has the
  * rules for who completes a future.
  */
-final class OutcomeWaiters {
+final class OutcomeWaiters implements PendingPublish.Waits {
   private final PublisherEngine engine;
   private final SendLoop sending;
   private final Condition outcomeDecided;
@@ -28,12 +28,8 @@ final class OutcomeWaiters {
     this.outcomeDecided = outcomeDecided;
   }
 
-  /**
-   * Must be called before a thread waits for an outcome.
-   *
-   * @param waiter the thread to wake when the outcome is decided; null for a dispatcher thread
-   */
-  void aboutToWait(PendingPublish pending, PendingPublish.@Nullable Waiter waiter) {
+  @Override
+  public void aboutToWait(PendingPublish pending, PendingPublish.@Nullable Waiter waiter) {
     engine.publishers().outcomes().aboutToBlock();
     engine.lock();
     try {
@@ -48,11 +44,8 @@ final class OutcomeWaiters {
     }
   }
 
-  /**
-   * Must be called when a thread stops waiting for an outcome. If the outcome was decided
-   * meanwhile, the thread must still complete {@code pending}.
-   */
-  void stoppedWaiting(PendingPublish pending) {
+  @Override
+  public void stoppedWaiting(PendingPublish pending) {
     engine.lock();
     try {
       if (!pending.decided()) {
@@ -63,13 +56,13 @@ final class OutcomeWaiters {
     }
   }
 
-  /** Makes a dispatcher thread complete the future instead of the waiting thread. */
-  void completeOnDispatcher(PendingPublish pending) {
+  @Override
+  public void completeOnDispatcher(PendingPublish pending) {
     engine.lock();
     try {
       if (pending.waiterCompletes) {
         pending.waiterCompletes = false;
-        engine.publishers().outcomes().add(pending);
+        engine.publishers().outcomes().add(pending, pending);
         engine.publishers().watchThreads();
       }
     } finally {
@@ -77,11 +70,8 @@ final class OutcomeWaiters {
     }
   }
 
-  /**
-   * Waits until an outcome is decided, its future is complete, or the timeout expires. Returns
-   * false if interrupted.
-   */
-  boolean awaitDecision(PendingPublish pending, long nanos) {
+  @Override
+  public boolean awaitDecision(PendingPublish pending, long nanos) {
     engine.lock();
     waitingDispatcherThreads++;
     try {

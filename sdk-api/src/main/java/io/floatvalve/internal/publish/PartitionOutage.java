@@ -2,7 +2,7 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.internal.flow.InFlightWindow;
 import io.floatvalve.internal.health.Finding;
-import io.floatvalve.internal.util.HeapBudget;
+import io.floatvalve.internal.memory.PublisherMemory;
 import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
@@ -26,13 +26,13 @@ final class PartitionOutage {
   private static final int MAX_MESSAGES = 50_000;
 
   private final NavigableMap<Long, PendingPublish> bySequence = new TreeMap<>();
-  private final HeapBudget.OfPublisher memory;
+  private final PublisherMemory memory;
   private final long longOutageNanos;
   private long bytes;
   private @Nullable String partitions; // null if there is no outage
   private long beganNanos;
 
-  PartitionOutage(PublisherSettings settings, HeapBudget.OfPublisher memory) {
+  PartitionOutage(PublisherSettings settings, PublisherMemory memory) {
     this.memory = memory;
     longOutageNanos = settings.timeout().toNanos() / 2;
   }

@@ -2,6 +2,8 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
+import io.floatvalve.internal.memory.PublisherMemory;
+import io.floatvalve.internal.util.CallbackThread;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -9,6 +11,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +37,15 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
 
   static final int NO_PARTITION = -1;
 
+  /** What a message needs of its publisher. All its messages share one such object. */
+  record Owner(
+      String name,
+      long timeoutNanos,
+      LongSupplier progressNanos,
+      PublisherMemory memory,
+      CallbackQueue callbacks,
+      Waits waits) {}
+
   private @Nullable Message message; // until its confirm, because the future can live much longer
   final int bytes;
 
@@ -43,13 +55,13 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
   final long calledNanos;
   long deadlineNanos;
 
-  final PublisherEngine owner;
+  final Owner owner;
   long queuedNanos;
   long sentNanos;
   int partition = NO_PARTITION;
   boolean timeoutRestarts; // whenever an earlier message is confirmed; see PublishTimeouts
   boolean hidden; // the application never sees this future, so it has no callbacks
-  boolean sharesPayload; // see HeapBudget.OfPublisher.tryShare
+  boolean sharesPayload; // see PublisherMemory.tryShare
   boolean keepsJvmAlive; // see JvmKeepAlive
   boolean callerWaits; // it comes from the blocking `publish`
   boolean awaited; // whether a thread waits or has waited for the outcome
@@ -62,17 +74,12 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
   volatile boolean excludedFromFlush; // a callback of this future calls flush or close
   @Nullable PendingPublish next;
 
-  PendingPublish(
-      Message message,
-      long intendedNanos,
-      long calledNanos,
-      long timeoutNanos,
-      PublisherEngine owner) {
+  PendingPublish(Message message, long intendedNanos, long calledNanos, Owner owner) {
     this.message = message;
     this.bytes = message.payload().length;
     this.intendedNanos = intendedNanos;
     this.calledNanos = calledNanos;
-    this.deadlineNanos = calledNanos + timeoutNanos;
+    this.deadlineNanos = calledNanos + owner.timeoutNanos();
     this.queuedNanos = calledNanos;
     this.owner = owner;
   }
@@ -84,7 +91,7 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
 
   /** Returns how much of its timeout a message has left that is not sent yet. */
   long nanosLeft(long now) {
-    restartTimeoutAt(owner.decider().progressNanos());
+    restartTimeoutAt(owner.progressNanos().getAsLong());
     return deadlineNanos - now;
   }
 
@@ -148,6 +155,31 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
    * has no callbacks, the waiter completes it instead of a dispatcher thread. This saves a thread
    * switch. If another thread reads the future earlier, that thread completes it.
    */
+
+  /** The steps of a waiting thread that take the publisher's lock. */
+  interface Waits {
+    /**
+     * Must be called before a thread waits for an outcome.
+     *
+     * @param waiter the thread to wake when the outcome is decided; null for a dispatcher thread
+     */
+    void aboutToWait(PendingPublish pending, @Nullable Waiter waiter);
+
+    /**
+     * Must be called when a thread stops waiting for an outcome. If the outcome was decided
+     * meanwhile, the thread must still complete {@code pending}.
+     */
+    void stoppedWaiting(PendingPublish pending);
+
+    /** Makes a dispatcher thread complete the future instead of the waiting thread. */
+    void completeOnDispatcher(PendingPublish pending);
+
+    /**
+     * Waits until an outcome is decided, its future is complete, or the timeout expires. Returns
+     * false if interrupted.
+     */
+    boolean awaitDecision(PendingPublish pending, long nanos);
+  }
 
   /** A thread that waits for an outcome. */
   static final class Waiter {
@@ -275,7 +307,7 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
    * @return false if interrupted
    */
   private boolean awaitAndComplete(long nanos) {
-    if (OutcomeDispatcher.isInCallback()) {
+    if (Thread.currentThread() instanceof CallbackThread) {
       owner.waits().aboutToWait(this, null);
       if (!owner.waits().awaitDecision(this, nanos)) {
         return false;

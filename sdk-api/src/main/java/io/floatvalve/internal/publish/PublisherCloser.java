@@ -35,13 +35,7 @@ final class PublisherCloser {
     this.outcomes = outcomes;
   }
 
-  /**
-   * Waits until all messages published before this call have an outcome, and the callbacks of their
-   * futures have run. If the thread is interrupted, this method stops waiting and keeps the
-   * interrupt status.
-   *
-   * @return how many messages still have no outcome, or have unfinished callbacks; 0 for success
-   */
+  /** See {@link PublisherEngine#flush}. */
   long flush(Duration timeout) {
     Runnable includeCaller = OutcomeDispatcher.excludeCallerFromFlush();
     try {

@@ -10,11 +10,11 @@ import io.floatvalve.internal.health.PublisherStatus;
 import io.floatvalve.internal.health.RateMonitor;
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.latency.LatencySnapshot;
+import io.floatvalve.internal.memory.PublisherMemory;
 import io.floatvalve.internal.rate.BrokerLimitDetector;
 import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.BrokerException;
-import io.floatvalve.internal.util.HeapBudget;
 import io.floatvalve.internal.util.Ticker;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,11 +72,13 @@ public final class PublisherEngine implements AutoCloseable {
   private final PublisherHistory watch;
   private final Ticker.Entry ticks;
   private final CallbackQueue callbacks = new CallbackQueue();
+  private final PendingPublish.Owner owner;
+  private final Runnable scheduledRun;
 
   // all fields below are guarded by lock
   private final SendQueue queue = new SendQueue();
   private final OutcomeCounter outcomes;
-  private final HeapBudget.OfPublisher memory;
+  private final PublisherMemory memory;
   private final RateMonitor throttling;
   private final SendLoop sending;
   private final ChannelRecovery recovery;
@@ -96,7 +98,7 @@ public final class PublisherEngine implements AutoCloseable {
     this.settings = settings;
     this.name = "publisher '" + settings.name() + "'";
     this.timeoutNanos = settings.timeout().toNanos();
-    this.memory = publishers.heap().forPublisher(settings.memoryLimit());
+    this.memory = new PublisherMemory(publishers.heap(), settings.memoryLimit());
     this.watch = new PublisherHistory(latency, publishers.timeouts().stallWarning(), now);
     this.ticks = publishers.newTicks(this::runTimerTasks);
     this.outcomes = new OutcomeCounter(now);
@@ -113,6 +115,10 @@ public final class PublisherEngine implements AutoCloseable {
     this.decider = new OutcomeDecider(this, queue, outcomes, waits);
     this.report = new PublisherStatusReader(this, queue, outcomes, throttling, watch);
     this.closer = new PublisherCloser(this, outcomes);
+    this.owner =
+        new PendingPublish.Owner(
+            name, timeoutNanos, decider::progressNanos, memory, callbacks, waits);
+    this.scheduledRun = () -> sending.run(false);
   }
 
   /**
@@ -192,7 +198,7 @@ public final class PublisherEngine implements AutoCloseable {
   private PendingPublish create(
       Message message, long intendedNanos, long now, boolean timeoutRestarts) {
     Objects.requireNonNull(message, "message");
-    PendingPublish pending = new PendingPublish(message, intendedNanos, now, timeoutNanos, this);
+    PendingPublish pending = new PendingPublish(message, intendedNanos, now, owner);
     pending.timeoutRestarts = timeoutRestarts;
     return pending;
   }
@@ -277,7 +283,7 @@ public final class PublisherEngine implements AutoCloseable {
     channelToFlush = null;
     boolean started = sending.tryStart();
     decider.dispatch();
-    memory.setUsed(admission.usedBytes() + (long) queue.size() * SendQueueAdmission.OVERHEAD_BYTES);
+    memory.setUsed(admission.usedBytes() + (long) queue.size() * AdmissionRule.OVERHEAD_BYTES);
     if (publishers.broker().copiesPayloads()) {
       memory.setCopied(admission.usedBytes() - queue.bytes());
     }
@@ -290,7 +296,7 @@ public final class PublisherEngine implements AutoCloseable {
       buffering.link().flushAsync();
     }
     if (started) {
-      publishers.sender().schedule(sending);
+      publishers.sender().schedule(scheduledRun);
       publishers.watchThreads();
     }
   }
@@ -303,7 +309,7 @@ public final class PublisherEngine implements AutoCloseable {
     return settings;
   }
 
-  HeapBudget.OfPublisher memory() {
+  PublisherMemory memory() {
     return memory;
   }
 
@@ -319,16 +325,11 @@ public final class PublisherEngine implements AutoCloseable {
     return recovery;
   }
 
-  OutcomeWaiters waits() {
-    return waits;
-  }
-
-  CallbackQueue callbacks() {
-    return callbacks;
-  }
-
   UnfinishedPublishes unfinished() {
-    return read(() -> new UnfinishedPublishes(this, queue));
+    return read(
+        () ->
+            new UnfinishedPublishes(
+                recovery.latest().undecided(), queue, publishers.outcomes(), callbacks));
   }
 
   PublishLatency latencies() {

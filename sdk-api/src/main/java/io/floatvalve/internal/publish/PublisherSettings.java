@@ -1,8 +1,8 @@
 package io.floatvalve.internal.publish;
 
 import io.floatvalve.RateLimit;
+import io.floatvalve.internal.memory.MemoryLimit;
 import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.util.MemoryLimit;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

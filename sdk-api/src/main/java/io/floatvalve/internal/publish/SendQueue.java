@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds the messages that a publisher has accepted and not sent yet, in the order of publishing.
  * Messages that must be sent again after a failure wait separately until their delay is over, and
- * then go to the front. The queue has no limit of its own: {@link SendQueueAdmission} decides what
+ * then go to the front. The queue has no limit of its own: {@link AdmissionRule} decides what
  * enters it. Not thread-safe.
  */
 final class SendQueue {

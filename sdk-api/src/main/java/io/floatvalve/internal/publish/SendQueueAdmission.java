@@ -5,56 +5,28 @@ import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.internal.flow.SendBacklog;
 import io.floatvalve.internal.health.TextFormat;
+import io.floatvalve.internal.memory.PublisherMemory;
+import io.floatvalve.internal.publish.AdmissionRule.Caller;
+import io.floatvalve.internal.publish.AdmissionRule.Decision;
 import io.floatvalve.internal.rate.RateLimits;
-import io.floatvalve.internal.util.HeapBudget;
 import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a published message may enter the send queue, and blocks the calling thread until
- * it may. This back pressure limits the memory of a publisher, and keeps a fast caller from
- * queueing messages that would only time out.
- *
- * <p>The queue is full at 1,000 messages, or when the queued and unconfirmed payloads reach the
- * {@code memoryLimit}, or the lower limit from the {@link HeapBudget}. A caller also waits if the
- * queued messages would take too long to send: more than 75 % of the timeout at the application's
- * own rate limit, or more than {@link SendBacklog#hasSpace} allows at the broker's rate. For
- * example, with a rate limit of 10 messages per second and a timeout of 30 s, at most about 225
- * messages are queued.
- *
- * <p>A callback of a publish future cannot wait, and one confirm can start thousands of them. So a
- * callback may fill the queue beyond 1,000 messages, up to the {@code memoryLimit}. Once a callback
- * has published, other callers wait at a quarter of that limit, so that they leave space for it.
- * That ends when they have published as much as the whole limit, and no callback has published
- * again.
+ * Blocks a thread that publishes until the {@link AdmissionRule} lets its message enter the send
+ * queue.
  *
  * <p>A message gets the outcome {@code NotSent} instead if it is too large, the publisher is closed
- * or fenced, its timeout expires, the waiting thread is interrupted, or the queue is full and the
- * caller must not block. A caller must not block with {@code blockIfQueueFull(false)}, or in a
- * callback of a publish future. Guarded by the engine's lock, which is released while a thread
- * waits.
+ * or fenced, its timeout expires, the waiting thread is interrupted, or the rule rejects it.
+ * Guarded by the engine's lock, which is released while a thread waits.
  */
-final class SendQueueAdmission {
-  /** The number of messages at which the send queue is full. */
-  static final int MAX_QUEUED = 1_000;
-
-  /** The heap that a queued message needs beside its payload. */
-  static final int OVERHEAD_BYTES = 400;
-
-  /** So many callers may always wait for as long as the broker keeps confirming. */
-  private static final int FEW_CALLERS = 16;
-
-  private static final int MANY_CALLERS = 10_000;
-  private static final long USUAL_WAIT_NANOS = 1_000_000_000;
-
-  // The rate of the application's own limit is certain, so more of the timeout can be used.
-  private static final double LIMITED_SHARE = 0.75;
-  private static final int LIMITED_FACTOR = 7; // about 75 % of the timeout instead of 10 %
-
+final class SendQueueAdmission implements AdmissionRule.Load {
   private final PublisherEngine engine;
+  private final ChannelRecovery recovery;
+  private final AdmissionRule rule;
   private final SendLoop sending;
   private final PublisherSettings settings;
-  private final HeapBudget.OfPublisher memory;
+  private final PublisherMemory memory;
   private final SendQueue queue;
   private final RateLimits limits;
   private final DelayCause delayCause;
@@ -76,6 +48,7 @@ final class SendQueueAdmission {
       DelayCause delayCause,
       Condition space) {
     this.engine = engine;
+    this.recovery = engine.recovery();
     this.sending = sending;
     this.settings = engine.settings();
     this.memory = engine.memory();
@@ -83,10 +56,11 @@ final class SendQueueAdmission {
     this.limits = limits;
     this.delayCause = delayCause;
     this.space = space;
+    this.rule = new AdmissionRule(settings, queue, memory, limits, this);
   }
 
-  /** Returns how many threads wait for space in the send queue. */
-  int waiters() {
+  @Override
+  public int waiters() {
     assert engine.holdsLock();
     return waiters;
   }
@@ -113,10 +87,12 @@ final class SendQueueAdmission {
               + ". Raise the limit or the timeout";
       return new NotSent(message, Reason.TOO_LARGE, detail);
     }
-    NotSent notSent = waitOrReject(pending);
-    pending.sharesPayload = notSent == null && !mayBlock() && memory.tryShare(message.payload());
-    if (isChained()) {
-      reservedForBytes = maxBytes(true);
+    Caller caller = caller();
+    NotSent notSent = waitOrReject(caller, pending);
+    pending.sharesPayload =
+        notSent == null && caller != Caller.BLOCKING && memory.tryShare(message.payload());
+    if (caller == Caller.CALLBACK) {
+      reservedForBytes = rule.maxBytes(true);
     } else if (notSent == null) {
       reservedForBytes -= pending.bytes;
     }
@@ -126,7 +102,7 @@ final class SendQueueAdmission {
     return notSent;
   }
 
-  private @Nullable NotSent waitOrReject(PendingPublish pending) {
+  private @Nullable NotSent waitOrReject(Caller caller, PendingPublish pending) {
     Message message = pending.message();
     int queuedAtFirst = queue.size();
     int ahead = waiters; // threads that are already waiting come first
@@ -134,47 +110,58 @@ final class SendQueueAdmission {
       if (!engine.state().accepts()) {
         return new NotSent(message, Reason.CLOSED, engine + " is closed");
       }
-      if (engine.recovery().isFenced()) {
-        return new NotSent(message, Reason.CLOSED, engine.recovery().lastLoss());
+      if (recovery.isFenced()) {
+        return new NotSent(message, Reason.CLOSED, recovery.lastLoss());
       }
       if (pending.nanosLeft(pending.queuedNanos) <= 0) {
         return delayCause.outcomeAfterTimeout(message);
       }
-      long waited = pending.queuedNanos - pending.calledNanos;
-      if (waited >= engine.timeoutNanos() && overdue == null) {
+      if (overdue == null && pending.queuedNanos - pending.calledNanos >= engine.timeoutNanos()) {
         overdue = pending;
-      } else if (overdue != pending && hasTooManyWaiters(waited)) {
-        return new NotSent(
-            message, delayCause.reason(), "too many callers wait; " + delayCause.describe());
       }
-      if (hasSpace(pending.bytes, ahead)
-          && (hasTurn(pending, ahead, queuedAtFirst) || !mayBlock())) {
+      Decision decision = rule.decide(caller, pending, overdue, ahead, queuedAtFirst);
+      if (decision == Decision.ENTER) {
         return null;
       }
-      if (!mayBlock()) {
-        return new NotSent(
-            message, Reason.QUEUE_FULL, describeFullQueue() + "; " + delayCause.describe());
+      if (decision != Decision.WAIT) {
+        return rejected(message, decision);
       }
-      ahead = 0;
-      waiters++;
-      memory.addBlocked(message.payload());
-      try {
-        long unused =
-            space.awaitNanos(Math.min(USUAL_WAIT_NANOS, pending.deadlineNanos - System.nanoTime()));
-        pending.queuedNanos = System.nanoTime();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
+      if (!awaitSignal(pending)) {
         return new NotSent(
             message, Reason.INTERRUPTED, "interrupted while waiting for space in the send queue");
-      } finally {
-        waiters--;
-        memory.removeBlocked(message.payload());
       }
+      ahead = 0;
     }
   }
 
+  /** Returns false if the thread was interrupted. */
+  private boolean awaitSignal(PendingPublish pending) {
+    byte[] payload = pending.message().payload();
+    waiters++;
+    memory.addBlocked(payload);
+    try {
+      long left = pending.deadlineNanos - System.nanoTime();
+      long unused = space.awaitNanos(Math.min(AdmissionRule.USUAL_WAIT_NANOS, left));
+      pending.queuedNanos = System.nanoTime();
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    } finally {
+      waiters--;
+      memory.removeBlocked(payload);
+    }
+  }
+
+  private NotSent rejected(Message message, Decision decision) {
+    boolean full = decision == Decision.REJECT_QUEUE_FULL;
+    Reason reason = full ? Reason.QUEUE_FULL : delayCause.reason();
+    String problem = full ? describeFullQueue() : "too many callers wait";
+    return new NotSent(message, reason, problem + "; " + delayCause.describe());
+  }
+
   private String describeFullQueue() {
-    long limit = maxBytes(false);
+    long limit = rule.maxBytes(false);
     if (usedBytes() <= limit
         || limit >= settings.memoryLimit().bytes()
         || memory.usedByOthers() <= limit) {
@@ -186,113 +173,54 @@ final class SendQueueAdmission {
         + " publisher a memoryLimit of its own, or raise the heap";
   }
 
-  /** With a thread for each message, callers that never time out would fill the heap. */
-  private boolean hasTooManyWaiters(long waitedNanos) {
-    if (waiters < FEW_CALLERS || waitedNanos < engine.timeoutNanos() / 2) {
-      return false;
-    }
-    return waitedNanos < engine.timeoutNanos()
-        ? memory.blockedShare() > 0.5
-        : memory.blockedShare() > 0.125 || waiters >= MANY_CALLERS;
-  }
-
-  /**
-   * A queue that a first burst has filled can need minutes to shrink. A message without a deadline
-   * can afford to join it, so its caller continues after a second if the queue still gets shorter.
-   */
-  private boolean hasTurn(PendingPublish pending, int ahead, int queuedAtFirst) {
-    boolean hasWaitedEnough =
-        pending.timeoutRestarts
-            && pending.queuedNanos - pending.calledNanos >= USUAL_WAIT_NANOS
-            && queue.size() + 1 < queuedAtFirst;
-    return (overdue == null || overdue == pending)
-        && (hasWaitedEnough || isInTime(ahead, pending.queuedNanos));
-  }
-
-  /**
-   * Returns whether there is space for a message in the queue. A message that is larger than the
-   * memory limit is accepted if no other message is queued or unconfirmed. The last message may
-   * exceed the limit from the budget, so that a large one need not wait until it is alone.
-   *
-   * @param ahead how many other callers already wait for space. The queue must have space for their
-   *     messages, too
-   */
-  private boolean hasSpace(int bytes, int ahead) {
-    long used = usedBytes();
-    long limit = maxBytes(mayBlock());
-    if (used > 0 && (used > limit || used + bytes > settings.memoryLimit().bytes())) {
-      return false;
-    }
-    if (isChained()) {
-      return queue.size() < Math.max(MAX_QUEUED, limit / OVERHEAD_BYTES);
-    }
-    return queue.size() + ahead < MAX_QUEUED && leavesSpaceForChains(4);
-  }
-
-  /** The messages of an unavailable partition do not count, or they would stop all others. */
-  private boolean leavesSpaceForChains(int divisor) {
-    return reservedForBytes <= 0
-        || queue.bytes() + engine.recovery().latest().inFlight().bytes()
-            <= maxBytes(true) / divisor;
-  }
-
-  /** Returns whether the caller would wait for space if it were not a callback. */
-  private boolean isChained() {
-    return settings.blockIfQueueFull() && OutcomeDispatcher.isInCallback();
-  }
-
   /** Returns whether {@link #awaitSpace} would return at once. */
   boolean hasSpace(Message message, long now) {
-    return overdue == null && hasSpace(message.payload().length, waiters) && isInTime(waiters, now);
+    return overdue == null && rule.admits(caller(), message.payload().length, waiters, now);
   }
 
-  private boolean mayBlock() {
-    return settings.blockIfQueueFull() && !OutcomeDispatcher.isInCallback();
-  }
-
-  /**
-   * Returns whether a further message could be sent in time. True while the publisher cannot send,
-   * because there is no rate to calculate with.
-   */
-  private boolean isInTime(int ahead, long now) {
-    ConfirmTracker channel = engine.channel();
-    if (channel == null || !engine.state().sends()) {
-      return true;
+  private Caller caller() {
+    if (!settings.blockIfQueueFull()) {
+      return Caller.NON_BLOCKING;
     }
-    if (queue.size() == 0 && channel.inFlight().size() == 0) {
-      channel.window().sendingFirst(now); // until the sender runs, the idle time looks like silence
-    }
-    long waiting = (long) queue.size() + ahead;
-    if (limits.isEmpty() || !sending.isRateLimited()) {
-      return mayWait(channel.window().backlog(), waiting, queue.bytes(), now);
-    }
-    double seconds = LIMITED_SHARE * settings.timeout().toMillis() / 1e3;
-    return waiting <= seconds * limits.messagesPerSecond()
-        && queue.bytes() <= seconds * limits.bytesPerSecond()
-        && mayWait(
-            channel.window().backlog(),
-            waiting / LIMITED_FACTOR,
-            queue.bytes() / LIMITED_FACTOR,
-            now);
-  }
-
-  private static boolean mayWait(SendBacklog backlog, long messages, long bytes, long now) {
-    return backlog.hasSpace(messages, bytes) || backlog.isSilent(now);
+    return OutcomeDispatcher.isInCallback() ? Caller.CALLBACK : Caller.BLOCKING;
   }
 
   /** Returns whether messages wait for the broker, and not only a moment for the sender thread. */
   boolean hasBacklog(boolean windowIsFull) {
     assert engine.holdsLock();
-    return waiters > 0 || queue.size() > (windowIsFull ? 0 : MAX_QUEUED / 4);
+    return waiters > 0 || queue.size() > (windowIsFull ? 0 : AdmissionRule.MAX_QUEUED / 4);
   }
 
-  private long maxBytes(boolean callerCanWait) {
-    return memory.bytes(callerCanWait, engine.recovery().latest().outage().bytes());
+  @Override
+  public long usedBytes() {
+    return queue.bytes() + recovery.latest().inFlight().bytes() + unavailableBytes();
   }
 
-  long usedBytes() {
-    ConfirmTracker channel = engine.recovery().latest();
-    return queue.bytes() + channel.inFlight().bytes() + channel.outage().bytes();
+  @Override
+  public long unavailableBytes() {
+    return recovery.latest().outage().bytes();
+  }
+
+  @Override
+  public boolean callbacksPublish() {
+    return reservedForBytes > 0;
+  }
+
+  @Override
+  public boolean isRateLimited() {
+    return sending.isRateLimited();
+  }
+
+  @Override
+  public @Nullable SendBacklog backlogAt(long now) {
+    ConfirmTracker channel = recovery.current();
+    if (channel == null || !engine.state().sends()) {
+      return null;
+    }
+    if (queue.size() == 0 && channel.inFlight().size() == 0) {
+      channel.window().sendingFirst(now); // until the sender runs, the idle time looks like silence
+    }
+    return channel.window().backlog();
   }
 
   /**
@@ -303,29 +231,15 @@ final class SendQueueAdmission {
     assert engine.holdsLock();
     // Waking a thread after each message would cost two thread switches per message. So wait until
     // the queue is half empty, or until the timer wakes the threads.
-    if (waiters > 0 && !isHalfFull()) {
+    if (waiters > 0 && !rule.isHalfFull(recovery.latest().window().backlog())) {
       space.signalAll();
     }
-  }
-
-  /** Returns whether the send queue has reached half of one of its limits. */
-  private boolean isHalfFull() {
-    assert engine.holdsLock();
-    return queue.size() > MAX_QUEUED / 2
-        || usedBytes() > maxBytes(true) / 2
-        || !leavesSpaceForChains(8)
-        || !engine
-            .recovery()
-            .latest()
-            .window()
-            .backlog()
-            .hasSpace(2L * queue.size(), 2 * queue.bytes());
   }
 
   /** If the send queue is not full, wakes the threads that wait for space. Called by the timer. */
   void wakeIfNotFull(long now) {
     assert engine.holdsLock();
-    if (waiters > 0 && hasSpace(0, 0) && isInTime(0, now)) {
+    if (waiters > 0 && rule.admits(caller(), 0, 0, now)) {
       space.signalAll();
     }
   }

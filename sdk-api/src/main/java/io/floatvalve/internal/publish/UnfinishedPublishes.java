@@ -14,17 +14,21 @@ final class UnfinishedPublishes {
   private static final long POLL_MILLIS = 10;
   private static final long LOG_MILLIS = 200;
 
-  private final PublisherEngine engine;
+  private final CallbackQueue callbacks;
   private final OutcomeDispatcher dispatcher;
   private final List<PendingPublish> messages = new ArrayList<>();
 
-  UnfinishedPublishes(PublisherEngine engine, SendQueue queue) {
-    assert engine.holdsLock();
-    this.engine = engine;
-    this.dispatcher = engine.publishers().outcomes();
-    messages.addAll(engine.recovery().latest().undecided());
+  /** The caller holds the engine's lock, so that no message moves on meanwhile. */
+  UnfinishedPublishes(
+      List<PendingPublish> sent,
+      SendQueue queue,
+      OutcomeDispatcher dispatcher,
+      CallbackQueue callbacks) {
+    this.callbacks = callbacks;
+    this.dispatcher = dispatcher;
+    messages.addAll(sent);
     queue.addAllTo(messages);
-    dispatcher.collectUnfinished(engine, messages);
+    dispatcher.collectUnfinished(callbacks, messages);
   }
 
   /**
@@ -55,7 +59,7 @@ final class UnfinishedPublishes {
       if (deadline - System.nanoTime() <= 0) {
         return false;
       }
-      LockSupport.parkNanos(100_000); // wait for a callback that is still running
+      LockSupport.parkNanos(TimeUnit.MICROSECONDS.toNanos(100)); // a callback is still running
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }
@@ -76,7 +80,7 @@ final class UnfinishedPublishes {
         && !Thread.currentThread().isInterrupted()) {
       int before = messages.size();
       long endedOfAll = dispatcher.endedCount();
-      boolean waitsForItsTurn = dispatcher.waitsForItsTurn(engine);
+      boolean waitsForItsTurn = dispatcher.waitsForItsTurn(callbacks);
       boolean progress =
           await(System.nanoTime() + TimeUnit.SECONDS.toNanos(1)) < before
               || (waitsForItsTurn && dispatcher.endedCount() != endedOfAll);

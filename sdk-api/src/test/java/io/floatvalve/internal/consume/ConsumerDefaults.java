@@ -2,10 +2,10 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.internal.memory.HeapBudget;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.spi.Timeouts;
-import io.floatvalve.internal.util.HeapBudget;
 import java.time.Duration;
 import java.util.List;
 

@@ -2,8 +2,8 @@ package io.floatvalve.internal.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.internal.memory.HeapBudget;
 import io.floatvalve.internal.spi.StartupWait;
-import io.floatvalve.internal.util.HeapBudget;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -16,11 +16,11 @@ import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.PublishOutcome.Unconfirmed;
 import io.floatvalve.PublishOutcome.Unknown;
 import io.floatvalve.internal.health.PublisherStatus;
+import io.floatvalve.internal.memory.HeapBudget;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.spi.Timeouts;
-import io.floatvalve.internal.util.HeapBudget;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -552,7 +552,7 @@ class PublisherEngineTest {
     var channel = broker.nextChannel();
     publisher.publishAsync(text("in flight"));
     channel.awaitSent(1);
-    publishMany(publisher::publishAsync, SendQueueAdmission.MAX_QUEUED);
+    publishMany(publisher::publishAsync, AdmissionRule.MAX_QUEUED);
 
     var refused = publisher.publishAsync(text("a"));
 
@@ -565,7 +565,7 @@ class PublisherEngineTest {
     var publisher = builder().maxInFlight(1).timeout(Duration.ofMillis(200)).open();
     var channel = broker.nextChannel();
     channel.listener.blocked("low on memory");
-    var queued = publishMany(publisher::publishAsync, SendQueueAdmission.MAX_QUEUED).get(0);
+    var queued = publishMany(publisher::publishAsync, AdmissionRule.MAX_QUEUED).get(0);
     var waiting = publisher.publishAsync(text("waits for room"));
 
     assertThat(notSent(queued)).isEqualTo(Reason.CONNECTION_BLOCKED);
@@ -700,7 +700,7 @@ class PublisherEngineTest {
     var channel = broker.nextChannel();
     publisher.publishAsync(text("in flight"));
     channel.awaitSent(1);
-    publishMany(publisher::publishAsync, SendQueueAdmission.MAX_QUEUED);
+    publishMany(publisher::publishAsync, AdmissionRule.MAX_QUEUED);
     var future = runUntilWaiting(() -> publisher.publishAsync(text("waits")));
     assertThat(future).isNotDone();
 
@@ -716,7 +716,7 @@ class PublisherEngineTest {
     var channel = broker.nextChannel();
     publisher.publishAsync(text("in flight"));
     channel.awaitSent(1);
-    publishMany(publisher::publishAsync, SendQueueAdmission.MAX_QUEUED);
+    publishMany(publisher::publishAsync, AdmissionRule.MAX_QUEUED);
     var outcome = new CompletableFuture<PublishOutcome>();
     var interrupted = new AtomicReference<Boolean>();
     Thread caller =
@@ -953,7 +953,7 @@ class PublisherEngineTest {
                 o -> {
                   publisher.publish(text("fills the window"));
                   awaitQueued(publisher, 0);
-                  publishMany(publisher::publish, SendQueueAdmission.MAX_QUEUED);
+                  publishMany(publisher::publish, AdmissionRule.MAX_QUEUED);
                   var unused = publisher.publish(text("no room")).thenAccept(inner::complete);
                 });
     channel.awaitSent(1);
@@ -1098,7 +1098,7 @@ class PublisherEngineTest {
     broker.nextChannel().awaitSent(0);
     publisher.publish(text("in flight"));
     await().until(() -> publisher.status().inFlight().messages() == 1);
-    publishMany(publisher::publish, SendQueueAdmission.MAX_QUEUED);
+    publishMany(publisher::publish, AdmissionRule.MAX_QUEUED);
     var waiting = runUntilWaiting(() -> publisher.publish(text("waits")).join());
     assertThat(waiting).isNotDone();
 

@@ -3,11 +3,9 @@ package io.floatvalve.internal.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Message;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -15,18 +13,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SendQueueTest {
   private static final long TIMEOUT = 1_000;
 
-  private final Publishers publishers = new Publishers(new FakePublishBroker(), event -> {});
-  private final PublisherEngine owner =
-      new PublisherEngine(publishers, BytesPublisherBuilder.defaults());
+  private final PendingPublish.Owner owner =
+      new PendingPublish.Owner("orders", TIMEOUT, () -> 0, null, null, null);
   private final SendQueue queue = new SendQueue();
 
-  @AfterEach
-  void closePublishers() {
-    publishers.closeWithin(Duration.ZERO);
-  }
-
   private PendingPublish message(int bytes, long called) {
-    return new PendingPublish(Message.of(new byte[bytes]), called, called, TIMEOUT, owner);
+    return new PendingPublish(Message.of(new byte[bytes]), called, called, owner);
   }
 
   private PendingPublish toResend(int bytes, long called, long dueNanos) {

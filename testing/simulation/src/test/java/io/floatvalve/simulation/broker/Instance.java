@@ -6,9 +6,9 @@ import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.BrokerMessaging;
 import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.internal.consume.AbstractConsumerBuilder;
+import io.floatvalve.internal.memory.HeapBudget;
 import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.util.HeapBudget;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The public API on a {@link SimulatedBroker}. */

@@ -1,4 +1,6 @@
-package io.floatvalve.internal.util;
+package io.floatvalve.internal.memory;
+
+import io.floatvalve.internal.util.Bounds;
 
 /**
  * The {@code memoryLimit} of a publisher or consumer.

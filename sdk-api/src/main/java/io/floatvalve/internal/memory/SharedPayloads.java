@@ -1,4 +1,4 @@
-package io.floatvalve.internal.util;
+package io.floatvalve.internal.memory;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,4 +1,4 @@
-package io.floatvalve.internal.util;
+package io.floatvalve.internal.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
