@@ -113,7 +113,7 @@ final class BatchCall<T> {
 
   private boolean decodeInOrder(DecodedDelivery<T> delivery, Set<KeyOrder.Key> stopped) {
     InboundDelivery d = delivery.inbound;
-    if (stopped.contains(d.key)) {
+    if (stopped.contains(d.key())) {
       d.decide(FailureDecision.POSTPONED);
       return false;
     }
@@ -125,8 +125,8 @@ final class BatchCall<T> {
   }
 
   private static void stop(InboundDelivery d, Set<KeyOrder.Key> stopped) {
-    if (d.key != null) {
-      stopped.add(d.key);
+    if (d.key() != null) {
+      stopped.add(d.key());
     }
   }
 

@@ -424,15 +424,15 @@ final class FailureHandler {
   void retryReply(InboundDelivery d, long usualDelayNanos, String failure) {
     if (settings.container() == null) {
       retryLocally(d, usualDelayNanos);
-    } else if (d.failedReplies < Math.max(2, settings.maxAttempts())) {
+    } else if (d.failedReplies() < Math.max(2, settings.maxAttempts())) {
       // The first attempt shares its channel, which another reply may have closed.
       engine.report(
           Event.Type.HANDLER_FAILED,
           "the reply to " + d.describe() + " is sent again later, because " + failure,
           null);
-      retryLocally(d, settings.delayAfter(d.failedReplies).toNanos());
+      retryLocally(d, settings.delayAfter(d.failedReplies()).toNanos());
     } else {
-      String reason = "attempt " + d.failedReplies + " to send its reply failed: " + failure;
+      String reason = "attempt " + d.failedReplies() + " to send its reply failed: " + failure;
       giveUp(d, new FailureDecision(FailureDecision.Kind.GIVE_UP, null, reason, null), reason);
     }
   }

@@ -68,8 +68,8 @@ final class HandlerChain<T> {
   private DeliveryHandler single(LastStep<T> last) {
     return messages -> {
       InboundDelivery received = messages.get(0);
-      if (received.unsentReply != null) {
-        boolean unused = received.reply(received.unsentReply);
+      if (received.hasUnsentReply()) {
+        received.resendReply();
         return DeliveryHandler.DONE;
       }
       Delivery<T> delivery = decode(received);

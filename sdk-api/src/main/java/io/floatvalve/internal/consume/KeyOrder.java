@@ -42,6 +42,28 @@ final class KeyOrder {
     }
   }
 
+  /** The state of a delivery that only {@link KeyOrder} changes. */
+  abstract static class KeyedEntry extends UnsettledDeliveries.Entry {
+    private @Nullable Key key;
+    private boolean ownsKey;
+
+    /** Returns the key that the delivery owns or waits for; null until it has asked for one. */
+    final @Nullable Key key() {
+      return key;
+    }
+
+    final void takeOverKey(KeyedEntry lastAttempt) {
+      key = lastAttempt.key;
+      ownsKey = lastAttempt.ownsKey;
+      lastAttempt.ownsKey = false;
+    }
+
+    /** Must follow {@link KeyOrder#release}. A further attempt then asks for the key again. */
+    final void forgetKey() {
+      key = null;
+    }
+  }
+
   private final Map<String, Key> keys = new HashMap<>();
 
   /**
@@ -57,14 +79,15 @@ final class KeyOrder {
     } else {
       key.waiting.add(d);
     }
-    d.key = key;
-    return d.ownsKey;
+    KeyedEntry entry = d;
+    entry.key = key;
+    return entry.ownsKey;
   }
 
   /**
    * Must be called when a message was settled. Returns the next message with the same key, or null.
    */
-  @Nullable InboundDelivery release(InboundDelivery d) {
+  @Nullable InboundDelivery release(KeyedEntry d) {
     Key key = d.key;
     if (key == null || !d.ownsKey) {
       return null;
@@ -88,7 +111,7 @@ final class KeyOrder {
    * key must wait too. They no longer count as waiting for a handler, so that messages with other
    * keys can be received.
    */
-  void markKeyAsFailing(InboundDelivery failed, UnsettledDeliveries unsettled) {
+  void markKeyAsFailing(KeyedEntry failed, UnsettledDeliveries unsettled) {
     Key key = failed.key;
     if (key != null) {
       key.failing = true;
@@ -96,7 +119,7 @@ final class KeyOrder {
     }
   }
 
-  private static void own(Key key, InboundDelivery d) {
+  private static void own(Key key, KeyedEntry d) {
     d.ownsKey = true;
     key.owners++;
   }
@@ -114,7 +137,7 @@ final class KeyOrder {
 
   /** Undoes {@link #share}. Returns the message if no earlier one has its key; otherwise null. */
   @Nullable InboundDelivery putBack(InboundDelivery d) {
-    Objects.requireNonNull(d.key).waiting.addFirst(d);
+    Objects.requireNonNull(d.key()).waiting.addFirst(d);
     return release(d);
   }
 

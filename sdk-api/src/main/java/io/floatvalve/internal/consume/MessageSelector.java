@@ -6,6 +6,7 @@ import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveLink.Received;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -38,7 +39,7 @@ final class MessageSelector {
   /**
    * How often a full {@link RepublishWindow} is checked. It can stop being full without an event.
    */
-  private static final long WINDOW_CHECK_NANOS = 100_000_000L;
+  private static final long WINDOW_CHECK_NANOS = Duration.ofMillis(100).toNanos();
 
   private final ConsumerEngine engine;
   private final ConsumerSettings settings;
@@ -171,7 +172,7 @@ final class MessageSelector {
   }
 
   private boolean markForRetry(InboundDelivery d, long now) {
-    if (d.unsentReply != null || !d.tryDecide()) {
+    if (d.hasUnsentReply() || !d.tryDecide()) {
       unsettled.addReady(d);
       return false;
     }
@@ -245,7 +246,7 @@ final class MessageSelector {
         batch.skipWait();
         break;
       }
-      offerToBatch(d.key);
+      offerToBatch(d.key());
     }
     if (batch.messages().isEmpty() || engine.isStopped()) {
       return null;
@@ -331,10 +332,12 @@ final class MessageSelector {
       if (dropIfRevoked(next)) {
         continue;
       }
-      if (!next.orderChecked && keyFunctionRuns) {
+      // Without a key, the order is checked each time: the key function may have failed, or another
+      // delivery of this message may be in a handler now.
+      if (next.key() == null && keyFunctionRuns) {
         wakeAfterKeyFunction = true;
-      } else if (!next.orderChecked && !checkOrder(next)) {
-        offerToBatch(next.key);
+      } else if (next.key() == null && !checkOrder(next)) {
+        offerToBatch(next.key());
         continue;
       } else if (!engine.isStopped() && !batch.isFull() && isAdmitted(next, now)) {
         // Other threads may have stopped the consumer or filled the batch during the key function.
@@ -474,11 +477,10 @@ final class MessageSelector {
       missingKeys.record(found);
       key = Objects.requireNonNullElse(found, "");
     }
-    d.orderChecked = true;
     if (keys.acquire(key, d)) {
       return true;
     }
-    if (d.key != null && d.key.failing) {
+    if (d.key() != null && d.key().failing) {
       unsettled.changeStage(d, Stage.DELAYED);
     }
     return false;
@@ -517,34 +519,10 @@ final class MessageSelector {
    */
   private boolean waitsForOtherDelivery(InboundDelivery d) {
     for (InboundDelivery each = unsettled.oldest(); each != null; each = each.next()) {
-      if (each != d && (each.inHandler() || each.inBatch) && !each.abandoned && isSame(d, each)) {
-        each.addRedelivery(d);
+      if (each.holdBackIfSameMessage(d)) {
         return true;
       }
     }
     return false;
-  }
-
-  /**
-   * Messages without an ID are compared by content, but only across channels, because one channel
-   * never has a message twice.
-   */
-  private static boolean isSame(InboundDelivery d, InboundDelivery other) {
-    Object id = identity(d);
-    return id != null
-        ? id.equals(identity(other))
-        : d.channel != other.channel && fingerprint(d).equals(fingerprint(other));
-  }
-
-  private static Object fingerprint(InboundDelivery d) {
-    if (d.fingerprint == null) {
-      d.fingerprint = Objects.requireNonNullElse(d.received.fingerprint(), d);
-    }
-    return d.fingerprint;
-  }
-
-  private static @Nullable Object identity(InboundDelivery d) {
-    Object id = d.received.identity();
-    return id == null ? d.message().messageId() : id;
   }
 }

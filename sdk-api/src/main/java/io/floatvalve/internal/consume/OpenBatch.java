@@ -29,8 +29,8 @@ final class OpenBatch {
   void add(InboundDelivery d) {
     messages.add(d);
     d.inBatch = true;
-    if (d.key != null) {
-      keys.add(d.key);
+    if (d.key() != null) {
+      keys.add(d.key());
     }
   }
 

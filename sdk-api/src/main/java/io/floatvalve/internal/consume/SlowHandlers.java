@@ -71,7 +71,7 @@ final class SlowHandlers {
         count,
         limit,
         oldest.received.describe(),
-        oldest.key == null ? "" : oldest.key.name(),
+        oldest.key() == null ? "" : oldest.key().name(),
         Duration.ofNanos(now - oldest.startedNanos()),
         thread == null ? "" : thread.getName());
   }
