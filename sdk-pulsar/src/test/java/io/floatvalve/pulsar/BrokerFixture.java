@@ -10,6 +10,8 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveListener;
+import io.floatvalve.internal.spi.Received;
 import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.pulsar.internal.client.ClientSettings;
 import io.floatvalve.pulsar.internal.partition.SubscriptionSettings;
@@ -241,7 +243,7 @@ public final class BrokerFixture implements AutoCloseable {
     return Integer.toString(i).getBytes(UTF_8);
   }
 
-  static int number(ReceiveLink.Received received) {
+  static int number(Received received) {
     return Integer.parseInt(new String(received.message().payload(), UTF_8));
   }
 
@@ -295,11 +297,11 @@ public final class BrokerFixture implements AutoCloseable {
   }
 
   /** Receives {@code count} messages, and waits for them if necessary. */
-  List<ReceiveLink.Received> receive(ReceiveLink link, int count) throws Exception {
-    List<ReceiveLink.Received> received = new ArrayList<>();
+  List<Received> receive(ReceiveLink link, int count) throws Exception {
+    List<Received> received = new ArrayList<>();
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (received.size() < count) {
-      ReceiveLink.Received next = link.poll();
+      Received next = link.poll();
       if (next != null) {
         received.add(next);
       } else if (!listener.available.tryAcquire(
@@ -324,7 +326,7 @@ public final class BrokerFixture implements AutoCloseable {
   }
 
   /** Records what a consumer reports. */
-  static final class RecordingListener implements ReceiveLink.Listener {
+  static final class RecordingListener implements ReceiveListener {
     final Semaphore available = new Semaphore(0);
     final AtomicInteger disconnected = new AtomicInteger();
     final AtomicInteger reconnected = new AtomicInteger();

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
 import io.floatvalve.internal.spi.ReceiveLink;
-import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.Received;
 import io.floatvalve.testkit.CapturedLog;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarFrame;

@@ -5,7 +5,7 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.spi.ReceiveLink;
-import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.Received;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;

@@ -6,6 +6,7 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveListener;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
 import io.floatvalve.testkit.RabbitNode;
 import java.time.Duration;
@@ -14,7 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Opens channels for consuming without the consumer engine, and records their events. */
-final class SubscriptionFixture implements AutoCloseable, ReceiveLink.Listener {
+final class SubscriptionFixture implements AutoCloseable, ReceiveListener {
   private static final AtomicLong GENERATIONS = new AtomicLong();
 
   final RabbitBroker broker;

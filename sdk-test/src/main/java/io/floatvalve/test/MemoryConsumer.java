@@ -2,8 +2,14 @@ package io.floatvalve.test;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Address;
+import io.floatvalve.internal.spi.Observation;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveListener;
+import io.floatvalve.internal.spi.Received;
+import io.floatvalve.internal.spi.RepublishDetails;
+import io.floatvalve.internal.spi.RepublishListener;
 import io.floatvalve.internal.spi.TopicPattern;
+import io.floatvalve.internal.spi.Traits;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,7 +25,7 @@ final class MemoryConsumer implements ReceiveLink {
   private final MemoryBroker broker;
   private final List<MemoryQueue> queues = new ArrayList<>();
   private final @Nullable Address deadLetter;
-  private final Listener listener;
+  private final ReceiveListener listener;
   private final ArrayDeque<ReceivedMessage> waiting = new ArrayDeque<>();
   private final TreeMap<Long, ReceivedMessage> unacknowledged = new TreeMap<>(); // with `waiting`
   private int outageRetries; // how many of those have failed with an outage before
@@ -31,7 +37,7 @@ final class MemoryConsumer implements ReceiveLink {
   private boolean stopped;
   private long received;
 
-  MemoryConsumer(MemoryBroker broker, @Nullable Address deadLetter, Listener listener) {
+  MemoryConsumer(MemoryBroker broker, @Nullable Address deadLetter, ReceiveListener listener) {
     this.broker = broker;
     this.deadLetter = deadLetter;
     this.listener = listener;

@@ -7,6 +7,7 @@ import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveListener;
 import io.floatvalve.rabbitmq.internal.consume.ConsumerSession;
 import io.floatvalve.rabbitmq.internal.message.MessageMapper;
 import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
@@ -127,7 +128,7 @@ class MemoryRabbitBroker extends MemoryBroker {
   }
 
   @Override
-  synchronized ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
+  synchronized ReceiveLink openReceive(ReceiveRequest request, ReceiveListener listener) {
     QueueDeclaration queue = topology.restore(request.addresses().get(0).name());
     String problem = problem(request, queue);
     if (problem != null) {

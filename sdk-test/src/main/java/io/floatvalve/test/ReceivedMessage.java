@@ -1,13 +1,13 @@
 package io.floatvalve.test;
 
 import io.floatvalve.Message;
-import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.Received;
 import org.jspecify.annotations.Nullable;
 
 /** A message that was delivered to a consumer. */
 record ReceivedMessage(
     MemoryQueue queue, StoredMessage stored, int deliveryCount, long arrivedNanos)
-    implements ReceiveLink.Received {
+    implements Received {
 
   @Override
   public Message message() {

@@ -5,6 +5,7 @@ import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerLimits;
 import io.floatvalve.internal.spi.Container;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
@@ -150,7 +151,7 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
       startup.brokerAnswered();
       if (container != null
           && settings.ordering() == Ordering.NONE
-          && container.replacesUnordered(next.link().isSingleActive())) {
+          && container.replacesUnordered(next.link().traits().singleActive())) {
         next.link().close(settings.timeouts().consumerClose());
       } else {
         startUsing(next);
@@ -210,7 +211,9 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
   private static String describeSubscription(ReceiveLink link) {
     String note = link.traits().note();
     return "is subscribed"
-        + (link.isSingleActive() ? ", as the queue's single active consumer or as a standby" : "")
+        + (link.traits().singleActive()
+            ? ", as the queue's single active consumer or as a standby"
+            : "")
         + (note.isEmpty() ? "" : "; " + note);
   }
 
@@ -316,7 +319,7 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
 
   private void replaceLostChannel(ConsumerChannel lost) {
     if (current == lost && stopUsing(lost)) {
-      pauseBeforeDeliveryLimit(lost.link());
+      pauseBeforeDeliveryLimit(lost.link().limits());
       reopenAfter(lost);
     }
   }
@@ -359,10 +362,10 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
 
   /** Returns false if the channel needs no replacement. */
   private boolean stopUsing(ConsumerChannel lost) {
-    boolean timedOut = lost.link().hasTimedOut();
+    boolean timedOut = lost.link().limits().hasTimedOut();
     boolean unsubscribes =
-        (timedOut || lost.link().nearDeliveryLimit() != null)
-            && lost.link().staysUnsubscribedInPause();
+        (timedOut || lost.link().limits().nearDeliveryLimit() != null)
+            && lost.link().limits().staysUnsubscribedInPause();
     engine.lock.lock();
     try {
       if (current != lost || engine.isClosed()) {
@@ -383,7 +386,7 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
   }
 
   /** Other losses than a timeout cause no pause, because the next channel may make progress. */
-  private void pauseBeforeDeliveryLimit(ReceiveLink lost) {
+  private void pauseBeforeDeliveryLimit(BrokerLimits lost) {
     String evidence =
         lost.hasTimedOut() && lost.staysUnsubscribedInPause() ? lost.nearDeliveryLimit() : null;
     if (evidence == null) {

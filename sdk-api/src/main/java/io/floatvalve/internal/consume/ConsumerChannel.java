@@ -1,6 +1,7 @@
 package io.floatvalve.internal.consume;
 
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveListener;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * object. Each message refers to the channel that delivered it, so that it is never acknowledged on
  * another one.
  */
-final class ConsumerChannel implements ReceiveLink.Listener {
+final class ConsumerChannel implements ReceiveListener {
   /** Is called on threads of the client library, so it must not take the engine's lock. */
   interface Listener {
     void messageAvailable();

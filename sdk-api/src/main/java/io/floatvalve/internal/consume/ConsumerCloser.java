@@ -3,7 +3,7 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Outcome;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.spi.ReceiveLink;
-import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.Received;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.floatvalve.internal.health.StallDetector;
 import io.floatvalve.internal.health.Timing;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.latency.LatencyView;
-import io.floatvalve.internal.spi.ReceiveLink.Observation;
+import io.floatvalve.internal.spi.Observation;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.internal.latency.LatencyRecorder;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.latency.LatencyView;
-import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.Received;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.locks.Lock;

@@ -18,8 +18,8 @@ import io.floatvalve.internal.rate.BrokerLimitDetector;
 import io.floatvalve.internal.rate.DeliveryBurstDetector;
 import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.BrokerException;
-import io.floatvalve.internal.spi.ReceiveLink.Observation;
-import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.Observation;
+import io.floatvalve.internal.spi.Received;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -92,7 +92,7 @@ final class ConsumerStatistics {
   /** A single active consumer gets all that its predecessor has left, whenever that one ends. */
   private boolean takesOver() {
     ConsumerChannel channel = engine.channel();
-    return channel != null && channel.link().isSingleActive();
+    return channel != null && channel.link().traits().singleActive();
   }
 
   void recordPollLimited(long now) {

@@ -177,7 +177,7 @@ final class CrashGuard {
   private static boolean isSuspect(InboundDelivery d) {
     return d.received.redelivered()
         && d.received.deliveryCount() >= SUSPECT_DELIVERY
-        && d.channel.link().limitsDeliveries();
+        && d.channel.link().traits().limitsDeliveries();
   }
 
   private boolean admitCounted(InboundDelivery d, List<InboundDelivery> messages) {

@@ -1,7 +1,7 @@
 package io.floatvalve.internal.consume;
 
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
-import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.Received;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -8,8 +8,9 @@ import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
-import io.floatvalve.internal.spi.ReceiveLink.RepublishDetails;
 import io.floatvalve.internal.spi.Rejection;
+import io.floatvalve.internal.spi.RepublishDetails;
+import io.floatvalve.internal.spi.RepublishListener;
 import io.floatvalve.internal.util.Backoff;
 import java.time.Duration;
 import java.time.Instant;
@@ -210,7 +211,7 @@ final class FailureHandler {
   private boolean mayRepublish(ReceiveLink link, Duration delay) {
     return settings.ordering() == Ordering.NONE
         && link.traits().copies()
-        && delay.compareTo(link.longestDelay()) <= 0;
+        && delay.compareTo(link.traits().longestDelay()) <= 0;
   }
 
   private void publishRetry(InboundDelivery d, int attempts, Duration delay, String reason) {
@@ -272,8 +273,7 @@ final class FailureHandler {
   }
 
   /** Publishes a retry or dead letter, and receives the result on any thread. */
-  private final class Republication extends RepublishWindow.Entry
-      implements ReceiveLink.RepublishListener {
+  private final class Republication extends RepublishWindow.Entry implements RepublishListener {
     private final RepublishWindow window;
     private final InboundDelivery delivery;
     private final RepublishDetails copy;

@@ -5,7 +5,7 @@ import io.floatvalve.internal.consume.UnsettledDeliveries.Outcome;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
-import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.Received;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;

@@ -7,10 +7,10 @@ import io.floatvalve.internal.flow.RedeliveryLimit;
 import io.floatvalve.internal.flow.SingleMessageStart;
 import io.floatvalve.internal.flow.StuckHandlerDetector;
 import io.floatvalve.internal.rate.RateLimits;
+import io.floatvalve.internal.spi.Observation;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
-import io.floatvalve.internal.spi.ReceiveLink.Observation;
-import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.Received;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
@@ -104,7 +104,9 @@ final class PrefetchController {
 
   /** The broker could exceed a fixed prefetch when a lower limit ends. */
   private boolean canLimitRedeliveries(ConsumerChannel channel) {
-    return !isFixed() && channel.link().traits().resizable() && channel.link().limitsDeliveries();
+    return !isFixed()
+        && channel.link().traits().resizable()
+        && channel.link().traits().limitsDeliveries();
   }
 
   /** An ordered consumer must receive all requeued messages, or the queue changes their order. */
@@ -444,7 +446,7 @@ final class PrefetchController {
     InboundDelivery oldest = unsettled.oldest();
     return oldest != null
         && Duration.ofNanos(2 * (now - oldest.receivedNanos))
-                .compareTo(channel.link().consumerTimeout())
+                .compareTo(channel.link().limits().consumerTimeout())
             > 0;
   }
 }

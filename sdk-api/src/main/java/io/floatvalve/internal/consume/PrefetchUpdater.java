@@ -1,7 +1,7 @@
 package io.floatvalve.internal.consume;
 
 import io.floatvalve.internal.spi.ReceiveLink;
-import io.floatvalve.internal.spi.ReceiveLink.Traits;
+import io.floatvalve.internal.spi.Traits;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;

@@ -17,15 +17,14 @@ public interface ReceiveSession {
    * @throws BrokerException if the channel cannot be opened. The kind is {@code INVALID} if the
    *     settings can never work
    */
-  ReceiveLink open(Broker.ReceiveRequest request, ReceiveLink.Listener listener)
-      throws BrokerException;
+  ReceiveLink open(Broker.ReceiveRequest request, ReceiveListener listener) throws BrokerException;
 
   /**
    * Raises the crash counter of a message in the background. Returns null if it has none.
    *
    * @param ceiling a counter that has reached this value is only read
    */
-  default @Nullable CrashCounter raiseCrashCounter(ReceiveLink.Received message, int ceiling) {
+  default @Nullable CrashCounter raiseCrashCounter(Received message, int ceiling) {
     return null;
   }
 

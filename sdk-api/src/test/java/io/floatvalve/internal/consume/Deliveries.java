@@ -1,7 +1,7 @@
 package io.floatvalve.internal.consume;
 
 import io.floatvalve.Message;
-import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.Received;
 import org.jspecify.annotations.Nullable;
 
 /** Creates deliveries without a broker, for tests of the classes that store them. */

@@ -3,10 +3,17 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerLimits;
 import io.floatvalve.internal.spi.CrashCounter;
+import io.floatvalve.internal.spi.Observation;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveListener;
 import io.floatvalve.internal.spi.ReceiveSession;
+import io.floatvalve.internal.spi.Received;
+import io.floatvalve.internal.spi.RepublishDetails;
+import io.floatvalve.internal.spi.RepublishListener;
+import io.floatvalve.internal.spi.Traits;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -89,7 +96,7 @@ public final class FakeConsumeBroker implements Broker {
    * A copy that a consumer has sent as a retry or a dead letter. {@code id} is the id of the
    * original message.
    */
-  record Sent(int id, ReceiveLink.RepublishDetails copy, ReceiveLink.RepublishListener done) {}
+  record Sent(int id, RepublishDetails copy, RepublishListener done) {}
 
   @Override
   public String describe() {
@@ -105,12 +112,12 @@ public final class FakeConsumeBroker implements Broker {
   public ReceiveSession newReceiveSession() {
     return new ReceiveSession() {
       @Override
-      public ReceiveLink open(ReceiveRequest request, ReceiveLink.Listener listener) {
+      public ReceiveLink open(ReceiveRequest request, ReceiveListener listener) {
         return openReceive(request, listener);
       }
 
       @Override
-      public CrashCounter raiseCrashCounter(ReceiveLink.Received message, int ceiling) {
+      public CrashCounter raiseCrashCounter(Received message, int ceiling) {
         countedCalls.incrementAndGet();
         Integer id = (Integer) message.nativeMessage();
         int earlier = crashes.getOrDefault(id, 0);
@@ -136,7 +143,7 @@ public final class FakeConsumeBroker implements Broker {
     backlog.values().forEach(each -> each.deliveries = count);
   }
 
-  private ReceiveLink openReceive(ReceiveRequest request, ReceiveLink.Listener listener) {
+  private ReceiveLink openReceive(ReceiveRequest request, ReceiveListener listener) {
     CountDownLatch latch = openingBlocked;
     if (latch != null && request.addresses().get(0).name().equals("silent")) {
       try {
@@ -273,9 +280,9 @@ public final class FakeConsumeBroker implements Broker {
   }
 
   /** One consumer of the queue. */
-  final class FakeChannel implements ReceiveLink {
+  final class FakeChannel implements ReceiveLink, BrokerLimits {
     volatile long unreadable;
-    private final Listener listener;
+    private final ReceiveListener listener;
     private final ArrayDeque<FakeReceived> waiting = new ArrayDeque<>();
     private final TreeMap<Integer, Stored> unacked = new TreeMap<>();
     private int prefetch;
@@ -293,7 +300,7 @@ public final class FakeConsumeBroker implements Broker {
     boolean flushed;
     volatile int lostAcknowledgements;
 
-    private FakeChannel(Listener listener) {
+    private FakeChannel(ReceiveListener listener) {
       this.listener = listener;
     }
 
@@ -352,7 +359,8 @@ public final class FakeConsumeBroker implements Broker {
     @Override
     public Traits traits() {
       synchronized (FakeConsumeBroker.this) {
-        return new Traits(true, resizeEvery, 0, true, storesCopies, "");
+        return new Traits(
+            true, resizeEvery, 0, true, storesCopies, "", Duration.ofDays(1), true, false);
       }
     }
 
@@ -384,8 +392,8 @@ public final class FakeConsumeBroker implements Broker {
     }
 
     @Override
-    public boolean limitsDeliveries() {
-      return true;
+    public BrokerLimits limits() {
+      return this;
     }
 
     @Override
@@ -591,7 +599,7 @@ public final class FakeConsumeBroker implements Broker {
     }
   }
 
-  private final class FakeReceived implements ReceiveLink.Received {
+  private final class FakeReceived implements Received {
     private final Stored stored;
     private final boolean afterReconnect;
     private final int deliveries;

@@ -3,6 +3,7 @@ package io.floatvalve.test;
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveListener;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -26,7 +27,7 @@ public final class MemoryQueues {
     broker.store(queue, message, Duration.ZERO);
   }
 
-  public ReceiveLink subscribe(Broker.ReceiveRequest request, ReceiveLink.Listener listener) {
+  public ReceiveLink subscribe(Broker.ReceiveRequest request, ReceiveListener listener) {
     return broker.openReceive(request, listener);
   }
 

@@ -1,6 +1,6 @@
 package io.floatvalve.pulsar.internal.message;
 
-import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.RepublishDetails;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -99,7 +99,7 @@ public final class FailureProperties {
   public static Map<String, String> of(
       Message<byte[]> original,
       boolean fromRetryTopic,
-      ReceiveLink.RepublishDetails copy,
+      RepublishDetails copy,
       String subscription) {
     Map<String, String> properties = new HashMap<>(original.getProperties());
     String originTopic = original.getTopicName();

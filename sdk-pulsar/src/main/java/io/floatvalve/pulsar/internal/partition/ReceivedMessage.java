@@ -1,7 +1,7 @@
 package io.floatvalve.pulsar.internal.partition;
 
 import io.floatvalve.Message;
-import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.Received;
 import io.floatvalve.pulsar.internal.message.FailureProperties;
 import io.floatvalve.pulsar.internal.message.MessageMapper;
 import java.util.concurrent.TimeUnit;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * reads the number of earlier attempts and the time at which the retry is due. The payload and the
  * headers are converted on first use.
  */
-public final class ReceivedMessage implements ReceiveLink.Received {
+public final class ReceivedMessage implements Received {
   private static final AtomicIntegerFieldUpdater<ReceivedMessage> SETTLED =
       AtomicIntegerFieldUpdater.newUpdater(ReceivedMessage.class, "settled");
 

@@ -1,6 +1,6 @@
 package io.floatvalve.pulsar.internal.retry;
 
-import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.RepublishDetails;
 import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
 import io.floatvalve.pulsar.internal.client.Failures;
 import io.floatvalve.pulsar.internal.client.TokenSupplier;
@@ -129,12 +129,12 @@ public final class Republisher {
     return token.explain(deadLetterSubscription.createIfMissing());
   }
 
-  String topicOf(ReceivedMessage original, ReceiveLink.RepublishDetails copy) {
+  String topicOf(ReceivedMessage original, RepublishDetails copy) {
     return copy.deadLetter() ? subscription.deadLetterTopic() : subscription.retryTopicOf(original);
   }
 
   /** Republishes a message. The result completes when the broker has confirmed it. */
-  CompletableFuture<MessageId> send(ReceivedMessage original, ReceiveLink.RepublishDetails copy) {
+  CompletableFuture<MessageId> send(ReceivedMessage original, RepublishDetails copy) {
     CompletableFuture<Boolean> ready =
         copy.deadLetter() ? prepareDeadLetterTopic() : CompletableFuture.completedFuture(true);
     return inTime(ready)
@@ -156,7 +156,7 @@ public final class Republisher {
    */
   private CompletableFuture<MessageId> sendWithOrWithoutSchema(
       ReceivedMessage original,
-      ReceiveLink.RepublishDetails copy,
+      RepublishDetails copy,
       @Nullable SchemaInfo schema,
       boolean maySubscribe) {
     // A dead letter is stored even so, because nobody can bring a deleted schema back.
@@ -188,7 +188,7 @@ public final class Republisher {
   /** Only the producer knows whether a compressed message exceeds the broker's limit. */
   private CompletableFuture<MessageId> sendWholeOrInChunks(
       ReceivedMessage original,
-      ReceiveLink.RepublishDetails copy,
+      RepublishDetails copy,
       @Nullable SchemaInfo schema,
       boolean maySubscribe) {
     Set<String> keys = new TreeSet<>();
@@ -227,10 +227,7 @@ public final class Republisher {
   }
 
   private CompletableFuture<MessageId> send(
-      Producer<byte[]> producer,
-      Target target,
-      ReceivedMessage original,
-      ReceiveLink.RepublishDetails copy) {
+      Producer<byte[]> producer, Target target, ReceivedMessage original, RepublishDetails copy) {
     boolean fromRetryTopic = original.partition().isRetryTopic();
     TypedMessageBuilder<byte[]> message =
         newMessage(producer, original.nativeMessage(), original.data())

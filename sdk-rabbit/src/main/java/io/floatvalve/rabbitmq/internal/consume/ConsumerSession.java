@@ -5,7 +5,9 @@ import io.floatvalve.internal.spi.Broker.ReceiveRequest;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.CrashCounter;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveListener;
 import io.floatvalve.internal.spi.ReceiveSession;
+import io.floatvalve.internal.spi.Received;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import io.floatvalve.rabbitmq.internal.management.QueuePolicies;
@@ -68,7 +70,7 @@ public final class ConsumerSession implements ReceiveSession {
   }
 
   @Override
-  public ReceiveLink open(ReceiveRequest request, ReceiveLink.Listener listener) {
+  public ReceiveLink open(ReceiveRequest request, ReceiveListener listener) {
     RabbitConsumerSettings settings =
         request.nativeSettings() instanceof RabbitConsumerSettings given
             ? given
@@ -83,7 +85,7 @@ public final class ConsumerSession implements ReceiveSession {
     }
     SharedConnection connection = connectionOfQueue.apply(queue);
     QueueSubscription lost = source;
-    if (lost != null && lost.wasLostBy(ChannelLoss.Cause.TOO_MANY_CONSUMERS)) {
+    if (lost != null && lost.lifecycle().wasLostBy(ChannelLoss.Cause.TOO_MANY_CONSUMERS)) {
       connection.limitToOneConsumerPerChannel();
     }
     ReceiveChannelOpener opener =
@@ -137,7 +139,7 @@ public final class ConsumerSession implements ReceiveSession {
       if (!first) {
         itsRetries.start(); // also in a long pause, because a policy deletes unread retries
       }
-      channel.source().onClosed(() -> keepIfUsable(itsRetries));
+      channel.source().lifecycle().onClosed(() -> keepIfUsable(itsRetries));
     }
     return channel;
   }
@@ -167,7 +169,7 @@ public final class ConsumerSession implements ReceiveSession {
   }
 
   @Override
-  public @Nullable CrashCounter raiseCrashCounter(ReceiveLink.Received message, int ceiling) {
+  public @Nullable CrashCounter raiseCrashCounter(Received message, int ceiling) {
     CrashQueues queues = crashQueues;
     return queues == null ? null : queues.raise((ReceivedMessage) message, ceiling);
   }
@@ -207,7 +209,7 @@ public final class ConsumerSession implements ReceiveSession {
 
     @Override
     public @Nullable RetrySubscription removeRetriesOn(AmqpConnection connection) {
-      if (lost != null && !lost.wasLostWhileConsuming()) {
+      if (lost != null && !lost.lifecycle().wasLostWhileConsuming()) {
         leaveRetriesToOthers();
       }
       RetrySubscription waiting = kept.getAndSet(null);

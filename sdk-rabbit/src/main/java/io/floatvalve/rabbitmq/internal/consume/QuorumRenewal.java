@@ -118,9 +118,10 @@ final class QuorumRenewal implements QueueLease.Renewal {
   private DeliveryLimit limit() throws IOException {
     DeliveryLimit known = withoutPolicy;
     if (known == null) {
-      known = DeliveryLimit.of(QueueProperties.ask(connection, queue), connection.majorVersion());
+      known =
+          DeliveryLimit.of(QueueProperties.ask(connection, queue), connection.version().major());
       withoutPolicy = known;
     }
-    return known.withPolicy(policies.value(queue, "delivery-limit"), connection.majorVersion());
+    return known.withPolicy(policies.value(queue, "delivery-limit"), connection.version().major());
   }
 }

@@ -3,12 +3,20 @@ package io.floatvalve.rabbitmq.internal.consume;
 import io.floatvalve.Health;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
+import io.floatvalve.internal.spi.BrokerLimits;
+import io.floatvalve.internal.spi.Observation;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.Received;
 import io.floatvalve.internal.spi.Rejection;
+import io.floatvalve.internal.spi.RepublishDetails;
+import io.floatvalve.internal.spi.RepublishListener;
+import io.floatvalve.internal.spi.Traits;
 import io.floatvalve.rabbitmq.internal.management.QueuePolicies;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import io.floatvalve.rabbitmq.internal.message.RepublishProperties;
+import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
 import io.floatvalve.rabbitmq.internal.prefetch.PrefetchDemand;
+import io.floatvalve.rabbitmq.internal.prefetch.PrefetchPlan;
 import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
 import io.floatvalve.rabbitmq.internal.publish.RepublishFailure;
 import io.floatvalve.rabbitmq.internal.publish.Republisher;
@@ -16,11 +24,9 @@ import io.floatvalve.rabbitmq.internal.retry.FailureQueues;
 import io.floatvalve.rabbitmq.internal.retry.LegacyRetries;
 import io.floatvalve.rabbitmq.internal.retry.RetryMessage;
 import io.floatvalve.rabbitmq.internal.retry.RetrySubscription;
-import io.floatvalve.rabbitmq.internal.subscription.ChannelLoss;
 import io.floatvalve.rabbitmq.internal.subscription.ConsumedQueueLimits;
 import io.floatvalve.rabbitmq.internal.subscription.QueueSubscription;
 import io.floatvalve.rabbitmq.internal.subscription.RabbitConsumerSettings;
-import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,8 +39,7 @@ import org.jspecify.annotations.Nullable;
  * and the publishing of dead letters into one {@link ReceiveLink}, so that the engine need not know
  * from which queue a message came. It polls the two queues alternately.
  *
- * <p>It also collects the consumer's health findings, and tells the engine about consumer timeouts
- * and about messages that are near the delivery limit. It does not requeue prefetched messages for
+ * <p>It also collects the consumer's health findings. It does not requeue prefetched messages for
  * other consumers if a known limit of the queue could drop them.
  */
 public final class ReceiveChannel implements ReceiveLink {
@@ -68,6 +73,7 @@ public final class ReceiveChannel implements ReceiveLink {
   ReceiveChannel(
       ReceiveRequest request,
       RabbitConsumerSettings settings,
+      ConsumedQueue queue,
       QueueSubscription source,
       ConsumedQueueLimits limits,
       @Nullable RetrySubscription retries,
@@ -90,23 +96,26 @@ public final class ReceiveChannel implements ReceiveLink {
     this.warnings = warnings;
     this.traits =
         new Traits(
-            source.isResizable(),
+            source.plan().way() == PrefetchPlan.Way.SIDE_BY_SIDE,
             RESIZE_EVERY,
             PrefetchDemand.RESIZE_BY,
             source.canRequeue(),
             copies,
-            "");
+            "",
+            retries == null ? Duration.ZERO : MAX_DELAY,
+            queue.mayBeQuorum(),
+            queue.isSingleActive());
     this.handlers = request.handlers();
     if (retries != null) {
       retries.sharing().keepAllWhile(this::mayDeleteRetries);
     }
     source.updateCeiling(handlerTime, limits);
-    source.onClosed(this::handleSourceClosed);
+    source.lifecycle().onClosed(this::handleSourceClosed);
   }
 
   private void handleSourceClosed() {
     ended = true;
-    if (hasTimedOut()) {
+    if (limits.hasTimedOut()) {
       limits.warnIfDeliveryLimitIsUnknown();
     }
     if (deadLetterTarget != null) {
@@ -234,11 +243,6 @@ public final class ReceiveChannel implements ReceiveLink {
   }
 
   @Override
-  public boolean limitsDeliveries() {
-    return source.limitsDeliveries();
-  }
-
-  @Override
   public boolean ack(Received message) {
     return message instanceof RetryMessage retry
         ? Objects.requireNonNull(retries).ack(retry)
@@ -248,11 +252,6 @@ public final class ReceiveChannel implements ReceiveLink {
   @Override
   public void reject(Received message, Rejection how) {
     source.reject((ReceivedMessage) message, how); // such a consumer has no retry queue
-  }
-
-  @Override
-  public boolean isSingleActive() {
-    return source.isSingleActive();
   }
 
   @Override
@@ -270,8 +269,7 @@ public final class ReceiveChannel implements ReceiveLink {
 
   @Override
   public int requeueWaiting(int keep) {
-
-    return source.requeueWaiting(keep, limits.mayDropRequeued(), consumerTimeout());
+    return source.requeueWaiting(keep, limits.mayDropRequeued(), limits.consumerTimeout());
   }
 
   @Override
@@ -321,36 +319,8 @@ public final class ReceiveChannel implements ReceiveLink {
   }
 
   @Override
-  public Duration longestDelay() {
-    return retries == null ? Duration.ZERO : MAX_DELAY;
-  }
-
-  @Override
-  public Duration consumerTimeout() {
-    return limits.consumerTimeout();
-  }
-
-  @Override
-  public boolean hasTimedOut() {
-    return source.wasLostBy(ChannelLoss.Cause.CONSUMER_TIMEOUT);
-  }
-
-  @Override
-  public @Nullable String nearDeliveryLimit() {
-    DeliveryLimit limit = limits.deliveryLimit();
-    ReceivedMessage message = source.near(limit);
-    return message == null
-        ? null
-        : message.describe()
-            + " has a delivery count of "
-            + message.countedDeliveries()
-            + ", with "
-            + limit;
-  }
-
-  @Override
-  public boolean staysUnsubscribedInPause() {
-    return !limits.needsConsumer();
+  public BrokerLimits limits() {
+    return limits;
   }
 
   @Override
@@ -402,13 +372,13 @@ public final class ReceiveChannel implements ReceiveLink {
   @Override
   public void close(Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
-    source.stopNotifications();
+    source.lifecycle().stopNotifications();
     source.flush(deadline);
     if (retries != null) {
       // The source keeps a part of the time, to close without a delivery in transit.
       retries.close(deadline - timeout.toNanos() / 4);
     }
-    source.close(deadline);
+    source.lifecycle().close(deadline);
   }
 
   @Override

@@ -4,7 +4,7 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.Envelope;
 import io.floatvalve.Message;
-import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.Received;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -15,7 +15,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** A message that the broker has delivered. */
-public class ReceivedMessage extends DeliveryTracker.Entry implements ReceiveLink.Received {
+public class ReceivedMessage extends DeliveryTracker.Entry implements Received {
   /** The header with the number of earlier deliveries. Only quorum queues add it. */
   public static final String DELIVERY_COUNT = "x-delivery-count";
 

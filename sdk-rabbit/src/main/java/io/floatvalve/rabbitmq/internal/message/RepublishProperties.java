@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq.internal.message;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.GetResponse;
-import io.floatvalve.internal.spi.ReceiveLink.RepublishDetails;
+import io.floatvalve.internal.spi.RepublishDetails;
 import java.nio.ByteBuffer;
 import java.util.Date;
 import java.util.HashMap;

@@ -8,6 +8,7 @@ import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
 import io.floatvalve.rabbitmq.internal.topology.Queues;
 import java.io.IOException;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -17,16 +18,17 @@ import java.util.function.BooleanSupplier;
 public record ChannelParts(
     Channel channel,
     ConsumedQueue queue,
+    PrefetchPlan plan,
     Object lock,
     PrefetchSwitcher switcher,
     DeliveryTracker deliveries,
     AckSender acks,
     UnregisteredTags tags) {
   /** How long the broker must send nothing before its messages count as complete. */
-  static final long QUIET_NANOS = 200_000_000L;
+  static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /** As long as the connection waits for a response. */
-  static final long WRITE_NANOS = 600_000_000_000L;
+  static final long WRITE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   /** Runs commands on another thread, without the lock. No other step begins until they end. */
   void startStep(BrokerCommands commands) {

@@ -44,17 +44,12 @@ public final class ConsumerCanceller {
   private final Object lock;
   private final List<ChannelConsumer> cancelled = new ArrayList<>(); // guarded by lock
 
-  public ConsumerCanceller(
-      Channel channel,
-      ConsumedQueue queue,
-      PrefetchSwitcher switcher,
-      DeliveryTracker deliveries,
-      Object lock) {
-    this.channel = channel;
-    this.queue = queue;
-    this.switcher = switcher;
-    this.deliveries = deliveries;
-    this.lock = lock;
+  public ConsumerCanceller(ChannelParts parts) {
+    this.channel = parts.channel();
+    this.queue = parts.queue();
+    this.switcher = parts.switcher();
+    this.deliveries = parts.deliveries();
+    this.lock = parts.lock();
   }
 
   /**

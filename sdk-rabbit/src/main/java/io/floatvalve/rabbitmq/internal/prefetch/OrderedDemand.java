@@ -28,12 +28,12 @@ public final class OrderedDemand {
   public OrderedDemand(
       PrefetchDemand demand,
       PrefetchCeiling ceiling,
-      boolean changeable,
+      PrefetchPlan plan,
       long maxBytes,
       int requeuedBefore) {
     this.demand = demand;
     this.ceiling = ceiling;
-    this.changeable = changeable;
+    this.changeable = plan.way().isOrderedChange();
     this.maxBytes = maxBytes;
     this.requeuedBefore = requeuedBefore;
     this.falling = requeuedBefore >= FIRST;

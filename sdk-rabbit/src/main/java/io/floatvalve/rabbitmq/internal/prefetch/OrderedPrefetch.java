@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq.internal.prefetch;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import io.floatvalve.rabbitmq.internal.topology.Queues;
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Adapts the prefetch of an ordered consumer of a quorum queue. {@link OrderedDemand} decides the
@@ -22,10 +23,10 @@ import java.io.IOException;
  */
 public final class OrderedPrefetch {
   // The pauses between attempts to fill a consumer that gets few messages.
-  private static final long MIN_PAUSE_NANOS = 500_000_000L;
-  private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
+  private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
   // After a raise, the engine needs some time to learn what its handlers want.
-  private static final long LOWER_AFTER_NANOS = 1_000_000_000L;
+  private static final long LOWER_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final ChannelParts parts;
   private final PrefetchSwitcher switcher;
@@ -55,13 +56,9 @@ public final class OrderedPrefetch {
     this.onRelease = onRelease;
     this.requeued = new RequeuedMessages(parts.queue(), waiting);
     this.way =
-        parts.queue().isShared()
+        parts.plan().way() == PrefetchPlan.Way.SAME_TAG
             ? new SameTagChange(parts)
             : new SingleActiveChange(parts, demand, sizes, requeued);
-  }
-
-  public int first() {
-    return sizes.first();
   }
 
   /** Returns whether no message may be polled yet. Needs no lock. */

@@ -27,7 +27,7 @@ public final class PendingAcks {
       current = parts.switcher().current();
       // A full tag has received a message for each of its acknowledgements, but an earlier tag gets
       // none.
-      boolean oneTag = !(queue.isSingleActive() && queue.changesInOrder());
+      boolean oneTag = parts.plan().way() != PrefetchPlan.Way.NEW_TAG;
       if (current == null || (oneTag && current.isFull()) || parts.switcher().isChanging()) {
         return;
       }
@@ -38,7 +38,7 @@ public final class PendingAcks {
       // The broker responds to a subscription when the queue has applied the earlier commands.
       if (queue.isSingleActive() && !queue.oneConsumerPerChannel()) {
         parts.switcher().consume(lastInLine, Map.of(ConsumedQueue.PRIORITY, Integer.MIN_VALUE));
-      } else if (queue.isShared() && queue.changesInOrder() && !holdsMessages) {
+      } else if (parts.plan().way() == PrefetchPlan.Way.SAME_TAG && !holdsMessages) {
         new SameTagChange(parts).change(current, current.prefetch());
       } else if (queue.isShared()) {
         awaitRefill(parts, current, deadline);

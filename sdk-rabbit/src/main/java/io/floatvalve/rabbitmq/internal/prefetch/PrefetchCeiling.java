@@ -25,33 +25,25 @@ public final class PrefetchCeiling {
   }
 
   private static final int NONE = PrefetchCalculator.MAX_PREFETCH;
-  private static final int LOWEST = 64;
-  static final int UNDER_DELIVERY_LIMIT = 250;
 
-  private final boolean countsDeliveries;
-  private final boolean timesOut;
-  private final int lowest;
+  private final PrefetchPlan.Ceilings planned;
   private int forTimeout;
   private Limit deliveryLimit = Limit.HIGH;
 
-  public PrefetchCeiling(ConsumedQueue queue, int handlers) {
-    countsDeliveries = queue.isOrderedQuorum() || queue.isSingleActiveQuorum();
-    timesOut =
-        queue.isOrderedQuorum() || (queue.ordered() && queue.classic() && !queue.version43());
-    lowest = Math.max(LOWEST, PrefetchCalculator.prefetch(1, handlers));
-    // A timeout costs a classic queue no message, so nothing waits for the first call there.
-    forTimeout = queue.isOrderedQuorum() ? lowest : NONE;
+  public PrefetchCeiling(PrefetchPlan plan) {
+    planned = plan.ceilings();
+    forTimeout = planned.beforeFirstCall();
   }
 
   /** Returns whether the ceiling has changed. {@code handlerTime} is zero while it is unknown. */
   public boolean update(Duration handlerTime, Duration consumerTimeout, Limit limit) {
     int before = value();
     Limit limitBefore = deliveryLimit;
-    deliveryLimit = countsDeliveries ? limit : Limit.HIGH;
-    if (timesOut && !handlerTime.isZero()) {
+    deliveryLimit = planned.byDeliveryLimit() ? limit : Limit.HIGH;
+    if (planned.byTimeout() && !handlerTime.isZero()) {
       double inTime =
           (double) consumerTimeout.toMillis() * 1e6 / 4 / (double) handlerTime.toNanos();
-      int next = (int) Math.max(lowest, Math.min(NONE, inTime));
+      int next = (int) Math.max(planned.lowest(), Math.min(NONE, inTime));
       if (Math.abs(next - forTimeout) > PrefetchDemand.RESIZE_BY * next) {
         forTimeout = next;
       }
@@ -64,7 +56,7 @@ public final class PrefetchCeiling {
   }
 
   int forDeliveryLimit() {
-    return hasLowDeliveryLimit() ? Math.max(lowest, UNDER_DELIVERY_LIMIT) : NONE;
+    return hasLowDeliveryLimit() ? planned.underLowDeliveryLimit() : NONE;
   }
 
   /**

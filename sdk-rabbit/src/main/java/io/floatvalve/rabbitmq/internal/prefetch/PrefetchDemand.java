@@ -53,7 +53,7 @@ public final class PrefetchDemand {
    *
    * @param handlers how many handlers can run at the same time
    * @param maxWaiting the most messages that wait although they could start
-   * @param constant the {@link ConstantPrefetch}
+   * @param constant the {@link PrefetchPlan#constant}
    * @param maxBytes the current memory limit, in bytes
    */
   public PrefetchDemand(int handlers, int maxWaiting, int constant, LongSupplier maxBytes) {

@@ -7,12 +7,14 @@ import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
+import io.floatvalve.rabbitmq.internal.prefetch.PrefetchPlan.Way;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * <p>These changes would break the order of a quorum queue. So for an ordered consumer of such a
  * queue, this class starts only the first consumer, and runs the steps of {@link OrderedPrefetch}.
  *
- * <p>Callers must hold the lock of the subscription, unless a method says otherwise. Invariants:
+ * <p>Callers must hold the lock of the subscription, unless a method or its interface says
+ * otherwise. Invariants:
  *
  * <ol>
  *   <li>At most two consumers are subscribed: {@code current}, and the one that it replaces.
@@ -43,7 +46,7 @@ import org.slf4j.LoggerFactory;
  *   <li>A cancelled consumer stays in {@code draining} until its messages are settled.
  * </ol>
  */
-public final class PrefetchSwitcher {
+public final class PrefetchSwitcher implements ConsumerReplacement.Steps {
   /*
    * The messages of a cancelled consumer can still be acknowledged, because delivery tags belong to
    * the channel.
@@ -68,27 +71,21 @@ public final class PrefetchSwitcher {
   private static final Logger LOG = LoggerFactory.getLogger(PrefetchSwitcher.class);
 
   // The maximum duration of an attempt to cancel the old consumer.
-  private static final long MAX_WAIT_NANOS = 200_000_000L;
+  private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   // The pause after the first failed attempt to cancel the old consumer. Each further pause is
   // twice as long, up to the maximum.
-  private static final long MIN_PAUSE_NANOS = 500_000_000L;
-  private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
+  private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
   // The longest time for which a full consumer waits for its handlers before it is replaced.
-  private static final long MAX_DRAIN_NANOS = 4_000_000_000L;
+  private static final long MAX_DRAIN_NANOS = TimeUnit.SECONDS.toNanos(4);
   private static final int REQUEUED_FOR_NEW_CONSUMER = 8;
 
-  /**
-   * Only {@link #isClosed}, {@link #firstOrderedPrefetch} and {@link #expectMessages} need the
-   * lock.
-   */
+  /** Only {@link #isClosed} and {@link #expectMessages} need the lock. */
   public interface Subscription extends ChannelConsumer.Listener {
     /** Returns the value of {@link ConnectionTimer#now}. */
     long now();
 
     boolean isClosed();
-
-    /** See {@link OrderedDemand#first}. */
-    int firstOrderedPrefetch();
 
     /** Records that the broker may soon send messages. */
     void expectMessages();
@@ -109,8 +106,10 @@ public final class PrefetchSwitcher {
   private final Channel channel;
   private final Subscriber subscriber;
   private final ConsumedQueue queue;
+  private final PrefetchPlan plan;
   private final String tagPrefix;
   private final PrefetchDemand demand;
+  private final OrderedDemand orderedDemand;
   private final Object lock;
   private final DeliveryTracker deliveries;
 
@@ -122,7 +121,7 @@ public final class PrefetchSwitcher {
   // When the last message of such a consumer was settled, as a value of System.nanoTime().
   private long drainedNanos = System.nanoTime() - OtherConsumers.COUNT_LAG_NANOS;
   private int consumersCreated;
-  private ConsumerReplacement replacement;
+  private Way way;
   private boolean shared; // whether two consumers are known to receive messages side by side
   private boolean waitingForBroker; // whether a thread is waiting for the broker
   private boolean receivedSinceAttempt;
@@ -137,19 +136,23 @@ public final class PrefetchSwitcher {
       Channel channel,
       Subscriber subscriber,
       ConsumedQueue queue,
+      PrefetchPlan plan,
       String tagPrefix,
       PrefetchDemand demand,
+      OrderedDemand orderedDemand,
       Object lock,
       DeliveryTracker deliveries) {
     this.subscription = subscription;
     this.channel = channel;
     this.subscriber = subscriber;
     this.queue = queue;
+    this.plan = plan;
     this.tagPrefix = tagPrefix;
     this.demand = demand;
+    this.orderedDemand = orderedDemand;
     this.lock = lock;
     this.deliveries = deliveries;
-    this.replacement = queue.replacement();
+    this.way = plan.way();
     this.shared = queue.isShared();
   }
 
@@ -279,7 +282,7 @@ public final class PrefetchSwitcher {
   }
 
   boolean isSideBySide() {
-    return replacement == ConsumerReplacement.SIDE_BY_SIDE;
+    return way == Way.SIDE_BY_SIDE;
   }
 
   /** Returns whether the broker needs an acknowledgement before it can send more messages. */
@@ -360,7 +363,7 @@ public final class PrefetchSwitcher {
       }
       return;
     }
-    if (replacement == ConsumerReplacement.NEVER || now < nextAttemptNanos) {
+    if (way == Way.NEVER || way.isOrderedChange() || now < nextAttemptNanos) {
       return;
     }
     ChannelConsumer oldConsumer = old;
@@ -373,14 +376,13 @@ public final class PrefetchSwitcher {
   }
 
   private int firstPrefetch() {
-    if (queue.hasConstantPrefetch()) {
-      return demand.constant();
-    }
-    if (queue.isOrderedQuorum()) {
-      return subscription.firstOrderedPrefetch();
-    }
-    return demand.first(queue.needsHighFirstPrefetch())
-        - (demand.isLimited() ? deliveries.outstanding() : 0);
+    int held = demand.isLimited() ? deliveries.outstanding() : 0;
+    return switch (plan.start()) {
+      case AS_WANTED -> demand.first(false) - held;
+      case HIGH -> demand.first(true) - held;
+      case LOW -> orderedDemand.first();
+      case CONSTANT -> demand.constant();
+    };
   }
 
   private void replaceIfNeeded(ChannelConsumer consumer) {
@@ -397,12 +399,9 @@ public final class PrefetchSwitcher {
     }
     logChange(prefetch, demand);
     ChannelConsumer newConsumer = newConsumer(prefetch);
-    if (replacement == ConsumerReplacement.CANCEL_FIRST) {
-      startThread("floatvalve-rabbit-resize", () -> cancelThenConsume(consumer, newConsumer));
-      return;
-    }
-    if (replacement == ConsumerReplacement.FIRST_IN_LINE) {
-      startThread("floatvalve-rabbit-resize", () -> overtake(consumer, newConsumer));
+    if (!overlaps(way)) {
+      ConsumerReplacement chosen = replacementFor(way);
+      startThread("floatvalve-rabbit-resize", () -> chosen.replace(consumer, newConsumer));
       return;
     }
     old = consumer;
@@ -459,8 +458,8 @@ public final class PrefetchSwitcher {
         });
   }
 
-  /** Subscribes a consumer. Called without the lock. */
-  void consume(ChannelConsumer consumer, Map<String, Object> given) throws IOException {
+  @Override
+  public void consume(ChannelConsumer consumer, Map<String, Object> given) throws IOException {
     Map<String, Object> arguments = new HashMap<>(given);
     Long offset = subscription.nextOffset();
     if (queue.stream() && offset != null) {
@@ -470,71 +469,59 @@ public final class PrefetchSwitcher {
         queue.name(), consumer.prefetch(), consumer.tag(), queue.exclusive(), arguments, consumer);
   }
 
-  /** Replaces a consumer that allows no second one beside it. Called without the lock. */
-  private void cancelThenConsume(ChannelConsumer oldConsumer, ChannelConsumer newConsumer)
-      throws IOException {
-    if (!queue.stream() && !awaitCancellable(oldConsumer, true)) {
-      return;
-    }
-    cancel(oldConsumer, newConsumer);
-    // The broker closes the channel if another exclusive consumer was faster.
+  @Override
+  public void flushAcks() {
     subscription.flush(System.nanoTime() + MAX_DRAIN_NANOS);
-    consume(newConsumer, queue.arguments());
   }
 
-  /** Replaces the single active consumer of a quorum queue. Called without the lock. */
-  private void overtake(ChannelConsumer oldConsumer, ChannelConsumer newConsumer)
-      throws IOException {
-    if (awaitCancellable(oldConsumer, false)) {
-      consume(newConsumer, Map.of(ConsumedQueue.PRIORITY, 1));
-      cancel(oldConsumer, newConsumer);
-    }
+  private ConsumerReplacement replacementFor(Way how) {
+    return switch (how) {
+      case SIDE_BY_SIDE -> new ConsumerReplacement.SideBySide(this);
+      case IN_LINE -> new ConsumerReplacement.InLine(this, queue, channel);
+      case FIRST_IN_LINE -> new ConsumerReplacement.FirstInLine(this);
+      case CANCEL_FIRST -> new ConsumerReplacement.CancelFirst(this, queue);
+      case SAME_TAG, NEW_TAG, NEVER -> throw new IllegalArgumentException(how.name());
+    };
+  }
+
+  /** Returns whether the new consumer subscribes before the first attempt to cancel the old one. */
+  private static boolean overlaps(Way how) {
+    return how == Way.SIDE_BY_SIDE || how == Way.IN_LINE;
   }
 
   /** Makes one attempt to end the time with two consumers. Called without the lock. */
   private void cancelOldConsumer(ChannelConsumer oldConsumer, ChannelConsumer newConsumer)
       throws IOException {
-    ConsumerReplacement how = findReplacement();
-    if (how != ConsumerReplacement.SIDE_BY_SIDE && how != ConsumerReplacement.IN_LINE) {
+    Way how = findWay();
+    if (!overlaps(how)) {
       synchronized (lock) {
         logChange(oldConsumer.prefetch(), "the queue has a single active consumer");
       }
       cancel(newConsumer, oldConsumer);
       return;
     }
-    // A quorum queue does not count the consumers that wait in line.
-    boolean othersInLine =
-        how == ConsumerReplacement.IN_LINE
-            && (!queue.classic() || channel.consumerCount(queue.name()) != 2);
-    if (awaitCancellable(oldConsumer, othersInLine)) {
-      cancel(oldConsumer, newConsumer);
-    }
+    replacementFor(how).replace(oldConsumer, newConsumer);
   }
 
   /** Looks for a single active consumer that the broker did not name. Called without the lock. */
-  private ConsumerReplacement findReplacement() throws IOException {
+  private Way findWay() throws IOException {
     synchronized (lock) {
       if (!isSideBySide() || await(() -> shared, MAX_WAIT_NANOS)) {
-        return replacement;
+        return way;
       }
     }
     boolean ready = channel.messageCount(queue.name()) > 0;
     synchronized (lock) {
       if (ready && !await(() -> shared, MAX_WAIT_NANOS)) {
-        replacement = queue.replacementIfSingleActive();
+        way = plan.wayIfSingleActive();
         cancelEarly = false;
       }
-      return replacement;
+      return way;
     }
   }
 
-  /**
-   * Waits for a short time until a consumer can be cancelled. After a timeout, plans the next
-   * attempt and returns false. Called without the lock.
-   *
-   * @param handsOver whether another process may receive the following messages
-   */
-  private boolean awaitCancellable(ChannelConsumer consumer, boolean handsOver) {
+  @Override
+  public boolean awaitCancellable(ChannelConsumer consumer, boolean handsOver) {
     synchronized (lock) {
       suspend(consumer);
       if (await(() -> mayCancel(consumer), MAX_WAIT_NANOS)
@@ -563,8 +550,8 @@ public final class PrefetchSwitcher {
     }
   }
 
-  /** Called without the lock. */
-  private void cancel(ChannelConsumer cancelled, @Nullable ChannelConsumer remaining)
+  @Override
+  public void cancel(ChannelConsumer cancelled, @Nullable ChannelConsumer remaining)
       throws IOException {
     channel.basicCancel(cancelled.tag());
     synchronized (lock) {

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * other consumers, or if the oldest one has waited for half of the consumer timeout (by default, 15
  * of 30 minutes). Even then, redelivered messages and messages with an expiration stay in memory.
  * Nothing is requeued on a queue whose consumer cannot be replaced {@link
- * ConsumerReplacement#SIDE_BY_SIDE side by side}.
+ * PrefetchPlan.Way#SIDE_BY_SIDE side by side}.
  *
  * <p>A paused consumer unsubscribes only while the queue has other consumers, and never from an
  * auto-delete queue. The lock of the subscription guards this object.
@@ -29,16 +29,11 @@ public final class RequeueRule {
   private final OtherConsumers others;
   private boolean paused;
 
-  public RequeueRule(
-      AmqpConnection connection,
-      ConsumedQueue queue,
-      PrefetchSwitcher switcher,
-      PrefetchDemand demand,
-      AckSender acks) {
-    this.queue = queue;
-    this.switcher = switcher;
+  public RequeueRule(AmqpConnection connection, ChannelParts parts, PrefetchDemand demand) {
+    this.queue = parts.queue();
+    this.switcher = parts.switcher();
     this.demand = demand;
-    this.acks = acks;
+    this.acks = parts.acks();
     this.others =
         new OtherConsumers(connection, queue.name(), switcher::consumersAtBroker, () -> {});
   }

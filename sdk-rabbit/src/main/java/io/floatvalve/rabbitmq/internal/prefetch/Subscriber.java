@@ -27,7 +27,7 @@ public final class Subscriber {
 
   public Subscriber(AmqpConnection connection, Channel channel, QueueType type) {
     this.channel = channel;
-    this.setsGlobalLimit = connection.majorVersion() == 3 && type == QueueType.QUORUM;
+    this.setsGlobalLimit = connection.version().major() == 3 && type == QueueType.QUORUM;
   }
 
   /** Starts a consumer. Waits for the broker. */

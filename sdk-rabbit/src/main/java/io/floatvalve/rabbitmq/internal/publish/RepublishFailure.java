@@ -1,6 +1,6 @@
 package io.floatvalve.rabbitmq.internal.publish;
 
-import io.floatvalve.internal.spi.ReceiveLink.RepublishListener;
+import io.floatvalve.internal.spi.RepublishListener;
 import org.jspecify.annotations.Nullable;
 
 /** Why the broker has not confirmed a retry or a dead letter. */

@@ -1,6 +1,8 @@
 package io.floatvalve.rabbitmq.internal.subscription;
 
+import io.floatvalve.internal.spi.BrokerLimits;
 import io.floatvalve.rabbitmq.internal.management.QueuePolicies;
+import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
 import io.floatvalve.rabbitmq.internal.prefetch.PrefetchCeiling.Limit;
 import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
@@ -8,6 +10,7 @@ import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.time.Duration;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,14 +24,15 @@ import org.slf4j.LoggerFactory;
  * <p>The limits come from the arguments of the queue and, if {@code managementUri} is set, from its
  * policy. No method waits.
  */
-public final class ConsumedQueueLimits {
+public final class ConsumedQueueLimits implements BrokerLimits {
   private static final Logger LOG = LoggerFactory.getLogger(ConsumedQueueLimits.class);
-  private static final long REFRESH_NANOS = 30_000_000_000L;
-  private static final long FIRST_RESPONSE_NANOS = 2_000_000_000L;
+  private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long FIRST_RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long LOW_DELIVERY_LIMIT = 1_000;
-  private static final long DEFAULT_TIMEOUT_MILLIS = 30 * 60_000;
+  private static final long DEFAULT_TIMEOUT_MILLIS = TimeUnit.MINUTES.toMillis(30);
 
   private final ConsumedQueue queue;
+  private final SubscriptionLifecycle lifecycle;
   private final DeliveryLimit withoutPolicy;
   private final @Nullable QueuePolicies policies;
   private final @Nullable Object timeoutArgument;
@@ -41,10 +45,12 @@ public final class ConsumedQueueLimits {
 
   public ConsumedQueueLimits(
       ConsumedQueue queue,
+      SubscriptionLifecycle lifecycle,
       @Nullable QueueDeclaration declared,
       DeliveryLimit withoutPolicy,
       @Nullable QueuePolicies policies) {
     this.queue = queue;
+    this.lifecycle = lifecycle;
     this.withoutPolicy = withoutPolicy;
     this.policies = policies;
     this.timeoutArgument = declared == null ? null : declared.arguments().get("x-consumer-timeout");
@@ -100,6 +106,7 @@ public final class ConsumedQueueLimits {
   }
 
   /** Returns the timeout of the application's declaration or of a policy, or else the default. */
+  @Override
   public Duration consumerTimeout() {
     return consumerTimeout;
   }
@@ -124,15 +131,34 @@ public final class ConsumedQueueLimits {
   public DeliveryLimit deliveryLimit() {
     return queue.classic() || queue.stream()
         ? withoutPolicy
-        : withoutPolicy.withPolicy(policy("delivery-limit"), queue.majorVersion());
+        : withoutPolicy.withPolicy(policy("delivery-limit"), queue.version().major());
+  }
+
+  @Override
+  public boolean hasTimedOut() {
+    return lifecycle.wasLostBy(ChannelLoss.Cause.CONSUMER_TIMEOUT);
+  }
+
+  @Override
+  public @Nullable String nearDeliveryLimit() {
+    DeliveryLimit limit = deliveryLimit();
+    ReceivedMessage message = lifecycle.near(limit);
+    return message == null
+        ? null
+        : message.describe()
+            + " has a delivery count of "
+            + message.countedDeliveries()
+            + ", with "
+            + limit;
   }
 
   /**
-   * Returns whether the queue should have a consumer even in a pause, so that it does not expire.
-   * For a classic queue that costs no delivery, so it needs no known reason.
+   * A queue that can expire should have a consumer even in a pause. For a classic queue that costs
+   * no delivery, so it needs no known reason.
    */
-  public boolean needsConsumer() {
-    return queue.classic() || has("expires");
+  @Override
+  public boolean staysUnsubscribedInPause() {
+    return !queue.classic() && !has("expires");
   }
 
   /** Returns whether a known rule can drop a message after its first requeue. */

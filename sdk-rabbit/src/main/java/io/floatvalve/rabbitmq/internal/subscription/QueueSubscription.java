@@ -4,52 +4,42 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Envelope;
 import io.floatvalve.internal.spi.Broker.ReceiveRequest;
+import io.floatvalve.internal.spi.Observation;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.Rejection;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
-import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import io.floatvalve.rabbitmq.internal.prefetch.AckSender;
 import io.floatvalve.rabbitmq.internal.prefetch.ChannelConsumer;
 import io.floatvalve.rabbitmq.internal.prefetch.ChannelParts;
-import io.floatvalve.rabbitmq.internal.prefetch.ConstantPrefetch;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
-import io.floatvalve.rabbitmq.internal.prefetch.ConsumerCanceller;
-import io.floatvalve.rabbitmq.internal.prefetch.ConsumerReplacement;
 import io.floatvalve.rabbitmq.internal.prefetch.OrderedDemand;
 import io.floatvalve.rabbitmq.internal.prefetch.OrderedPrefetch;
 import io.floatvalve.rabbitmq.internal.prefetch.PrefetchCeiling;
 import io.floatvalve.rabbitmq.internal.prefetch.PrefetchDemand;
+import io.floatvalve.rabbitmq.internal.prefetch.PrefetchPlan;
 import io.floatvalve.rabbitmq.internal.prefetch.PrefetchSwitcher;
 import io.floatvalve.rabbitmq.internal.prefetch.RequeueRule;
 import io.floatvalve.rabbitmq.internal.prefetch.Subscriber;
 import io.floatvalve.rabbitmq.internal.prefetch.UnregisteredTags;
 import io.floatvalve.rabbitmq.internal.prefetch.WaitingMessages;
-import io.floatvalve.rabbitmq.internal.topology.DeliveryLimit;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Consumes one queue on one AMQP channel. It buffers the messages that the broker delivers until
- * the engine polls them, and then acknowledges or requeues them as the engine says. When the
- * channel or the connection fails, or the broker cancels the consumer, this object reports the
- * reason and ends, and the engine opens another one.
+ * the engine polls them, and then acknowledges or requeues them as the engine says.
  *
  * <p>It owns the lock that its helpers share: {@link PrefetchSwitcher} and {@link OrderedPrefetch}
  * change the prefetch, {@link AckSender} writes the acknowledgements, {@link RequeueRule} decides
- * what other consumers should get, {@link ConsumerCanceller} stops the deliveries, and {@link
- * SubscriptionCloser} closes the channel.
+ * what other consumers should get, and {@link SubscriptionLifecycle} ends the subscription.
  */
 public final class QueueSubscription
     implements PrefetchSwitcher.Subscription, AckSender.Subscription {
@@ -67,22 +57,18 @@ public final class QueueSubscription
   private static final long MAX_PREFETCH_FACTOR = 4;
   private static final long MAX_PREFETCH_EXCESS = 1_000;
 
-  private static final Logger LOG = LoggerFactory.getLogger(QueueSubscription.class);
-
   private final AmqpConnection connection;
-  private final Channel channel;
   private final ReceiveNotifier notifier;
   private final ReceiveRequest request;
   private final ConnectionTimer timer;
   private final ConsumedQueue consumed;
-  private final boolean stream;
   private final boolean canRequeue;
   private final String queue;
 
   private final String name;
   private final Instant firstOpened;
-  private final ConsumerCanceller canceller;
-  private final SubscriptionCloser closer;
+  private final PrefetchPlan plan;
+  private final SubscriptionLifecycle lifecycle;
 
   private final Object lock = new Object();
 
@@ -93,7 +79,6 @@ public final class QueueSubscription
   private final PrefetchCeiling ceiling;
   private final AckSender acks;
   private final RequeueRule requeues;
-  private final ChannelParts parts;
   private final @Nullable OrderedPrefetch ordered; // only for an ordered consumer of a quorum queue
   private final WaitingMessages waiting = new WaitingMessages();
   private long received;
@@ -104,13 +89,7 @@ public final class QueueSubscription
   /** Whether to notify the engine when the next message arrives. */
   private boolean notifyNext;
 
-  private boolean stopped;
-  private boolean closed;
-  private volatile @Nullable ChannelLoss loss; // null unless the channel was lost
-  private final List<Runnable> onClosed = new ArrayList<>(2);
   private final StreamPosition position;
-
-  private volatile boolean accepted;
 
   public QueueSubscription(
       AmqpConnection connection,
@@ -122,60 +101,51 @@ public final class QueueSubscription
       SubscriptionHistory history)
       throws IOException {
     this.connection = connection;
-    this.channel = channel;
     this.notifier = notifier;
     this.request = request;
     this.queue = consumed.name();
-    this.stream = consumed.stream();
     this.timer = connection.timer();
     this.consumed = consumed;
+    this.plan = PrefetchPlan.of(consumed, request);
     this.demand =
         new PrefetchDemand(
-            request.handlers(),
-            request.maxPrefetch(),
-            ConstantPrefetch.of(consumed, request),
-            request.currentMaxBytes());
-    this.ceiling = new PrefetchCeiling(consumed, request.handlers());
+            request.handlers(), request.maxPrefetch(), plan.constant(), request.currentMaxBytes());
+    this.ceiling = new PrefetchCeiling(plan);
+    OrderedDemand sizes =
+        new OrderedDemand(demand, ceiling, plan, request.maxBytes(), history.unacknowledged());
     // The consumer tags begin with this name. The channel can have several consumers, because each
     // change of the prefetch starts a new one.
     this.name =
         String.format(
             "floatvalve-%08x-%d-", ThreadLocalRandom.current().nextInt(), request.generation());
     this.firstOpened = history.firstOpened();
-    this.position = new StreamPosition(stream, history.nextOffset());
+    this.position = new StreamPosition(consumed.stream(), history.nextOffset());
     demand.continueWith(history.peakBytes());
     Subscriber subscriber = new Subscriber(connection, channel, consumed.properties().type());
     this.switcher =
-        new PrefetchSwitcher(this, channel, subscriber, consumed, name, demand, lock, deliveries);
-    this.canceller = new ConsumerCanceller(channel, consumed, switcher, deliveries, lock);
+        new PrefetchSwitcher(
+            this, channel, subscriber, consumed, plan, name, demand, sizes, lock, deliveries);
 
     this.canRequeue = request.ordering() == Ordering.NONE && !consumed.stream();
     this.acks =
         new AckSender(this, channel, timer, settings.acknowledgementDelay(), lock, deliveries);
-    this.requeues = new RequeueRule(connection, consumed, switcher, demand, acks);
-    this.parts =
+    ChannelParts parts =
         new ChannelParts(
-            channel, consumed, lock, switcher, deliveries, acks, new UnregisteredTags(this));
-    this.ordered = consumed.isOrderedQuorum() ? newOrderedPrefetch(history) : null;
-    this.closer = new SubscriptionCloser(parts, canceller, this::isClosed);
+            channel, consumed, plan, lock, switcher, deliveries, acks, new UnregisteredTags(this));
+    this.requeues = new RequeueRule(connection, parts, demand);
+    this.ordered =
+        consumed.isOrderedQuorum()
+            ? new OrderedPrefetch(parts, demand, sizes, waiting, notifier::messageAvailable)
+            : null;
+    this.lifecycle =
+        new SubscriptionLifecycle(
+            connection, timer, parts, ordered, notifier, this::discardWaiting);
     timer.add(acks);
     // RabbitMQ's client passes messages with an unknown consumer tag to this consumer. Without it,
     // the client would throw an exception.
     channel.setDefaultConsumer(parts.tags());
     // If the channel is already closed, RabbitMQ's client calls the listener at once.
-    connection.addShutdownListener(
-        channel, signal -> closeAfter(ChannelLoss.ofClose(signal, oldestUnsettled())));
-  }
-
-  private OrderedPrefetch newOrderedPrefetch(SubscriptionHistory history) {
-    OrderedDemand sizes =
-        new OrderedDemand(
-            demand,
-            ceiling,
-            consumed.changesInOrder(),
-            request.maxBytes(),
-            history.unacknowledged());
-    return new OrderedPrefetch(parts, demand, sizes, waiting, notifier::messageAvailable);
+    connection.addShutdownListener(channel, lifecycle::handleShutdown);
   }
 
   public String queue() {
@@ -194,47 +164,25 @@ public final class QueueSubscription
     }
   }
 
-  public boolean wasLostBy(ChannelLoss.Cause cause) {
-    ChannelLoss known = loss;
-    return known != null && known.cause() == cause;
-  }
-
   @Override
   public void acceptedByBroker() {
-    accepted = true;
+    lifecycle.acceptedByBroker();
   }
 
-  /** Returns whether the broker had accepted a consumer on this channel before it was lost. */
-  public boolean wasLostWhileConsuming() {
-    return accepted && loss != null;
+  public PrefetchPlan plan() {
+    return plan;
   }
 
-  /** Returns an unacknowledged message that is near the limit, or null. */
-  public @Nullable ReceivedMessage near(DeliveryLimit limit) {
-    synchronized (lock) {
-      return (ReceivedMessage)
-          deliveries.oldestUnsettled(
-              each -> limit.isNear(((ReceivedMessage) each).countedDeliveries()));
-    }
-  }
-
-  public boolean isResizable() {
-    return consumed.replacement() == ConsumerReplacement.SIDE_BY_SIDE;
+  public SubscriptionLifecycle lifecycle() {
+    return lifecycle;
   }
 
   /** See {@link ReceiveLink#prefetchRemedy}. */
   public @Nullable String prefetchRemedy() {
-    boolean constant =
-        ordered != null
-            ? !consumed.changesInOrder()
-            : consumed.replacement() == ConsumerReplacement.NEVER;
+    boolean constant = plan.way() == PrefetchPlan.Way.NEVER;
     synchronized (lock) {
       return constant ? "set a higher prefetch" : ceiling.remedy(deliveries.outstanding());
     }
-  }
-
-  public boolean limitsDeliveries() {
-    return !consumed.classic() && !stream;
   }
 
   /**
@@ -245,20 +193,6 @@ public final class QueueSubscription
     return canRequeue;
   }
 
-  /**
-   * Adds an action that runs when the channel is lost or closed. If the channel is already closed,
-   * runs the action now.
-   */
-  public void onClosed(Runnable action) {
-    synchronized (lock) {
-      if (!closed) {
-        onClosed.add(action);
-        return;
-      }
-    }
-    action.run();
-  }
-
   @Override
   public long now() {
     return timer.now();
@@ -266,7 +200,7 @@ public final class QueueSubscription
 
   @Override
   public boolean isClosed() {
-    return closed;
+    return lifecycle.isClosed();
   }
 
   // The following methods receive messages.
@@ -284,7 +218,7 @@ public final class QueueSubscription
     boolean notifyNow;
     boolean tooMany;
     synchronized (lock) {
-      if (closed) {
+      if (isClosed()) {
         return; // the broker redelivers the message
       }
       deliveries.track(message);
@@ -297,7 +231,7 @@ public final class QueueSubscription
       notifyNext &= !notifyNow;
       position.received(message);
       switcher.handleDelivery(consumer);
-      closer.received(message.arrivedNanos());
+      lifecycle.received(message.arrivedNanos());
       if (demand.updateMessageSize(body.length) || ordered != null) {
         continuePrefetchChange();
       }
@@ -348,14 +282,14 @@ public final class QueueSubscription
    *
    * @param allWaiting how many messages wait for a handler, including messages from the retry queue
    */
-  public ReceiveLink.Observation observe(int allWaiting) {
+  public Observation observe(int allWaiting) {
     synchronized (lock) {
       int notWaiting = request.handlers() + demand.reservedForAcks(switcher.prefetch());
       int limit = switcher.maxUnacknowledged();
       int window = limit == 0 ? 0 : Math.max(1, limit - notWaiting);
       int unusedPrefetch = switcher.unusedPrefetch();
-      return new ReceiveLink.Observation(
-          !closed,
+      return new Observation(
+          !isClosed(),
           window,
           allWaiting,
           waiting.bytes(),
@@ -398,20 +332,15 @@ public final class QueueSubscription
   public long continuePrefetchChange() {
     long now = now();
     switcher.continuePrefetchChange(now);
-    if (ordered != null && !closed) {
+    if (ordered != null && !isClosed()) {
       ordered.continueChange(now);
     }
     return switcher.nextStepNanos();
   }
 
   @Override
-  public int firstOrderedPrefetch() {
-    return Objects.requireNonNull(ordered).first();
-  }
-
-  @Override
   public void expectMessages() {
-    closer.expectMessages();
+    lifecycle.expectMessages();
   }
 
   @Override
@@ -427,7 +356,7 @@ public final class QueueSubscription
    */
   public boolean ack(ReceivedMessage message) {
     synchronized (lock) {
-      if (closed) {
+      if (isClosed()) {
         return false;
       }
       if (deliveries.ack(message)) {
@@ -448,7 +377,7 @@ public final class QueueSubscription
   public void reject(ReceivedMessage message, Rejection how) {
     boolean returns = how != Rejection.REJECT;
     synchronized (lock) {
-      if (closed || (returns && stopped && isRequeuedByClosing())) {
+      if (isClosed() || (returns && lifecycle.isStopped() && isRequeuedByClosing())) {
         return;
       }
       if (returns && ordered != null) {
@@ -486,14 +415,14 @@ public final class QueueSubscription
       }
       requeues.updateSubscription();
       ReceivedMessage oldest = waiting.peek();
-      if (!stopped
+      if (!lifecycle.isStopped()
           && (mayBeDropped
               || oldest == null
               || !requeues.isUseful(oldest, keep, consumerTimeout))) {
         return 0;
       }
       List<ReceivedMessage> excess =
-          waiting.removeBeyond(keep, stopped ? any -> true : requeues.mayRequeue());
+          waiting.removeBeyond(keep, lifecycle.isStopped() ? any -> true : requeues.mayRequeue());
       excess.forEach(deliveries::requeue);
       acks.runAt(0);
       return excess.size();
@@ -508,14 +437,15 @@ public final class QueueSubscription
 
   public boolean hasUnsubscribed() {
     synchronized (lock) {
-      return switcher.hasUnsubscribed() && !closed;
+      return switcher.hasUnsubscribed() && !isClosed();
     }
   }
 
   /** Requeues a polled message if the consumer has left the queue to others, and returns true. */
   public boolean takeBackInPause(ReceivedMessage message) {
     synchronized (lock) {
-      boolean leaves = switcher.hasUnsubscribed() && !closed && requeues.mayRequeue().test(message);
+      boolean leaves =
+          switcher.hasUnsubscribed() && !isClosed() && requeues.mayRequeue().test(message);
       if (leaves) {
         requeue(List.of(message));
       }
@@ -525,13 +455,15 @@ public final class QueueSubscription
 
   /** Returns whether messages are requeued only when the channel is closed. */
   private boolean isRequeuedByClosing() {
-    return closed || stream || !canRequeue || (stopped && !consumed.isCancellableAtAnyTime());
+    return isClosed()
+        || !canRequeue
+        || (lifecycle.isStopped() && !consumed.isCancellableAtAnyTime());
   }
 
   @Override
   public void writeAcksSoon() {
     synchronized (lock) {
-      if (!closed) {
+      if (!isClosed()) {
         acks.runAt(0);
       }
     }
@@ -542,7 +474,7 @@ public final class QueueSubscription
     return acks.flush(deadline);
   }
 
-  // The following methods stop consuming and close the channel.
+  // The following methods end the subscription.
 
   /**
    * Stops consuming. Messages that have arrived can still be handled and acknowledged.
@@ -550,120 +482,23 @@ public final class QueueSubscription
    * @param timeout how long to wait for the broker
    */
   public void stop(Duration timeout) {
-    int acksToCome;
-    synchronized (lock) {
-      if (stopped || closed) {
-        return;
-      }
-      stopped = true;
-      acksToCome = polled + deliveries.unsent();
-    }
-    canceller.stop(acksToCome, timeout);
+    lifecycle.stop(() -> polled, timeout);
   }
 
-  /** Stops reporting events of this channel to the consumer engine. */
-  public void stopNotifications() {
-    notifier.stop();
-  }
-
-  /**
-   * Closes the channel. The broker then requeues all unacknowledged messages.
-   *
-   * @param deadline a value of {@link System#nanoTime}
-   */
-  public void close(long deadline) {
-    closer.prepare(ordered, deadline);
-    if (markClosed(null)) {
-      closer.closeChannel(connection, deadline);
-    }
-  }
-
-  public boolean isSingleActive() {
-    return consumed.isSingleActive();
-  }
-
-  /**
-   * The queue was deleted or has moved to another node. From 4.3 on, a quorum queue also cancels a
-   * consumer at its timeout, with the same frame.
-   */
   @Override
   public void cancelledByBroker() {
-    boolean mayTimeOut = consumed.version43() && limitsDeliveries();
-    closeAfter(ChannelLoss.ofCancel(queue, mayTimeOut ? oldestUnsettled() : null));
+    lifecycle.cancelledByBroker();
   }
 
-  private @Nullable ReceivedMessage oldestUnsettled() {
-    synchronized (lock) {
-      return (ReceivedMessage) deliveries.oldestUnsettled();
-    }
-  }
-
-  /**
-   * Closes the channel after a failure, and notifies the engine, which then opens another channel.
-   * Called without the lock.
-   *
-   * @param connection whether the whole connection has failed, and not only this channel
-   * @param detail the reason, for logs and events
-   */
   @Override
   public void closeAfterFailure(boolean connection, String detail) {
-    // A command that waits for its answer can fail before the loss of its connection is reported.
-    closeAfter(ChannelLoss.of(connection || !channel.getConnection().isOpen(), detail));
+    lifecycle.closeAfterFailure(connection, detail);
   }
 
-  private void closeAfter(ChannelLoss cause) {
-    if (!markClosed(cause)) {
-      return;
-    }
-    if (cause.connection()) {
-      warnIfMessagesMayBeStuck();
-    }
-    notifier.reportLoss(cause.connection(), cause.explain(queue));
-    if (channel.isOpen()) {
-      Threads.start("floatvalve-rabbit-close", () -> AmqpConnection.abort(channel));
-    }
-  }
-
-  /** The client cannot tell a crashed node from a lost connection, which leaves nothing stuck. */
-  private void warnIfMessagesMayBeStuck() {
-    int messages;
-    synchronized (lock) {
-      messages = switcher.unacknowledgedOfCancelled();
-    }
-    if (messages > 0 && limitsDeliveries() && !consumed.version43() && !consumed.isSingleActive()) {
-      LOG.warn(
-          "Queue '{}': the connection was lost while {} messages of a cancelled consumer were"
-              + " unacknowledged. If its node has crashed, RabbitMQ before 4.3 may not requeue them."
-              + " If they stay unacknowledged after that node has returned, restart the other nodes"
-              + " one by one",
-          queue,
-          messages);
-    }
-  }
-
-  /**
-   * Marks the channel as closed, and removes the waiting messages from the buffer. The broker
-   * redelivers them. Returns false if the channel was already closed.
-   */
-  private boolean markClosed(@Nullable ChannelLoss cause) {
-    synchronized (lock) {
-      if (closed) {
-        return false;
-      }
-      closed = true;
-      loss = cause;
-      position.rewindToUnsettled(deliveries);
-      waiting.clear();
-      if (cause != null && cause.connection()) {
-        // This object stays until the broker is back, and `near` needs only one message.
-        deliveries.releaseAllButHighest(each -> ((ReceivedMessage) each).countedDeliveries());
-      }
-      lock.notifyAll();
-    }
-    timer.remove(acks);
-    connection.removeListener(notifier);
-    onClosed.forEach(Runnable::run); // the list does not change any more
-    return true;
+  /** Called with the lock when the channel ends. The broker redelivers these messages. */
+  private void discardWaiting() {
+    position.rewindToUnsettled(deliveries);
+    waiting.clear();
   }
 
   @Override

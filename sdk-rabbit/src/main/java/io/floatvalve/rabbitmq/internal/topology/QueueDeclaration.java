@@ -158,7 +158,7 @@ public record QueueDeclaration(
    * RabbitMQ 3 has no default limit, and would drop messages because of this argument.
    */
   QueueDeclaration withoutDeliveryLimit(AmqpConnection connection) {
-    return connection.majorVersion() >= 4 ? withArgument(DELIVERY_LIMIT, -1) : this;
+    return connection.version().major() >= 4 ? withArgument(DELIVERY_LIMIT, -1) : this;
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq.internal.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.rabbitmq.internal.connection.BrokerVersion;
 import io.floatvalve.rabbitmq.internal.prefetch.ConsumedQueue;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
@@ -26,7 +27,8 @@ class OrderWarningTest {
     String name = UUID.randomUUID().toString();
     var properties = QueueProperties.of(QueueDeclaration.durable(name, "quorum"));
     var queue =
-        new ConsumedQueue(name, false, Map.of(), properties, 4, true, false, true, false, switched);
+        new ConsumedQueue(
+            name, false, Map.of(), properties, new BrokerVersion(4, 2), true, false, switched);
 
     try (CapturedLog log = CapturedLog.start()) {
       new QueueWarnings().checkAtStart(queue, ordering, 1, () -> remaining);

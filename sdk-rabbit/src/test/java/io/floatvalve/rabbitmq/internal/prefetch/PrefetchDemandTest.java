@@ -2,13 +2,11 @@ package io.floatvalve.rabbitmq.internal.prefetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.floatvalve.internal.spi.Broker.ReceiveRequest;
-import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.rabbitmq.internal.connection.BrokerVersion;
 import io.floatvalve.rabbitmq.internal.prefetch.PrefetchCeiling.Limit;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,7 +18,7 @@ class PrefetchDemandTest {
   private static ConsumedQueue quorumQueue(boolean ordered, boolean switched) {
     var properties = QueueProperties.of(QueueDeclaration.durable("orders", "quorum"));
     return new ConsumedQueue(
-        "orders", false, Map.of(), properties, 4, true, false, ordered, false, switched);
+        "orders", false, Map.of(), properties, new BrokerVersion(4, 2), ordered, false, switched);
   }
 
   @ParameterizedTest
@@ -37,32 +35,21 @@ class PrefetchDemandTest {
   })
   void constantPrefetch_followsTheSettings_butNotTheHeap(
       boolean ordered, boolean switched, long mebibytes, int handlers, int expected) {
-    var smallHeap =
-        new ReceiveRequest(
-            List.of(),
-            null,
-            ordered ? Ordering.BY_KEY : Ordering.NONE,
-            handlers,
-            4,
-            1_000,
-            4 << 20,
-            mebibytes << 20,
-            () -> 4 << 20,
-            List.of(),
-            null,
-            1,
-            null,
-            Duration.ZERO);
+    var smallHeap = PrefetchPlanTest.requestWithSmallHeap(ordered, handlers, mebibytes);
 
-    assertThat(ConstantPrefetch.of(quorumQueue(ordered, switched), smallHeap)).isEqualTo(expected);
+    assertThat(PrefetchPlan.of(quorumQueue(ordered, switched), smallHeap).constant())
+        .isEqualTo(expected);
   }
 
   @ParameterizedTest
   @CsvSource({"LOW,true,0", "HIGH,false,7", "UNREADABLE,true,7", "UNREADABLE,false,0"})
   void requeuedMessagesBeyondTheCeiling_waitForThePolicy(
       Limit limit, boolean requeuedHere, int further) {
-    PrefetchCeiling ceiling = new PrefetchCeiling(quorumQueue(true, false), 16);
-    OrderedDemand sizes = new OrderedDemand(demand, ceiling, true, 32 << 20, 0);
+    PrefetchPlan plan =
+        PrefetchPlan.of(
+            quorumQueue(true, false), PrefetchPlanTest.requestWithSmallHeap(true, 16, 32));
+    PrefetchCeiling ceiling = new PrefetchCeiling(plan);
+    OrderedDemand sizes = new OrderedDemand(demand, ceiling, plan, 32 << 20, 0);
     demand.setWaiting(4, 0, 0);
     ceiling.update(Duration.ZERO, Duration.ofMinutes(30), Limit.AWAITED);
     assertThat(sizes.awaitsPolicy(249)).isFalse();

@@ -2,8 +2,14 @@ package io.floatvalve.simulation.broker;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Broker;
+import io.floatvalve.internal.spi.Observation;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
+import io.floatvalve.internal.spi.ReceiveListener;
+import io.floatvalve.internal.spi.Received;
+import io.floatvalve.internal.spi.RepublishDetails;
+import io.floatvalve.internal.spi.RepublishListener;
+import io.floatvalve.internal.spi.Traits;
 import io.floatvalve.simulation.time.World;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -18,7 +24,7 @@ import java.util.List;
 final class ConsumerLink implements ReceiveLink {
   private final SimulatedBroker broker;
   private final Broker.ReceiveRequest request;
-  private final Listener listener;
+  private final ReceiveListener listener;
   private final ReceiveLink atBroker;
   private final Connection connection;
   private final Connection copyConnection;
@@ -31,7 +37,7 @@ final class ConsumerLink implements ReceiveLink {
   private long received;
   private boolean stopped;
 
-  ConsumerLink(Network network, Broker.ReceiveRequest request, Listener listener) {
+  ConsumerLink(Network network, Broker.ReceiveRequest request, ReceiveListener listener) {
     this.broker = network.broker;
     this.request = request;
     this.listener = listener;
@@ -254,7 +260,7 @@ final class ConsumerLink implements ReceiveLink {
   }
 
   /** Sends to the client what the queue has given to this consumer. */
-  private final class Sender implements Listener {
+  private final class Sender implements ReceiveListener {
     @Override
     public void messageAvailable() {
       synchronized (broker) {

@@ -1,0 +1,8 @@
+package io.floatvalve.rabbitmq.internal.connection;
+
+/** The version of the broker, such as 3.10 for RabbitMQ 3.10.8; 0.0 if it is unknown. */
+public record BrokerVersion(int major, int minor) {
+  public boolean isAtLeast(int otherMajor, int otherMinor) {
+    return major == otherMajor ? minor >= otherMinor : major > otherMajor;
+  }
+}
