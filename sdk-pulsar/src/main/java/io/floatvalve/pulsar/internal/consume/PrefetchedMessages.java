@@ -1,6 +1,6 @@
 package io.floatvalve.pulsar.internal.consume;
 
-import io.floatvalve.internal.spi.ReceiveLink.Received;
+import io.floatvalve.internal.spi.Received;
 import io.floatvalve.pulsar.internal.message.EntryId;
 import io.floatvalve.pulsar.internal.partition.BatchTracker;
 import io.floatvalve.pulsar.internal.partition.PartitionConsumer;
