@@ -135,9 +135,13 @@ class QuorumCeilingTest {
         .isLessThanOrEqualTo(250);
   }
 
-  /** Two earlier channels have left 250 to 399 ahead of 0 to 249. */
-  @Test
-  void unreadablePolicy_keepsTheOrderOfMoreThan250() throws Exception {
+  /**
+   * Two earlier channels have left 250 to 399 ahead of 0 to 249. That happens if only some
+   * consumers can read the policy.
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {200, 503})
+  void withManagementApi_keepsTheOrderOfMoreThan250(int status) throws Exception {
     String queue = fixture.queue("quorum");
     fixture.publish(queue, 0, 400);
     read(fixture, queue, 400);
@@ -146,7 +150,7 @@ class QuorumCeilingTest {
     try (AdminServer admin = AdminServer.start();
         RabbitMessaging instance =
             RabbitMessaging.builder().uri(fixture.node.uri()).managementUri(admin.url()).build()) {
-      admin.answer(503, "{}");
+      admin.answer(status, "{\"effective_policy_definition\": {}}");
       instance.consumer(queue).ordered().start(each -> handled.add(ConsumerFixture.number(each)));
 
       eventually().until(() -> handled.size() == 400);

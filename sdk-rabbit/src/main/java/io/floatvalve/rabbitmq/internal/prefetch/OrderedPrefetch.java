@@ -113,7 +113,7 @@ public final class OrderedPrefetch {
     }
     int further =
         sizes.furtherRequeued(
-            held, requeued.bytes(), requeued.requeuesOfFirst(), requeued.isLastRequeuedHere());
+            held, requeued.bytes(), requeued.requeuesOfFirst(), requeued.collected());
     if (further == 0) {
       requeued.release(true);
       parts.startStep(onRelease::run);

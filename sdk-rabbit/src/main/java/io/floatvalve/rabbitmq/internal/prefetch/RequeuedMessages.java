@@ -22,12 +22,22 @@ import java.util.Map;
  * <p>Guarded by the lock of the subscription, except {@link #isCollecting}.
  */
 final class RequeuedMessages {
+  /** What the messages that have arrived so far show. */
+  enum Collected {
+    /** The last one is a dead letter that may only look requeued. */
+    POSSIBLY_NEW,
+    IN_ORDER,
+    /** An earlier channel has ended before it had received all requeued messages. */
+    OUT_OF_ORDER
+  }
+
   private final ConsumedQueue queue;
   private final WaitingMessages waiting;
   private volatile boolean collecting;
   private boolean sorts = true;
   private boolean atStart = true;
   private boolean lastRequeuedHere;
+  private boolean outOfOrder;
   private boolean tooMany; // whether the queue has more of them than the channel can receive
 
   RequeuedMessages(ConsumedQueue queue, WaitingMessages waiting) {
@@ -40,6 +50,7 @@ final class RequeuedMessages {
     if (message.redelivered()) {
       collecting |= sorts && !tooMany;
       lastRequeuedHere = collecting && hasOwnCount(message, List.of());
+      outOfOrder |= lastRequeuedHere && queue.requeuesOf(message) > requeuesOfFirst();
     } else {
       release(false, deathsOf(message));
     }
@@ -58,6 +69,7 @@ final class RequeuedMessages {
           Comparator.comparingLong(queue::requeuesOf).reversed());
     }
     atStart = false;
+    outOfOrder = false;
     collecting = false;
   }
 
@@ -92,9 +104,11 @@ final class RequeuedMessages {
     return collecting;
   }
 
-  /** Returns false if the newest message is a dead letter that may only look requeued. */
-  boolean isLastRequeuedHere() {
-    return lastRequeuedHere;
+  Collected collected() {
+    if (!lastRequeuedHere) {
+      return Collected.POSSIBLY_NEW;
+    }
+    return outOfOrder ? Collected.OUT_OF_ORDER : Collected.IN_ORDER;
   }
 
   long requeuesOfFirst() {

@@ -70,7 +70,8 @@ public final class ConsumedQueueLimits implements BrokerLimits {
     DeliveryLimit limit = deliveryLimit();
     boolean low = limit.requeues() <= LOW_DELIVERY_LIMIT;
     if (known || now - openedNanos >= FIRST_RESPONSE_NANOS) {
-      Limit ifLow = !known && limit.assumed() ? Limit.UNREADABLE : Limit.LOW;
+      Limit fromApi = known ? Limit.READ_AS_LOW : Limit.UNREADABLE;
+      Limit ifLow = policies != null && withoutPolicy.assumed() ? fromApi : Limit.LOW;
       forCeiling = low ? ifLow : Limit.HIGH;
     }
     sawPolicy |= known;
