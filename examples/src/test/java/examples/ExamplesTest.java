@@ -3,6 +3,7 @@ package examples;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.PulsarNode;
@@ -159,15 +160,7 @@ final class ExamplesTest {
     Path source = folder.resolve("Orders.java");
     Files.writeString(source, code);
     Path output = folder.resolve("output");
-    Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-cp",
-                System.getProperty("java.class.path"),
-                source.toString())
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
+    Process process = new ChildJvm(source.toString()).startWritingTo(output);
     try {
       eventually()
           .until(() -> Files.readString(output).contains("Billing Order[id=1, customer=Ada]"));

@@ -3,6 +3,7 @@ package examples;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.PulsarLimits.Rate;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
@@ -10,7 +11,7 @@ import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.List;
 
 /** Runs an example in a separate process. Used by {@code examples/run} and by tests. */
 final class RunExample {
@@ -50,14 +51,10 @@ final class RunExample {
   static int run(String name, String uri, Redirect output)
       throws IOException, InterruptedException {
     Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-                "-cp",
-                System.getProperty("java.class.path"),
-                "examples." + name,
-                uri)
+        new ChildJvm("examples." + name)
+            .arguments(List.of(uri))
+            .options("-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
+            .builder()
             .redirectErrorStream(true)
             .redirectOutput(output)
             .start();

@@ -2,6 +2,7 @@ package examples.invoicing;
 
 import static io.floatvalve.testkit.Eventually.eventually;
 
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.DatabaseNode;
 import io.floatvalve.testkit.FreePorts;
 import java.io.IOException;
@@ -25,13 +26,7 @@ final class ServiceProcess implements AutoCloseable {
 
   ServiceProcess(String brokerUri, DatabaseNode database, Path folder) throws IOException {
     log = folder.resolve("service.log");
-    var builder =
-        new ProcessBuilder(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-XX:TieredStopAtLevel=1",
-            "-cp",
-            System.getProperty("java.class.path"),
-            Invoicing.class.getName());
+    var builder = ChildJvm.of(Invoicing.class).options("-XX:TieredStopAtLevel=1").builder();
     builder
         .environment()
         .putAll(

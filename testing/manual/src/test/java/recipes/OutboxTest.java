@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -63,19 +64,14 @@ final class OutboxTest {
 
   private void start(String uri) throws IOException {
     shop =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                ShopApplication.class.getName(),
+        ChildJvm.of(
+                ShopApplication.class,
                 "--floatvalve.uri=" + uri,
                 "--outbox.retry=1s",
                 // By default, H2 writes a commit to its file later.
                 "--spring.datasource.url=jdbc:h2:" + folder.resolve("shop") + ";WRITE_DELAY=0")
-            .redirectErrorStream(true)
-            .redirectOutput(folder.resolve("output").toFile())
-            .start();
+            .options("-XX:TieredStopAtLevel=1")
+            .startWritingTo(folder.resolve("output"));
   }
 
   private void send(String command) throws IOException {

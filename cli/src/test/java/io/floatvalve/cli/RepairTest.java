@@ -14,6 +14,7 @@ import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.PulsarNode;
@@ -273,13 +274,11 @@ final class RepairTest {
 
   /** Starts the command in a process of its own, and waits until it shows some progress. */
   private Process startAndAwaitProgress(String action, String... options) throws IOException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), Main.class.getName()));
-    command.addAll(arguments(action, options));
     Path output = folder.resolve("output");
     Process process =
-        new ProcessBuilder(command)
+        ChildJvm.of(Main.class)
+            .arguments(arguments(action, options))
+            .builder()
             .directory(folder.toFile())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.PublishOutcome.Confirmed;
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.ChildProcesses;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
@@ -108,15 +109,10 @@ final class OutageLogTest {
   private Instance start(String library, int port, LargeService service) throws IOException {
     Path log = folder.resolve(library + ".log");
     var command =
-        new ProcessBuilder(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-XX:TieredStopAtLevel=1",
-            "-cp",
-            System.getProperty("java.class.path"),
-            OutageLogTest.class.getName(),
-            library,
-            "pulsar://127.0.0.1:" + port);
-    command.command().addAll(service.topics());
+        ChildJvm.of(OutageLogTest.class, library, "pulsar://127.0.0.1:" + port)
+            .options("-XX:TieredStopAtLevel=1")
+            .arguments(service.topics())
+            .builder();
     return new Instance(command.redirectError(log.toFile()).start(), log);
   }
 

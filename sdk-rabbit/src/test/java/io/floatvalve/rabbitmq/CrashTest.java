@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.GetResponse;
 import io.floatvalve.testkit.AmqpTap;
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -309,22 +310,11 @@ class CrashTest {
 
   private Process start(int deadly, String options) throws IOException {
     Process service =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-ea",
-                "-Xmx64m",
-                "-XX:+ExitOnOutOfMemoryError",
-                "-XX:+DisplayVMOutputToStderr",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
-                "-cp",
-                System.getProperty("java.class.path"),
-                CrashingService.class.getName(),
-                fixture.node.uri(),
-                queue,
-                "" + deadly,
-                options)
+        ChildJvm.of(CrashingService.class, fixture.node.uri(), queue, "" + deadly, options)
+            .options("-ea", "-Xmx64m", "-XX:+ExitOnOutOfMemoryError")
+            .options("-XX:+DisplayVMOutputToStderr", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+            .options("-Dorg.slf4j.simpleLogger.defaultLogLevel=error")
+            .builder()
             .redirectOutput(Redirect.appendTo(output.toFile()))
             .redirectError(Redirect.INHERIT)
             .start();

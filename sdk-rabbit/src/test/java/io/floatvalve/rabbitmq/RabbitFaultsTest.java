@@ -11,6 +11,8 @@ import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.Publisher;
+import io.floatvalve.testkit.ChildJvm;
+import io.floatvalve.testkit.ChildProcesses;
 import io.floatvalve.testkit.DisruptsBroker;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -18,7 +20,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -227,25 +228,16 @@ class RabbitFaultsTest {
 
   @Test
   void suspendedProcess_reportsCorrectOutcomesAfterwards() throws Exception {
-    Process client =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-cp",
-                System.getProperty("java.class.path"),
-                PublishingClient.class.getName(),
-                node.uri(),
-                queue)
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
+    Process client = ChildJvm.of(PublishingClient.class, node.uri(), queue).start();
     try (BufferedReader output = client.inputReader(StandardCharsets.UTF_8);
         OutputStream in = client.getOutputStream()) {
       List<String> lines = new ArrayList<>();
       readUntil(output, lines, "confirmed 1000");
 
-      sendSignal(client, "STOP");
+      ChildProcesses.signal("STOP", client.pid());
       long suspended = System.nanoTime();
       eventually().until(() -> System.nanoTime() - suspended > TimeUnit.SECONDS.toNanos(5));
-      sendSignal(client, "CONT");
+      ChildProcesses.signal("CONT", client.pid());
 
       readUntil(output, lines, "confirmed 3000");
       in.write('\n');
@@ -295,11 +287,5 @@ class RabbitFaultsTest {
             "last lines of the output: %s",
             lines.subList(Math.max(0, lines.size() - 5), lines.size()))
         .isNotNull();
-  }
-
-  private static void sendSignal(Process process, String name) throws Exception {
-    Process kill =
-        new ProcessBuilder("/bin/sh", "-c", "kill -" + name + " " + process.pid()).start();
-    assertThat(kill.waitFor()).isZero();
   }
 }

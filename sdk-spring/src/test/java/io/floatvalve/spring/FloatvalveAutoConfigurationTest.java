@@ -11,6 +11,7 @@ import io.floatvalve.opentelemetry.TracingInterceptor;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.spring.internal.connection.BrokerSettings;
+import io.floatvalve.testkit.ChildJvm;
 import io.opentelemetry.api.OpenTelemetry;
 import java.io.File;
 import java.lang.reflect.RecordComponent;
@@ -110,12 +111,10 @@ final class FloatvalveAutoConfigurationTest {
             .filter(each -> !each.replace(project, "").matches(optional))
             .collect(Collectors.joining(File.pathSeparator));
     Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                classPath,
-                SmallApplication.class.getName())
+        ChildJvm.of(SmallApplication.class)
+            .options("-XX:TieredStopAtLevel=1")
+            .classPath(classPath)
+            .builder()
             .redirectErrorStream(true)
             .start();
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.floatvalve.Codec;
 import io.floatvalve.Publisher;
 import io.floatvalve.RateLimit;
+import io.floatvalve.testkit.ChildJvm;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,15 +30,7 @@ final class JvmExitTest {
   private static String run(Class<?> program, Path folder) throws Exception {
     Path output = folder.resolve("output");
     Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                program.getName())
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
+        ChildJvm.of(program).options("-XX:TieredStopAtLevel=1").startWritingTo(output);
     try {
       assertThat(process.waitFor(90, SECONDS)).isTrue();
       return Files.readString(output);

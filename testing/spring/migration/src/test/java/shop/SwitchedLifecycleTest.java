@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static shop.ListenerService.SIMPLE;
 import static shop.PlainClient.numbers;
 
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import java.util.List;
@@ -217,18 +218,9 @@ final class SwitchedLifecycleTest extends SwitchFixture {
   /** Runs a process until it gets this message or "last", and returns that call. */
   private String killDuring(String message, boolean switched, String setting) throws Exception {
     Process process =
-        new ProcessBuilder(
-                System.getProperty("java.home") + "/bin/java",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-D" + setting,
-                "-cp",
-                System.getProperty("java.class.path"),
-                ListenerService.class.getName(),
-                "" + broker.port(),
-                "" + switched,
-                queue,
-                message)
+        ChildJvm.of(ListenerService.class, "" + broker.port(), "" + switched, queue, message)
+            .options("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-D" + setting)
+            .builder()
             .redirectErrorStream(true)
             .start();
     try {

@@ -1,16 +1,33 @@
 package io.floatvalve.testkit;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Waits for the end of a child process. {@link Process#onExit} is not safe for that: it looks the
- * process up by its ID, which may belong to another process once this one has ended.
+ * Signals a child process, or waits for its end. {@link Process#onExit} is not safe for waiting: it
+ * looks the process up by its ID, which may belong to another process once this one has ended.
  */
 public final class ChildProcesses {
   private static final Duration LIMIT = Duration.ofMinutes(2);
 
   private ChildProcesses() {}
+
+  /** Sends a signal such as {@code STOP}. Throws if the process does not exist. */
+  public static void signal(String name, long pid) {
+    try {
+      Process kill = new ProcessBuilder("/bin/sh", "-c", "kill -" + name + " " + pid).start();
+      if (kill.waitFor() != 0) {
+        throw new IllegalStateException("SIG" + name + " could not be sent to process " + pid);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while sending SIG" + name, e);
+    }
+  }
 
   /** Kills the process, and then acts like {@link #awaitEnd}. */
   public static void kill(Process process) {

@@ -559,13 +559,13 @@ public final class PulsarNode implements AutoCloseable {
       freeProxyPorts = new ConcurrentLinkedQueue<>(FreePorts.find(proxies));
       Path unpacked = Files.createDirectories(folder.resolve("unpacked"));
 
-      commandLine.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-      commandLine.addAll(JVM_OPTIONS);
-      commandLine.addAll(jvmOptions);
-      commandLine.add("-Djava.io.tmpdir=" + unpacked);
-      commandLine.add("-cp");
-      commandLine.add(install.classPath(mainClass, folder.resolve("classes")));
-      commandLine.add(mainClass);
+      ChildJvm jvm =
+          new ChildJvm(mainClass)
+              .options(JVM_OPTIONS.toArray(String[]::new))
+              .options(jvmOptions.toArray(String[]::new))
+              .options("-Djava.io.tmpdir=" + unpacked)
+              .classPath(install.classPath(mainClass, folder.resolve("classes")));
+      commandLine.addAll(jvm.builder().command());
     }
 
     /** Prepares a broker. */
@@ -694,18 +694,7 @@ public final class PulsarNode implements AutoCloseable {
     }
 
     void sendSignal(String name) {
-      long pid = runningProcess().pid();
-      try {
-        Process kill = new ProcessBuilder("/bin/sh", "-c", "kill -" + name + " " + pid).start();
-        if (kill.waitFor() != 0) {
-          throw new IllegalStateException("SIG" + name + " could not be sent to process " + pid);
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new IllegalStateException("interrupted while sending SIG" + name, e);
-      }
+      ChildProcesses.signal(name, runningProcess().pid());
       paused = name.equals("STOP");
     }
 

@@ -104,6 +104,14 @@ public final class PulsarRest {
     return new PulsarStats(send("GET", topicPath(topic) + "/stats?getPreciseBacklog=true", ""));
   }
 
+  /** Returns the number of entries that a subscription keeps; 0 if it does not exist. */
+  public long backlog(String topic, String subscription) {
+    PulsarStats stats = topicStats(topic);
+    return stats.has("subscriptions", subscription)
+        ? stats.number("subscriptions", subscription, "msgBacklog")
+        : 0;
+  }
+
   /** Returns the ledgers and cursors of a topic or a partition. */
   public PulsarStats internalStats(String topic) {
     return new PulsarStats(send("GET", topicPath(topic) + "/internalStats", ""));

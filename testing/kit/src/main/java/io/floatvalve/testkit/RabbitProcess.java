@@ -173,18 +173,7 @@ final class RabbitProcess {
   }
 
   void sendSignal(String name) {
-    long pid = runningProcess().pid();
-    try {
-      Process kill = new ProcessBuilder("/bin/sh", "-c", "kill -" + name + " " + pid).start();
-      if (kill.waitFor() != 0) {
-        throw new IllegalStateException("SIG" + name + " could not be sent to process " + pid);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while sending SIG" + name, e);
-    }
+    ChildProcesses.signal(name, runningProcess().pid());
     paused = name.equals("STOP");
   }
 

@@ -7,9 +7,7 @@ import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -26,21 +24,10 @@ public final class SecretSearch {
   public static String run(Class<?> program, Path folder, String... arguments)
       throws IOException, InterruptedException {
     Path output = folder.resolve("output");
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-Dorg.slf4j.simpleLogger.defaultLogLevel=debug",
-                "-cp",
-                System.getProperty("java.class.path"),
-                program.getName()));
-    Collections.addAll(command, arguments);
     Process process =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
+        ChildJvm.of(program, arguments)
+            .options("-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=debug")
+            .startWritingTo(output);
     try {
       assertThat(process.waitFor(150, TimeUnit.SECONDS)).as("the program ended in time").isTrue();
     } finally {

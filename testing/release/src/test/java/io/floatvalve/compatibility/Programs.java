@@ -2,6 +2,7 @@ package io.floatvalve.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.testkit.ChildJvm;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -48,12 +49,11 @@ final class Programs {
       return;
     }
     Path jars = jarsOf(version, folder);
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp"));
-    command.addAll(List.of(classes + File.pathSeparator + classPathWith(jars), program.getName()));
-    command.addAll(List.of(arguments));
-    execute(command, folder, 3);
+    ChildJvm jvm =
+        ChildJvm.of(program, arguments)
+            .options("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+            .classPath(classes + File.pathSeparator + classPathWith(jars));
+    execute(jvm.builder().command(), folder, 3);
     assertThat(Path.of(Files.readString(folder.resolve(BeforeUpgrade.JAR_FILE)))).hasParent(jars);
   }
 

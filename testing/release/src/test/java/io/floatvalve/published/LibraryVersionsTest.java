@@ -2,6 +2,7 @@ package io.floatvalve.published;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.File;
@@ -73,19 +74,12 @@ final class LibraryVersionsTest {
   }
 
   private String run(RabbitNode node) throws Exception {
-    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     Path output = folder.resolve("output");
     Process process =
-        new ProcessBuilder(
-                java,
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                String.join(File.pathSeparator, jars),
-                RoundTrip.class.getName(),
-                node.uri())
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
+        ChildJvm.of(RoundTrip.class, node.uri())
+            .options("-XX:TieredStopAtLevel=1")
+            .classPath(String.join(File.pathSeparator, jars))
+            .startWritingTo(output);
     try {
       process.waitFor();
       return Files.readString(output);

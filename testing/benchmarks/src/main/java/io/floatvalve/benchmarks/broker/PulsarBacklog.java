@@ -1,7 +1,6 @@
 package io.floatvalve.benchmarks.broker;
 
 import io.floatvalve.testkit.PulsarRest;
-import io.floatvalve.testkit.PulsarStats;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -57,8 +56,6 @@ record PulsarBacklog(PulsarRest rest, PulsarClient client) {
   }
 
   private boolean hasBacklog(String topic) {
-    PulsarStats stats = rest.topicStats(topic);
-    return stats.has("subscriptions", Broker.SUBSCRIPTION)
-        && stats.number("subscriptions", Broker.SUBSCRIPTION, "msgBacklog") > 0;
+    return rest.backlog(topic, Broker.SUBSCRIPTION) > 0;
   }
 }

@@ -2,12 +2,12 @@ package io.floatvalve.benchmarks.compare;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.ChildProcesses;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -24,18 +24,17 @@ final class ServiceProcess implements Closeable {
   private final Duration limit;
 
   ServiceProcess(Row row, String classPath, List<String> arguments, Path log) throws IOException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xmx" + row.heapMegabytes + "m", "-XX:+ExitOnOutOfMemoryError"));
-    // In a run of seconds, the work of the optimising compiler would decide the times.
-    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
-    // By default, most full collections leave some garbage, which would count as live heap.
-    command.add("-XX:MarkSweepAlwaysCompactCount=1");
-    command.addAll(List.of("-XX:+DisplayVMOutputToStderr", "-Xlog:disable", "-cp", classPath));
-    command.add(ServiceMain.class.getName());
-    command.addAll(arguments);
     process =
-        new ProcessBuilder(command)
+        ChildJvm.of(ServiceMain.class)
+            .arguments(arguments)
+            .classPath(classPath)
+            .options("-Xmx" + row.heapMegabytes + "m", "-XX:+ExitOnOutOfMemoryError")
+            // In a run of seconds, the work of the optimising compiler would decide the times.
+            .options("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+            // By default, most full collections leave some garbage, which would count as live heap.
+            .options("-XX:MarkSweepAlwaysCompactCount=1")
+            .options("-XX:+DisplayVMOutputToStderr", "-Xlog:disable")
+            .builder()
             .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
             .start();
     limit = row.limit().plusMinutes(2);

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.floatvalve.benchmarks.Threads;
 import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.ChildProcesses;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,17 +39,14 @@ final class Processes implements AutoCloseable {
 
   /** Returns when all instances have subscribed and are warm. */
   void start(Address address) throws Exception {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-    command.add("-Dorg.slf4j.simpleLogger.defaultLogLevel=error");
-    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.addAll(List.of(Processes.class.getName(), plan.name, address.url()));
-    runs.forEach(each -> command.add(each.setting.name() + "=" + each.queueName));
+    ChildJvm jvm =
+        ChildJvm.of(Processes.class, plan.name, address.url())
+            .options("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+            .options("-Dorg.slf4j.simpleLogger.defaultLogLevel=error");
+    runs.forEach(each -> jvm.arguments(List.of(each.setting.name() + "=" + each.queueName)));
     List<CompletableFuture<?>> starts = new ArrayList<>();
     for (int i = 0; i < FleetCase.INSTANCES; i++) {
-      Process process =
-          new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+      Process process = jvm.start();
       processes.add(process);
       CompletableFuture<Boolean> ready = new CompletableFuture<>();
       starts.add(ready);
@@ -92,16 +89,13 @@ final class Processes implements AutoCloseable {
   }
 
   /** Sends the signals of the case, and returns after the last one. */
-  void play() throws IOException, InterruptedException {
+  void play() throws InterruptedException {
     RunClock clock = new RunClock();
     clock.start();
     for (FleetCase.Step step : plan.steps) {
       clock.sleepUntil(step.second());
       String signal = step.action().name().substring("SIG".length());
-      String kill = "kill -" + signal + " " + processes.get(step.instance()).pid();
-      if (new ProcessBuilder("sh", "-c", kill).inheritIO().start().waitFor() != 0) {
-        throw new IllegalStateException("'" + kill + "' has failed");
-      }
+      ChildProcesses.signal(signal, processes.get(step.instance()).pid());
     }
   }
 

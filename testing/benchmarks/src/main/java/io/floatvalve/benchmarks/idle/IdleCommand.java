@@ -7,6 +7,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.benchmarks.ResultsSection;
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
@@ -135,16 +136,12 @@ public final class IdleCommand implements Callable<Integer> {
 
   private Result run(Row row, String library, String url, int idleSeconds)
       throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xmx1g", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"));
-    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.addAll(List.of(IdleService.class.getName(), library, url));
-    command.addAll(List.of("" + waitSeconds, "" + idleSeconds, "" + byThread));
-    command.add("" + (row == Row.DEAD_LETTERS));
-    command.addAll(row.names(library));
     Process process =
-        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        ChildJvm.of(IdleService.class, library, url, "" + waitSeconds, "" + idleSeconds)
+            .arguments(List.of("" + byThread, "" + (row == Row.DEAD_LETTERS)))
+            .arguments(row.names(library))
+            .options("-Xmx1g", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error")
+            .start();
     try {
       for (String line; (line = process.inputReader(UTF_8).readLine()) != null; ) {
         if (line.startsWith(IdleService.RESULT)) {

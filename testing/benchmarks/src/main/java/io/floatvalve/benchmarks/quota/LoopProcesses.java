@@ -2,8 +2,8 @@ package io.floatvalve.benchmarks.quota;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.floatvalve.testkit.ChildJvm;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -51,17 +51,15 @@ final class LoopProcesses {
 
   private static Process start(String library, int seconds, int process, List<Plan> plans)
       throws IOException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-    command.add("-Dorg.slf4j.simpleLogger.defaultLogLevel=off");
-    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.addAll(List.of(Loop.class.getName(), library, String.valueOf(seconds)));
+    ChildJvm jvm =
+        ChildJvm.of(Loop.class, library, String.valueOf(seconds))
+            .options("-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+            .options("-Dorg.slf4j.simpleLogger.defaultLogLevel=off");
     for (Plan each : of(process, plans)) {
-      command.addAll(List.of(each.url, each.destination, String.valueOf(each.size)));
-      command.add(String.valueOf(plans.indexOf(each) * STAGGER_MILLIS));
+      int delay = plans.indexOf(each) * STAGGER_MILLIS;
+      jvm.arguments(List.of(each.url, each.destination, "" + each.size, "" + delay));
     }
-    return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    return jvm.start();
   }
 
   private static String readLine(Process process) throws IOException {

@@ -5,7 +5,6 @@ import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarRest;
-import io.floatvalve.testkit.PulsarStats;
 import io.floatvalve.testkit.PulsarTokens;
 import java.net.URI;
 import java.time.Duration;
@@ -154,14 +153,6 @@ public final class PulsarBroker implements Broker {
     return TOPIC.matcher(json).results().map(found -> found.group()).toList();
   }
 
-  /** Returns the number of entries that a subscription keeps; 0 if it does not exist. */
-  public long backlog(String topic, String subscription) {
-    PulsarStats stats = rest.topicStats(topic);
-    return stats.has("subscriptions", subscription)
-        ? stats.number("subscriptions", subscription, "msgBacklog")
-        : 0;
-  }
-
   /** Drains all subscriptions of a topic. Returns whether they are empty afterwards. */
   public boolean drain(PulsarClient client, String topic, Reader reader)
       throws PulsarClientException {
@@ -185,7 +176,7 @@ public final class PulsarBroker implements Broker {
       String subscription,
       Consumer<? super Message<T>> record)
       throws PulsarClientException {
-    if (backlog(topic, subscription) == 0) {
+    if (rest.backlog(topic, subscription) == 0) {
       return true;
     }
     try (var consumer = builder.topic(topic).subscriptionName(subscription).subscribe()) {
@@ -196,7 +187,7 @@ public final class PulsarBroker implements Broker {
           record.accept(next);
           consumer.acknowledge(next);
         }
-        if (backlog(topic, subscription) == 0) {
+        if (rest.backlog(topic, subscription) == 0) {
           return true;
         }
       }

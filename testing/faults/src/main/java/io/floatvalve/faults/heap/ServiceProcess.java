@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.faults.ledger.Ledger;
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.ChildProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -25,15 +25,14 @@ final class ServiceProcess implements AutoCloseable {
   ServiceProcess(Ledger ledger, String... arguments) throws IOException {
     this.ledger = ledger;
     String cpu = status("self", "Cpus_allowed_list");
-    List<String> command = new ArrayList<>(List.of("taskset", "--cpu-list", cpu));
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xmx128m", "-XX:+ExitOnOutOfMemoryError"));
-    command.add("-XX:MarkSweepAlwaysCompactCount=1"); // or some garbage would count as live
-    command.add("-Dorg.slf4j.simpleLogger.defaultLogLevel=off");
-    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.add(SmallService.class.getName());
-    command.addAll(List.of(arguments));
-    process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    process =
+        ChildJvm.of(SmallService.class, arguments)
+            .options("-Xmx128m", "-XX:+ExitOnOutOfMemoryError")
+            .options("-XX:MarkSweepAlwaysCompactCount=1") // or some garbage would count as live
+            .options("-Dorg.slf4j.simpleLogger.defaultLogLevel=off")
+            .builder("taskset", "--cpu-list", cpu)
+            .redirectErrorStream(true)
+            .start();
     reader = new Thread(() -> process.inputReader(UTF_8).lines().forEach(this::record));
     reader.start();
   }

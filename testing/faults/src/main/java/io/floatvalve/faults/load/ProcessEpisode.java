@@ -3,6 +3,7 @@ package io.floatvalve.faults.load;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.floatvalve.faults.ledger.Ledger;
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.FaultProxy;
 import java.io.IOException;
 import java.io.InputStream;
@@ -91,19 +92,11 @@ final class ProcessEpisode {
   }
 
   private Process startClient() throws IOException {
-    List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", LIMITS, "sh"));
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(JVM_OPTIONS);
-    command.add("-D" + LOG_LEVEL + "=" + System.getProperty(LOG_LEVEL, "error"));
-    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.add(ClientProcess.class.getName());
-    command.addAll(List.of(setup.address(), file.toString(), Long.toString(start)));
-    command.addAll(
-        List.of(
-            Long.toString(seed),
-            Integer.toString(load.messages()),
-            Long.toString(load.time().toMillis())));
-    return new ProcessBuilder(command)
+    return ChildJvm.of(ClientProcess.class, setup.address(), file.toString(), "" + start)
+        .arguments(List.of("" + seed, "" + load.messages(), "" + load.time().toMillis()))
+        .options(JVM_OPTIONS.toArray(String[]::new))
+        .options("-D" + LOG_LEVEL + "=" + System.getProperty(LOG_LEVEL, "error"))
+        .builder("/bin/sh", "-c", LIMITS, "sh")
         .redirectOutput(ProcessBuilder.Redirect.INHERIT)
         .redirectError(ProcessBuilder.Redirect.INHERIT)
         .start();

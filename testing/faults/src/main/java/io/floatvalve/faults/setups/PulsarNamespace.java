@@ -180,7 +180,7 @@ final class PulsarNamespace {
   List<String> topicsWithBacklog() {
     return topics(false).stream()
         .sorted(Comparator.comparing(topic -> topic.contains("-RETRY")))
-        .filter(topic -> broker.backlog(topic, SUBSCRIPTION) > 0)
+        .filter(topic -> broker.rest.backlog(topic, SUBSCRIPTION) > 0)
         .toList();
   }
 

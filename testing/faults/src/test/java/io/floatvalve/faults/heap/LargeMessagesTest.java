@@ -8,11 +8,11 @@ import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Messaging;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.UUID;
@@ -35,16 +35,10 @@ final class LargeMessagesTest {
 
   private static void runService(String address) throws Exception {
     Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+ExitOnOutOfMemoryError",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Service.class.getName(),
-                address)
+        ChildJvm.of(Service.class, address)
+            .options("-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+            .options("-XX:+ExitOnOutOfMemoryError")
+            .builder()
             .redirectErrorStream(true)
             .start();
     try {

@@ -4,6 +4,7 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -144,30 +145,25 @@ final class PrometheusTest {
             CONFIGURATION.formatted(MonitoringFiles.ALERTS, firstPort, secondPort));
     address = "127.0.0.1:" + freePort();
     start(
-        System.getenv().getOrDefault("FLOATVALVE_PROMETHEUS", "prometheus"),
-        "--config.file=" + file,
-        "--storage.tsdb.path=" + folder.resolve("data"),
-        "--web.listen-address=" + address);
+        new ProcessBuilder(
+            System.getenv().getOrDefault("FLOATVALVE_PROMETHEUS", "prometheus"),
+            "--config.file=" + file,
+            "--storage.tsdb.path=" + folder.resolve("data"),
+            "--web.listen-address=" + address));
   }
 
   private Process startApplication(RabbitNode node, int port, int orders, int latencyMillis)
       throws IOException {
     return start(
-        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-        "-XX:TieredStopAtLevel=1",
-        "-cp",
-        System.getProperty("java.class.path"),
-        MonitoredApplication.class.getName(),
-        node.uri(),
-        String.valueOf(port),
-        String.valueOf(orders),
-        String.valueOf(latencyMillis),
-        node.managementUrl());
+        ChildJvm.of(MonitoredApplication.class, node.uri(), "" + port, "" + orders)
+            .arguments(List.of("" + latencyMillis, node.managementUrl()))
+            .options("-XX:TieredStopAtLevel=1")
+            .builder());
   }
 
-  private Process start(String... command) throws IOException {
+  private Process start(ProcessBuilder command) throws IOException {
     Process process =
-        new ProcessBuilder(command)
+        command
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve(processes.size() + ".log").toFile())
             .start();
