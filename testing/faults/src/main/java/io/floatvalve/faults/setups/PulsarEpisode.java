@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.PulsarClient;
@@ -158,11 +159,13 @@ final class PulsarEpisode {
   }
 
   private void judgePaused(int instance) {
-    List<PulsarFrame.Entry> kept =
-        new PulsarReturns(tap.frames())
-            .keptBy(instance).stream()
-                .filter(entry -> !instances.get(instance).hasFailed(entry))
-                .toList();
+    PulsarReturns returns = new PulsarReturns(tap.frames());
+    Predicate<PulsarFrame.Entry> hasFailed = instances.get(instance)::hasFailed;
+    var held = returns.keptBy(instance).stream().filter(hasFailed.negate()).toList();
+    var kept =
+        held.stream().filter(each -> !returns.isBatchBesideFailure(each, hasFailed)).toList();
+    ledger.count(
+        "kept under a known limit (batch beside a failed message)", held.size() - kept.size());
     if (!kept.isEmpty()) {
       ledger.violation(
           kept.size()

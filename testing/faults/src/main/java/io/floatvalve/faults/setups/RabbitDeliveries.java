@@ -17,7 +17,14 @@ import java.util.stream.Stream;
 public final class RabbitDeliveries {
   enum End {
     ACKNOWLEDGED,
-    /** Floatvalve has requeued the message, or closed its channel, while the application ran. */
+    /** Floatvalve has nacked the first delivery while the application ran, to requeue it. */
+    PASSED_ON,
+    /**
+     * The broker has cancelled a consumer, as 4.3 does at a timeout, and Floatvalve has closed its
+     * channel.
+     */
+    CLOSED_AFTER_CANCEL,
+    /** Any other requeue or close of a channel while the application ran. */
     REQUEUED,
     APPLICATION_CLOSED,
     CONSUMER_TIMEOUT,
@@ -37,6 +44,10 @@ public final class RabbitDeliveries {
       this.message = message;
       this.deliver = deliver;
       this.end = end;
+    }
+
+    boolean isFirst() {
+      return !"true".equals(deliver.arguments().get("redelivered"));
     }
   }
 
@@ -80,10 +91,7 @@ public final class RabbitDeliveries {
    */
   List<Stored> keptSinceFirstDelivery(int instance) {
     return openIn(instance)
-        .filter(
-            sent ->
-                !sent.message.queue().equals(RabbitSetup.SOURCE)
-                    || !"true".equals(sent.deliver.arguments().get("redelivered")))
+        .filter(sent -> !sent.message.queue().equals(RabbitSetup.SOURCE) || sent.isFirst())
         .map(sent -> sent.message)
         .toList();
   }
@@ -158,6 +166,12 @@ public final class RabbitDeliveries {
 
   private void close(ChannelId channel, AmqpTap.Event frame) {
     End end = isConsumerTimeout(frame) ? End.CONSUMER_TIMEOUT : requeue(frame);
+    if (end == End.REQUEUED
+        && frame.is("channel.close")
+        && frame.direction() == FaultProxy.Direction.TO_BROKER
+        && cancelledByBroker.contains(channel)) {
+      end = End.CLOSED_AFTER_CANCEL;
+    }
     closed.putIfAbsent(channel, end);
     end(open(channel), end, frame);
   }
@@ -187,7 +201,8 @@ public final class RabbitDeliveries {
           .values()
           .forEach(sent -> requeues.add(new Requeue(instance, restarts, sent.message)));
     }
-    deliveries.values().forEach(sent -> sent.end = end);
+    boolean nacked = end == End.REQUEUED && frame.requeue();
+    deliveries.values().forEach(sent -> sent.end = nacked && sent.isFirst() ? End.PASSED_ON : end);
     deliveries.clear();
   }
 }

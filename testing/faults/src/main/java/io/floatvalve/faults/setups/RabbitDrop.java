@@ -40,7 +40,7 @@ record RabbitDrop(int number, String queue, String reason, long nanos) {
     }
     String excuse = excuseByReason(seen.ends(), setup, interruptions);
     boolean likeControl =
-        queue.equals(SOURCE) && seen.controlLostIt() && !seen.ends().contains(End.REQUEUED);
+        queue.equals(SOURCE) && seen.controlLostIt() && !hasOurRequeue(seen.ends());
     return excuse == null && likeControl ? "like the same message of a plain client" : excuse;
   }
 
@@ -49,16 +49,70 @@ record RabbitDrop(int number, String queue, String reason, long nanos) {
    * timeout, under a delivery limit that it could not know. The manual names this limit.
    */
   boolean followsSubscribingAgain(Evidence seen, RabbitSetup setup) {
-    Integer limit = setup.deliveryLimit();
     List<End> ends = seen.ends();
-    return reason.equals("delivery_limit")
-        && queue.equals(SOURCE)
+    return isOriginal(seen)
+        && exceedsDeliveryLimit(ends, setup)
         && !setup.management()
+        && !ends.contains(End.PASSED_ON)
+        && ends.subList(0, ends.size() - 1).stream().anyMatch(end -> isTimeout(end, setup));
+  }
+
+  /**
+   * Returns whether the message was dropped when the consumer closed its channel after a consumer
+   * timeout of RabbitMQ 4.3. The manual names this limit.
+   */
+  boolean followsClosingAfterTimeout(Evidence seen, RabbitSetup setup) {
+    List<End> ends = seen.ends();
+    if (!isOriginal(seen)
+        || last(ends) != End.CLOSED_AFTER_CANCEL
+        || !isTimeout(last(ends), setup)) {
+      return false;
+    }
+    boolean firstOwnRequeue =
+        ends.subList(0, ends.size() - 1).stream()
+            .allMatch(end -> end == End.APPLICATION_CLOSED || end == End.CONNECTION_CUT);
+    return wasDroppedWhileReady() || (firstOwnRequeue && exceedsDeliveryLimit(ends, setup));
+  }
+
+  /**
+   * Returns whether the message was passed on to other consumers, and so met a policy that
+   * Floatvalve could not know. The manual names this limit.
+   */
+  boolean followsPassingOn(Evidence seen, RabbitSetup setup) {
+    List<End> ends = seen.ends();
+    boolean caused =
+        wasDroppedWhileReady()
+            ? last(ends) == End.PASSED_ON
+            : ends.contains(End.PASSED_ON) && exceedsDeliveryLimit(ends, setup);
+    return caused && isOriginal(seen) && !setup.management();
+  }
+
+  private boolean isOriginal(Evidence seen) {
+    return queue.equals(SOURCE) && !followsOurCopy(seen);
+  }
+
+  private boolean wasDroppedWhileReady() {
+    return reason.equals("expired") || reason.equals("maxlen");
+  }
+
+  /** The frames must show enough deliveries, and no requeue that the manual does not explain. */
+  private boolean exceedsDeliveryLimit(List<End> ends, RabbitSetup setup) {
+    Integer limit = setup.deliveryLimit();
+    return reason.equals("delivery_limit")
         && limit != null
         && ends.size() > limit
-        && ends.subList(0, ends.size() - 1).contains(End.CONSUMER_TIMEOUT)
-        && !ends.contains(End.REQUEUED)
-        && !followsOurCopy(seen);
+        && !ends.contains(End.REQUEUED);
+  }
+
+  private static boolean isTimeout(End end, RabbitSetup setup) {
+    return end == End.CONSUMER_TIMEOUT
+        || (end == End.CLOSED_AFTER_CANCEL && setup.quorum() && setup.consumerTimeout() != null);
+  }
+
+  private static boolean hasOurRequeue(List<End> ends) {
+    return ends.contains(End.PASSED_ON)
+        || ends.contains(End.CLOSED_AFTER_CANCEL)
+        || ends.contains(End.REQUEUED);
   }
 
   /**
@@ -94,7 +148,7 @@ record RabbitDrop(int number, String queue, String reason, long nanos) {
 
   private @Nullable String excuseRequeues(
       List<End> ends, @Nullable Integer limit, Interruptions interruptions) {
-    if (limit == null || ends.contains(End.REQUEUED)) {
+    if (limit == null || hasOurRequeue(ends)) {
       return null;
     }
     if (!queue.equals(SOURCE)) {
@@ -112,7 +166,7 @@ record RabbitDrop(int number, String queue, String reason, long nanos) {
   /** A TTL and a length limit only drop messages that are ready. */
   private @Nullable String excuseWaiting(List<End> ends, int millis, Interruptions interruptions) {
     return switch (last(ends)) {
-      case REQUEUED -> null;
+      case PASSED_ON, CLOSED_AFTER_CANCEL, REQUEUED -> null;
       case APPLICATION_CLOSED -> "after close()";
       case CONNECTION_CUT -> "after a cut";
       case CONSUMER_TIMEOUT -> queue.equals(SOURCE) ? "after a consumer timeout" : null;

@@ -228,9 +228,12 @@ final class RabbitEpisode {
               ? deliveries.keptBy(instance)
               : deliveries.keptSinceFirstDelivery(instance);
       kept = held.stream().filter(this::mustLeave).toList();
-    } while (!kept.isEmpty() && System.nanoTime() < deadline);
-    if (!kept.isEmpty()) {
-      ledger.violation(kept.size() + " wait in a paused instance, first " + kept.get(0));
+    } while (!kept.stream().allMatch(setup::keepsInPause) && System.nanoTime() < deadline);
+    var stuck = kept.stream().filter(each -> !setup.keepsInPause(each)).toList();
+    ledger.count(
+        "kept under a known limit (retry from a queue that expires)", kept.size() - stuck.size());
+    if (!stuck.isEmpty()) {
+      ledger.violation(stuck.size() + " wait in a paused instance, first " + stuck.get(0));
     }
   }
 
@@ -239,6 +242,10 @@ final class RabbitEpisode {
     return message.queue().equals(SOURCE)
         ? mayRepublish() || !workload.fails(Integer.parseInt(message.messageId()))
         : mayRepublish() && workload.retryDelay().compareTo(WAIT_LIMIT) < 0;
+  }
+
+  private boolean mayPassOn() {
+    return requeuesAllowed && (plainConsumer || fleet.instances() > 1);
   }
 
   private boolean mayRepublish() {
@@ -282,6 +289,10 @@ final class RabbitEpisode {
         ledger.excuse(drop.number(), what + " " + excuse);
       } else if (drop.followsSubscribingAgain(seen, setup)) {
         ledger.knownLimit(drop.number(), "subscribing again after a consumer timeout");
+      } else if (drop.followsClosingAfterTimeout(seen, setup)) {
+        ledger.knownLimit(drop.number(), what + " at the close after a consumer timeout");
+      } else if (mayPassOn() && drop.followsPassingOn(seen, setup)) {
+        ledger.knownLimit(drop.number(), what + " after passing it on");
       } else if (drop.precedesRefusalAtClose(seen, refused.get(drop.number()), all)) {
         ledger.knownLimit(drop.number(), "timed-out retry that did not fit at close()");
       } else {

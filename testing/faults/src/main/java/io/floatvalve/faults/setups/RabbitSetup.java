@@ -110,6 +110,11 @@ record RabbitSetup(
     return !singleActive && !mayBeAutoDelete && !(management && deletes);
   }
 
+  /** A paused instance does not return a retry to a queue that it knows to expire. */
+  boolean keepsInPause(RabbitDeliveries.Stored message) {
+    return message.queue().equals(RETRY) && management && expires != null;
+  }
+
   String queueType() {
     return quorum ? "quorum" : "classic";
   }

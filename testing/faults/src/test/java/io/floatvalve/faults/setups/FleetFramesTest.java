@@ -5,6 +5,7 @@ import static io.floatvalve.testkit.FaultProxy.Direction.TO_BROKER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP;
+import io.floatvalve.faults.setups.RabbitDeliveries.End;
 import io.floatvalve.faults.setups.RabbitDeliveries.Stored;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
@@ -22,6 +23,7 @@ final class FleetFramesTest {
 
   private final List<AmqpTap.Event> amqp = new ArrayList<>();
   private final List<PulsarFrame> pulsar = new ArrayList<>();
+  private boolean again;
 
   @Test
   void message_isKeptUntilItsInstanceReturnsIt() {
@@ -82,6 +84,51 @@ final class FleetFramesTest {
     assertThat(new PulsarReturns(pulsar).keptBy(1)).isEmpty();
   }
 
+  @Test
+  void nack_passesOnOnlyAFirstDelivery() {
+    deliver(0);
+    returnMessage(0);
+    again = true;
+    deliver(1);
+    returnMessage(1);
+
+    assertThat(ends()).containsExactly(End.PASSED_ON, End.REQUEUED);
+  }
+
+  @Test
+  void closedChannel_isExplainedOnlyByTheBrokersCancelOnIt() {
+    deliver(0);
+    deliver(1);
+    add(0, FROM_BROKER, AmqpTap.Kind.METHOD, "basic.cancel");
+    add(1, TO_BROKER, AmqpTap.Kind.METHOD, "basic.cancel");
+    add(0, TO_BROKER, AmqpTap.Kind.METHOD, "channel.close");
+    add(1, TO_BROKER, AmqpTap.Kind.METHOD, "channel.close");
+
+    assertThat(ends()).containsExactly(End.CLOSED_AFTER_CANCEL, End.REQUEUED);
+  }
+
+  @Test
+  void batch_mayStayOnlyWhileItsConsumerHoldsAFailedMessage() {
+    deliver(1);
+    assertThat(mayStay(0, 5)).isTrue();
+    assertThat(mayStay(0, 1)).as("no batch").isFalse();
+    assertThat(mayStay(1, 5)).as("another partition").isFalse();
+
+    pulsar.add(new PulsarFrame.Ack(seen(1, TO_BROKER), 0, false, List.of(ENTRY), Map.of()));
+    assertThat(mayStay(0, 5)).isFalse();
+  }
+
+  /** Delivers a new entry to the instance in which {@link #ENTRY} has failed. */
+  private boolean mayStay(long consumer, int messages) {
+    var entry = new PulsarFrame.Entry(4, pulsar.size());
+    pulsar.add(new PulsarFrame.Message(seen(1, FROM_BROKER), consumer, entry, messages, 0, 10));
+    return new PulsarReturns(pulsar).isBatchBesideFailure(entry, ENTRY::equals);
+  }
+
+  private List<End> ends() {
+    return deliveries().ends(ORDER.queue(), 7, Long.MIN_VALUE, Long.MAX_VALUE);
+  }
+
   private RabbitDeliveries deliveries() {
     return new RabbitDeliveries(amqp, List.of(new Interruptions(), new Interruptions()));
   }
@@ -100,7 +147,13 @@ final class FleetFramesTest {
 
   private void add(int instance, FaultProxy.Direction direction, AmqpTap.Kind kind, String method) {
     var properties = new AMQP.BasicProperties.Builder().messageId(ORDER.messageId()).build();
-    var arguments = Map.of("delivery-tag", "1", "routing-key", ORDER.queue());
+    Map<String, String> arguments =
+        switch (method) {
+          case "basic.deliver" ->
+              Map.of("delivery-tag", "1", "routing-key", ORDER.queue(), "redelivered", "" + again);
+          case "basic.nack" -> Map.of("delivery-tag", "1", "requeue", "true");
+          default -> Map.of();
+        };
     int connection = Fleet.connection(instance, 1);
     amqp.add(
         new AmqpTap.Event(

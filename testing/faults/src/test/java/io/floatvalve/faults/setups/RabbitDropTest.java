@@ -2,7 +2,9 @@ package io.floatvalve.faults.setups;
 
 import static io.floatvalve.faults.setups.Interruptions.Kind.RESTART;
 import static io.floatvalve.faults.setups.RabbitDeliveries.End.APPLICATION_CLOSED;
+import static io.floatvalve.faults.setups.RabbitDeliveries.End.CLOSED_AFTER_CANCEL;
 import static io.floatvalve.faults.setups.RabbitDeliveries.End.CONSUMER_TIMEOUT;
+import static io.floatvalve.faults.setups.RabbitDeliveries.End.PASSED_ON;
 import static io.floatvalve.faults.setups.RabbitDeliveries.End.REQUEUED;
 import static io.floatvalve.faults.setups.RabbitSetup.RETRY;
 import static io.floatvalve.faults.setups.RabbitSetup.SOURCE;
@@ -12,8 +14,11 @@ import io.floatvalve.faults.setups.RabbitDeliveries.End;
 import io.floatvalve.faults.setups.RabbitDrop.Evidence;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class RabbitDropTest {
   private static final long NOW = Duration.ofMinutes(1).toNanos();
@@ -109,6 +114,62 @@ final class RabbitDropTest {
     assertThat(isRefusedAtClose(SOURCE, CONSUMER_TIMEOUT, NOW + 1)).isFalse();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    // reason, ends of the deliveries, managementUri, consumer timeout, the limit that applies
+    "expired, PASSED_ON, false, , passing",
+    "maxlen, PASSED_ON, false, , passing",
+    "delivery_limit, PASSED_ON APPLICATION_CLOSED, false, , passing",
+    "expired, PASSED_ON, true, , none",
+    "expired, PASSED_ON REQUEUED, false, 2000, none",
+    "delivery_limit, PASSED_ON, false, , none",
+    "delivery_limit, PASSED_ON REQUEUED, false, , none",
+    "rejected, PASSED_ON APPLICATION_CLOSED, false, , none",
+    "expired, CLOSED_AFTER_CANCEL, true, 2000, closing",
+    "maxlen, CLOSED_AFTER_CANCEL, false, 2000, closing",
+    "delivery_limit, CONNECTION_CUT CLOSED_AFTER_CANCEL, true, 2000, closing",
+    "expired, CLOSED_AFTER_CANCEL, false, , none",
+    "expired, CLOSED_AFTER_CANCEL REQUEUED, false, 2000, none",
+    "delivery_limit, CLOSED_AFTER_CANCEL, false, 2000, none",
+    "delivery_limit, CLOSED_AFTER_CANCEL APPLICATION_CLOSED, false, 2000, subscribing",
+    "delivery_limit, CLOSED_AFTER_CANCEL CLOSED_AFTER_CANCEL, true, 2000, none"
+  })
+  void dropAfterOurRequeue_isAcceptedOnlyWithinADocumentedLimit(
+      String reason, String ends, boolean management, @Nullable Integer timeout, String limit) {
+    RabbitSetup setup = setup(1, management, null, timeout);
+    Evidence seen =
+        new Evidence(Stream.of(ends.split(" ", -1)).map(End::valueOf).toList(), NO_COPY, true);
+    RabbitDrop drop = new RabbitDrop(0, SOURCE, reason, NOW);
+
+    assertThat(drop.excuse(seen, setup, interruptions)).isNull();
+    assertThat(drop.followsPassingOn(seen, setup)).isEqualTo(limit.equals("passing"));
+    assertThat(drop.followsClosingAfterTimeout(seen, setup)).isEqualTo(limit.equals("closing"));
+    assertThat(drop.followsSubscribingAgain(seen, setup)).isEqualTo(limit.equals("subscribing"));
+  }
+
+  @Test
+  void passingOnAndClosing_coverNoRetryAndNoCopy() {
+    RabbitSetup setup = setup(1, false, null, 2_000);
+    for (String queue : List.of(SOURCE, RETRY)) {
+      RabbitDrop drop = new RabbitDrop(0, queue, "expired", NOW);
+      long copied = queue.equals(SOURCE) ? NOW - 1 : NO_COPY;
+      Evidence passed = new Evidence(List.of(PASSED_ON), copied, false);
+      Evidence closed = new Evidence(List.of(CLOSED_AFTER_CANCEL), copied, false);
+      assertThat(drop.followsPassingOn(passed, setup)).isFalse();
+      assertThat(drop.followsClosingAfterTimeout(closed, setup)).isFalse();
+    }
+  }
+
+  @Test
+  void pausedInstance_mayKeepOnlyRetriesUnderAKnownExpiry() {
+    var retry = new RabbitDeliveries.Stored(RETRY, "7");
+    var order = new RabbitDeliveries.Stored(SOURCE, "7");
+    assertThat(setup(null, true, 8_000, null).keepsInPause(retry)).isTrue();
+    assertThat(setup(null, true, 8_000, null).keepsInPause(order)).isFalse();
+    assertThat(setup(null, false, 8_000, null).keepsInPause(retry)).isFalse();
+    assertThat(setup(null, true, null, null).keepsInPause(retry)).isFalse();
+  }
+
   private boolean isRefusedAtClose(String queue, End end, @Nullable Long refusedNanos) {
     return new RabbitDrop(0, queue, "expired", NOW)
         .precedesRefusalAtClose(
@@ -133,6 +194,14 @@ final class RabbitDropTest {
   }
 
   private static RabbitSetup setup(@Nullable Integer deliveryLimit, boolean management) {
+    return setup(deliveryLimit, management, null, null);
+  }
+
+  private static RabbitSetup setup(
+      @Nullable Integer deliveryLimit,
+      boolean management,
+      @Nullable Integer expires,
+      @Nullable Integer consumerTimeout) {
     return new RabbitSetup(
         true,
         false,
@@ -142,9 +211,9 @@ final class RabbitDropTest {
         management,
         deliveryLimit,
         2_000,
+        expires,
         null,
         null,
-        null,
-        null);
+        consumerTimeout);
   }
 }
