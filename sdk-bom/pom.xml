@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.floatvalve</groupId>
   <artifactId>floatvalve-bom</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>Floatvalve BOM</name>
   <description>The versions of all Floatvalve artifacts.</description>
