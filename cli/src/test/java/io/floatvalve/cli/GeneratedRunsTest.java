@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -61,6 +62,24 @@ final class GeneratedRunsTest {
     service.perSecond = second -> isIncident(second) ? 80 : second % 700 == 500 ? 800 : 5;
 
     assertThat(onlyIncident().cause()).startsWith("more messages arrived");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "5, true, No incident",
+    "5, false, No incident",
+    "3, true, 3 incidents",
+    "3, false, 3 incidents"
+  })
+  void burstsInAWeek_areUsualIfEachWorkingDayHasOne(
+      int days, boolean hasPublishTime, String verdict) throws IOException {
+    service.instances = 1;
+    service.seconds = 7 * DAY;
+    service.logsFindings = true;
+    service.hasPublishTime = hasPublishTime;
+    service.perSecond = second -> second < days * DAY && second % DAY == 30_000 ? 2_000 : 0.005;
+
+    assertThat(report()).contains(verdict);
   }
 
   @Test

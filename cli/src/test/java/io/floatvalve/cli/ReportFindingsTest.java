@@ -293,6 +293,44 @@ final class ReportFindingsTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"200, 1 incident", "100, No incident"})
+  void busyHandlersWithBreaks_areOneBacklog_unlessTheyHadLessToDoInThem(int calls, String verdict)
+      throws IOException {
+    String log =
+        log(
+            "a",
+            at -> line("handler", at, 100, at == 320 || at == 350 ? calls : 200),
+            finding("handlers-busy", 300, 320),
+            finding("handlers-busy", 330, 350),
+            finding("handlers-busy", 360, 380));
+
+    assertThat(logs.output(log)).contains(verdict);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"300, 1 incident", "340, No incident"})
+  void lostConnections_areAnIncidentOnlyIfAllInstancesLackThemAtOnce(int from, String verdict)
+      throws IOException {
+    String first = log("a", at -> calls(at, 5), finding("not-connected", 300, 340));
+    String second = log("b", at -> calls(at, 5), finding("not-connected", from, 400));
+
+    assertThat(logs.output(first, second)).contains(verdict);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, more messages arrived", "8000, " + NO_CAUSE})
+  void moreCalls_showMoreTraffic_onlyIfTheConsumerKeptUpBefore(int transitMillis, String cause)
+      throws IOException {
+    IntFunction<String> calls =
+        at ->
+            at >= 300 && at < 360
+                ? (calls(at, transitMillis) + line("prefetch", at, 500 * (at - 290), 1)).repeat(3)
+                : calls(at, transitMillis);
+
+    assertThat(only(logs.output(log("a", calls))).cause()).contains(cause);
+  }
+
   @Test
   void findingOfTheWholeLog_isOnlyANote() throws IOException {
     assertThat(logs.output(log("a", at -> foreignCalls(at, 100), finding("handlers-busy", 4, 600))))

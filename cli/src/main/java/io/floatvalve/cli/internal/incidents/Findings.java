@@ -1,5 +1,7 @@
 package io.floatvalve.cli.internal.incidents;
 
+import java.util.Optional;
+import io.floatvalve.cli.internal.series.Timeline;
 import io.floatvalve.cli.internal.series.Finding;
 import io.floatvalve.cli.internal.series.FindingPeriods;
 import io.floatvalve.cli.internal.series.FindingPeriods.Period;
@@ -19,6 +21,11 @@ final class Findings {
 
   /** The first and the last interval of a log can be partly idle. */
   private static final double EDGE_SECONDS = 15;
+
+  /** This is also a step in the logs of a day. Longer steps cannot show such a break. */
+  private static final double MAX_BUSY_BREAK_SECONDS = 16;
+
+  private static final double STILL_BUSY_SHARE = 0.85;
 
   /** A time in which at least one instance had a finding. */
   record Occurrence(Finding finding, Span span, List<Period> parts) {
@@ -57,7 +64,7 @@ final class Findings {
         rest.addAll(own);
       }
     }
-    List<Occurrence> times = join(rest);
+    List<Occurrence> times = joinBusyTimes(join(rest));
     (fill(times, logged) ? permanent : temporary).addAll(times);
   }
 
@@ -96,6 +103,33 @@ final class Findings {
     return joined;
   }
 
+  /** In a backlog, {@code handlers-busy} ends whenever the prefetch runs empty for a moment. */
+  private List<Occurrence> joinBusyTimes(List<Occurrence> times) {
+    List<Occurrence> joined = new ArrayList<>();
+    for (int next = 0; next < times.size(); ) {
+      Occurrence first = times.get(next++);
+      List<Period> parts = new ArrayList<>(first.parts);
+      while (next < times.size() && stayedBusy(times.get(next - 1), times.get(next))) {
+        parts.addAll(times.get(next++).parts);
+      }
+      joined.add(
+          new Occurrence(first.finding, first.span.including(times.get(next - 1).span), parts));
+    }
+    return joined;
+  }
+
+  /** Between two bursts, the handlers would have had less to do. */
+  private boolean stayedBusy(Occurrence earlier, Occurrence later) {
+    Timeline calls = run.timeline(earlier.finding.owner());
+    Span between = new Span(/* start= */ earlier.span.end(), /* end= */ later.span.start());
+    Span all = earlier.span.including(later.span);
+    return FindingMeaning.of(earlier.finding).equals(Optional.of(FindingMeaning.HANDLERS_BUSY))
+        && Math.max(between.seconds(), calls.stepSeconds()) <= MAX_BUSY_BREAK_SECONDS
+        && between.seconds() <= all.seconds() / 4
+        && calls.totals(between).sum() / 1e3 / between.seconds()
+            > STILL_BUSY_SHARE * calls.messagesInStage(all);
+  }
+
   /** Returns those that overlap this time and do not last the whole log, in the order of time. */
   List<Occurrence> during(Span time) {
     return temporary.stream().filter(each -> each.span.overlaps(time)).toList();
@@ -110,10 +144,17 @@ final class Findings {
     return permanent.stream().filter(each -> each.span.overlaps(run.span())).toList();
   }
 
+  /** They must have it at once. In a rolling restart, one after the other lacks a connection. */
   boolean isInAllInstances(Occurrence time) {
-    double middle = (time.span.start() + time.span.end()) / 2;
-    return instancesOf(List.of(time), time.span)
-        .containsAll(instances.runningAt(time.finding.owner(), middle));
+    List<Double> moments = MissingInstances.moments(time.span);
+    long inAll = moments.stream().filter(moment -> isInAllInstancesAt(time, moment)).count();
+    return inAll * time.span.seconds() / moments.size()
+        >= Math.min(time.span.seconds() / 2, Incidents.SAME_TROUBLE_SECONDS);
+  }
+
+  private boolean isInAllInstancesAt(Occurrence time, double moment) {
+    return instancesOf(List.of(time), new Span(moment, moment).widenedBy(1))
+        .containsAll(instances.runningAt(time.finding.owner(), moment));
   }
 
   List<String> instancesOf(List<Occurrence> times, Span within) {

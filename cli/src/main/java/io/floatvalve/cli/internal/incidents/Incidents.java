@@ -160,13 +160,19 @@ final class Incidents {
         > 1.1 * messages.count(usual) / usual.seconds();
   }
 
-  /** Bursts are normal for a service that has similar ones three times, and every day. */
+  /**
+   * Returns how many similar bursts make them normal for a service: at least three, and one for
+   * each working day. A week with a holiday has four.
+   */
+  static long minRecurringBursts(Recording run) {
+    return Math.max(3, Math.round(run.span().seconds() / 86_400) * 4 / 7);
+  }
+
   private boolean recurs(Stall stall, List<Stall> bursts) {
     long similar =
         bursts.stream().filter(each -> each.maxMillis() >= stall.maxMillis() / 3).count();
-    double days = Math.floor(run.span().seconds() / 86_400);
     return stall.maxMillis() < MAX_RECURRING_MILLIS
-        && (double) similar >= (isBusier(stall) ? 1 : 4) * Math.max(3, days);
+        && similar >= (isBusier(stall) ? 1 : 4) * minRecurringBursts(run);
   }
 
   private boolean followsLongJobs(Stall stall) {

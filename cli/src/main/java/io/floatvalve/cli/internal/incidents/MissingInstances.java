@@ -46,7 +46,8 @@ record MissingInstances(SeriesName work, int running, int usual, Span before, Sp
         .get(rank);
   }
 
-  private static List<Double> moments(Span time) {
+  /** Returns moments that are spread evenly over this time. */
+  static List<Double> moments(Span time) {
     return IntStream.range(0, MOMENTS)
         .mapToObj(i -> time.start() + (i + 0.5) * time.seconds() / MOMENTS)
         .toList();

@@ -1,5 +1,6 @@
 package io.floatvalve.cli.internal.incidents;
 
+import io.floatvalve.Latency.Stage;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.SeriesName;
@@ -29,6 +30,7 @@ final class Traffic {
         calls.count(all) - run.timeline(handler.with(Subset.FAILED_CALLS)).count(all) - expected;
     boolean rose =
         before.seconds() >= MIN_SECONDS_BEFORE
+            && !wasBehind(run.timeline(handler.with(Stage.TRANSIT)), before)
             && rate(calls, backlog) >= 1.25 * rate(calls, before, 0.9)
             && extra >= Math.max(0.25 * usual * backlog.seconds(), 5 * Math.sqrt(expected));
     boolean steady =
@@ -41,6 +43,12 @@ final class Traffic {
         "it handled about %s per second instead of %s, and its calls were as quick as before"
             .formatted(Html.millis(rate(calls, backlog)), Html.millis(usual));
     return Optional.of(new Incident(Incident.Kind.TRAFFIC, handler, backlog, text));
+  }
+
+  /** The calls of a consumer that was already behind do not show how many messages arrived. */
+  private static boolean wasBehind(Timeline transit, Span time) {
+    return Timeline.most(
+        transit.steps(time), step -> step.maxMillis() >= Incidents.MIN_WAIT_MILLIS);
   }
 
   /** Returns a quantile of the rates of ten steps each. */

@@ -169,7 +169,7 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
 
   /** As in {@link Incidents}, but a backlog lasts longer than any of its messages waits. */
   private boolean recurs(Occurrence time, List<Occurrence> all) {
-    long enough = Math.max(3, (long) (run.span().seconds() / 86_400));
+    long enough = Incidents.minRecurringBursts(run);
     return time.span().seconds() < MAX_RECURRING_SECONDS
         && all.stream()
                 .filter(
