@@ -1,17 +1,17 @@
 package io.floatvalve.cli.internal.incidents;
 
-import java.util.Optional;
-import io.floatvalve.cli.internal.series.Timeline;
 import io.floatvalve.cli.internal.series.Finding;
 import io.floatvalve.cli.internal.series.FindingPeriods;
 import io.floatvalve.cli.internal.series.FindingPeriods.Period;
 import io.floatvalve.cli.internal.series.LogHistory;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.Span;
+import io.floatvalve.cli.internal.series.Timeline;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
