@@ -111,10 +111,18 @@ final class LostPermitsTest {
         consumer(SubscriptionType.Failover)
             .configureConsumer(c -> c.subscriptionMode(SubscriptionMode.NonDurable)),
         1,
-        // Each connection has brought six messages, and the next one repeats the last twice.
-        () -> eventually().until(() -> tap.messagesSent() >= handled.size() / 6 * 8L),
+        () -> eventually().until(() -> handled.isEmpty() || takeoverHasRepeatedAMessage(tap)),
         // If the acknowledgement came on the next connection, the broker would repeat nothing.
-        () -> eventually().until(() -> lastMessageIsAcknowledged(tap)));
+        () -> {
+          eventually().until(() -> lastMessageIsAcknowledged(tap));
+          tap.clear();
+        });
+  }
+
+  private static boolean takeoverHasRepeatedAMessage(PulsarTap tap) {
+    return tap.frames().stream()
+        .dropWhile(frame -> !(frame instanceof PulsarFrame.RedeliverUnacknowledged))
+        .anyMatch(frame -> frame instanceof PulsarFrame.Message);
   }
 
   private static boolean lastMessageIsAcknowledged(PulsarTap tap) {
