@@ -117,6 +117,32 @@ final class ReplyCallbackTest {
         .get(60, SECONDS);
   }
 
+  /** If a reply had to wait for a place, each would let 64 more callbacks start. */
+  @Test
+  void callback_getsItsReplies_whileAllOthersWaitForItsLock() throws Exception {
+    AtomicInteger started = new AtomicInteger();
+    AtomicInteger startedMeanwhile = new AtomicInteger();
+
+    requestAndReply(
+            900,
+            () -> {
+              started.incrementAndGet();
+              synchronized (this) {
+                if (stored.getAndIncrement() == 0) {
+                  requester.requestAsync("behind the backlog").join();
+                  int before = started.get();
+                  for (int i = 0; i < 40; i++) {
+                    requester.requestAsync("a").join();
+                  }
+                  startedMeanwhile.set(started.get() - before);
+                }
+              }
+            })
+        .get(60, SECONDS);
+
+    assertThat(startedMeanwhile).hasValueLessThan(8 * 64);
+  }
+
   @Test
   void callbacks_canWaitForLaterReplies() throws Exception {
     CountDownLatch all = new CountDownLatch(100);

@@ -164,6 +164,7 @@ public final class ReplyCallbacks {
     private volatile @Nullable Call sender; // the callback that has sent the request
     private volatile @Nullable Runnable task; // from the reply until the callbacks have ended
     private volatile @Nullable Thread thread;
+    private CompletableFuture<?> ownReplies = CompletableFuture.completedFuture(null);
 
     Call(@Nullable Call sender) {
       this.sender = sender;
@@ -188,6 +189,7 @@ public final class ReplyCallbacks {
           waiting.addFirst(this);
         }
         from.stopCounting();
+        from.runBeyondLimit(this);
       } else {
         synchronized (lock) {
           waiting.addLast(this);
@@ -201,6 +203,24 @@ public final class ReplyCallbacks {
         counted.remove(this);
       }
       startWaiting();
+    }
+
+    /**
+     * This callback frees its place only once, and all others may wait for a lock that it holds. So
+     * one of its replies at a time needs no place.
+     */
+    private synchronized void runBeyondLimit(Call reply) {
+      ownReplies = ownReplies.thenRunAsync(reply::runIfWaiting, THREADS);
+    }
+
+    private void runIfWaiting() {
+      synchronized (lock) {
+        // A started call is not in the list, so checking its thread saves a long search.
+        if (thread != null || !waiting.remove(this)) {
+          return;
+        }
+      }
+      run();
     }
 
     void run() {
