@@ -31,7 +31,7 @@ final class PlainQuorumConsumer implements AutoCloseable {
 
   /** Receives the first messages of a queue, and returns when the queue has them again. */
   static List<Integer> read(ConsumerFixture fixture, String queue, int count) throws Exception {
-    long ready = fixture.ready(queue);
+    long ready = countReady(fixture, queue);
     List<Integer> numbers;
     try (var consumer = new PlainQuorumConsumer(fixture.node, queue)) {
       numbers = consumer.subscribe("reader", count, 0).await(count);
@@ -41,7 +41,12 @@ final class PlainQuorumConsumer implements AutoCloseable {
   }
 
   static List<Integer> readAll(ConsumerFixture fixture, String queue) throws Exception {
-    return read(fixture, queue, (int) fixture.ready(queue));
+    return read(fixture, queue, (int) countReady(fixture, queue));
+  }
+
+  /** A busy queue reports 0 if it cannot count its messages in 250 ms. */
+  private static long countReady(ConsumerFixture fixture, String queue) {
+    return eventually().until(() -> fixture.ready(queue), ready -> ready > 0);
   }
 
   PlainQuorumConsumer subscribe(String tag, int prefetch, int priority) throws IOException {

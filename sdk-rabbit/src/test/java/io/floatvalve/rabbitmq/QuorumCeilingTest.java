@@ -159,6 +159,22 @@ class QuorumCeilingTest {
   }
 
   @Test
+  void withManagementApi_takesFewMoreThanItsPredecessors() throws Exception {
+    String queue = fixture.queue("quorum");
+    fixture.publish(queue, 0, MESSAGES);
+    read(fixture, queue, 257);
+    read(fixture, queue, 250);
+    try (AdminServer admin = AdminServer.start();
+        RabbitMessaging instance =
+            RabbitMessaging.builder().uri(fixture.node.uri()).managementUri(admin.url()).build()) {
+      admin.answer(200, "{\"effective_policy_definition\": {}}");
+
+      assertThat(takenInOutage(queue, instance.consumer(queue).ordered(), "handler"))
+          .isLessThanOrEqualTo(260);
+    }
+  }
+
+  @Test
   void prefetchOfTheApplication_isKept() throws Exception {
     String queue = queue(true, 20);
     fixture.publish(queue, 0, MESSAGES);

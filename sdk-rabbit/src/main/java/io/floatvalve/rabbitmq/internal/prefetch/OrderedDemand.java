@@ -115,9 +115,10 @@ public final class OrderedDemand {
    *
    * @param held how many messages the channel has received
    * @param bytes the size of those that wait
-   * @param requeues how often the first of them was requeued
+   * @param requeues how often the oldest of them was requeued
+   * @param requeuedHere whether the last of them is known to be requeued in this queue
    */
-  int furtherRequeued(int held, long bytes, long requeues, RequeuedMessages.Collected collected) {
+  int furtherRequeued(int held, long bytes, long requeues, boolean requeuedHere) {
     boolean fits =
         bytes / 3 < maxBytes
             || (held <= demand.constant() && bytes < Runtime.getRuntime().maxMemory() / 3);
@@ -125,7 +126,7 @@ public final class OrderedDemand {
       return 0;
     }
     falling = true;
-    int most = ceiling.forCollecting(collected);
+    int most = ceiling.forCollecting(requeuedHere);
     int space = Math.min(fitting(), most) - held;
     int longest = Math.max(1 + held / 16, Math.min(Math.max(suitable(), 3 * held), space));
     long end = Math.min(endOfStep(held, requeues), most);

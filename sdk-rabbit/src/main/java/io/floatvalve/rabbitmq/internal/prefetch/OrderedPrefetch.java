@@ -113,7 +113,7 @@ public final class OrderedPrefetch {
     }
     int further =
         sizes.furtherRequeued(
-            held, requeued.bytes(), requeued.requeuesOfFirst(), requeued.collected());
+            held, requeued.bytes(), requeued.requeuesOfOldest(), requeued.isLastRequeuedHere());
     if (further == 0) {
       requeued.release(true);
       parts.startStep(onRelease::run);

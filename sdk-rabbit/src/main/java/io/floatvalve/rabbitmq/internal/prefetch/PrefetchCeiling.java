@@ -1,6 +1,5 @@
 package io.floatvalve.rabbitmq.internal.prefetch;
 
-import io.floatvalve.rabbitmq.internal.prefetch.RequeuedMessages.Collected;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -19,12 +18,10 @@ public final class PrefetchCeiling {
   public enum Limit {
     HIGH,
     LOW,
-    /** Low according to the management API, which an earlier consumer may not have reached. */
-    READ_AS_LOW,
     /** The queue's policy is being read. */
     AWAITED,
-    /** The management API does not respond, and a policy may replace the default. */
-    UNREADABLE
+    /** It depends on the management API, which may not respond at every start. */
+    LOW_FOR_NOW
   }
 
   private static final int NONE = PrefetchCalculator.MAX_PREFETCH;
@@ -63,18 +60,13 @@ public final class PrefetchCeiling {
   }
 
   /**
-   * Returns how many requeued messages a consumer may collect. If the policy is unreadable, an
-   * earlier consumer may have seen a high limit there, and left far more than the ceiling. Looking
-   * for those can itself leave a few more, which a later consumer then receives out of order.
+   * Returns how many requeued messages a consumer may collect. An earlier consumer may have had
+   * another answer from the management API, and left more than the ceiling.
+   *
+   * @param requeuedHere false for dead letters that may only look requeued
    */
-  int forCollecting(Collected collected) {
-    boolean mayBeMore =
-        switch (deliveryLimit) {
-          case UNREADABLE -> collected != Collected.POSSIBLY_NEW;
-          case READ_AS_LOW -> collected == Collected.OUT_OF_ORDER;
-          case HIGH, LOW, AWAITED -> false;
-        };
-    return mayBeMore ? NONE : forDeliveryLimit();
+  int forCollecting(boolean requeuedHere) {
+    return deliveryLimit == Limit.LOW_FOR_NOW && requeuedHere ? NONE : forDeliveryLimit();
   }
 
   boolean hasLowDeliveryLimit() {

@@ -22,22 +22,13 @@ import java.util.Map;
  * <p>Guarded by the lock of the subscription, except {@link #isCollecting}.
  */
 final class RequeuedMessages {
-  /** What the messages that have arrived so far show. */
-  enum Collected {
-    /** The last one is a dead letter that may only look requeued. */
-    POSSIBLY_NEW,
-    IN_ORDER,
-    /** An earlier channel has ended before it had received all requeued messages. */
-    OUT_OF_ORDER
-  }
-
   private final ConsumedQueue queue;
   private final WaitingMessages waiting;
   private volatile boolean collecting;
   private boolean sorts = true;
   private boolean atStart = true;
   private boolean lastRequeuedHere;
-  private boolean outOfOrder;
+  private long highestOwnCount;
   private boolean tooMany; // whether the queue has more of them than the channel can receive
 
   RequeuedMessages(ConsumedQueue queue, WaitingMessages waiting) {
@@ -50,7 +41,9 @@ final class RequeuedMessages {
     if (message.redelivered()) {
       collecting |= sorts && !tooMany;
       lastRequeuedHere = collecting && hasOwnCount(message, List.of());
-      outOfOrder |= lastRequeuedHere && queue.requeuesOf(message) > requeuesOfFirst();
+      if (lastRequeuedHere) {
+        highestOwnCount = Math.max(highestOwnCount, queue.requeuesOf(message));
+      }
     } else {
       release(false, deathsOf(message));
     }
@@ -69,7 +62,7 @@ final class RequeuedMessages {
           Comparator.comparingLong(queue::requeuesOf).reversed());
     }
     atStart = false;
-    outOfOrder = false;
+    highestOwnCount = 0;
     collecting = false;
   }
 
@@ -104,16 +97,15 @@ final class RequeuedMessages {
     return collecting;
   }
 
-  Collected collected() {
-    if (!lastRequeuedHere) {
-      return Collected.POSSIBLY_NEW;
-    }
-    return outOfOrder ? Collected.OUT_OF_ORDER : Collected.IN_ORDER;
+  /** Returns false if the newest message is a dead letter that may only look requeued. */
+  boolean isLastRequeuedHere() {
+    return lastRequeuedHere;
   }
 
-  long requeuesOfFirst() {
+  /** After an interrupted start, the oldest message is not the first to arrive. */
+  long requeuesOfOldest() {
     ReceivedMessage first = waiting.peek();
-    return first == null ? 0 : Math.max(0, queue.requeuesOf(first));
+    return first == null ? 0 : Math.max(highestOwnCount, queue.requeuesOf(first));
   }
 
   long bytes() {

@@ -70,8 +70,7 @@ public final class ConsumedQueueLimits implements BrokerLimits {
     DeliveryLimit limit = deliveryLimit();
     boolean low = limit.requeues() <= LOW_DELIVERY_LIMIT;
     if (known || now - openedNanos >= FIRST_RESPONSE_NANOS) {
-      Limit fromApi = known ? Limit.READ_AS_LOW : Limit.UNREADABLE;
-      Limit ifLow = policies != null && withoutPolicy.assumed() ? fromApi : Limit.LOW;
+      Limit ifLow = policies != null && withoutPolicy.assumed() ? Limit.LOW_FOR_NOW : Limit.LOW;
       forCeiling = low ? ifLow : Limit.HIGH;
     }
     sawPolicy |= known;

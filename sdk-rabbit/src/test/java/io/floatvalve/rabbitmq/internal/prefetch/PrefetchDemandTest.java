@@ -42,17 +42,9 @@ class PrefetchDemandTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "LOW,IN_ORDER,0",
-    "LOW,OUT_OF_ORDER,0",
-    "HIGH,POSSIBLY_NEW,7",
-    "UNREADABLE,IN_ORDER,7",
-    "UNREADABLE,POSSIBLY_NEW,0",
-    "READ_AS_LOW,IN_ORDER,0",
-    "READ_AS_LOW,OUT_OF_ORDER,7"
-  })
+  @CsvSource({"LOW,true,0", "HIGH,false,7", "LOW_FOR_NOW,true,7", "LOW_FOR_NOW,false,0"})
   void requeuedMessagesBeyondTheCeiling_waitForThePolicy(
-      Limit limit, RequeuedMessages.Collected collected, int further) {
+      Limit limit, boolean requeuedHere, int further) {
     PrefetchPlan plan =
         PrefetchPlan.of(
             quorumQueue(true, false), PrefetchPlanTest.requestWithSmallHeap(true, 16, 32));
@@ -66,7 +58,7 @@ class PrefetchDemandTest {
     assertThat(ceiling.update(Duration.ZERO, Duration.ofMinutes(30), limit)).isTrue();
 
     assertThat(sizes.awaitsPolicy(250)).isFalse();
-    assertThat(sizes.furtherRequeued(250, 1_000, 1, collected)).isEqualTo(further);
+    assertThat(sizes.furtherRequeued(250, 1_000, 1, requeuedHere)).isEqualTo(further);
   }
 
   @Test
