@@ -236,12 +236,15 @@ interface ConsumerRecoveryContract {
     int begun = handlers.started();
     fixture.publish(messages.subList(400, 500)); // the others may all be handled already
 
+    // On a busy machine, the start may already have lost a connection.
+    int lostBefore = fixture.events(Event.Type.CONNECTION_LOST).size();
+
     // A pause replaces Pulsar's consumer, which may then subscribe only after the first cut.
     Waits.polling()
         .pollInterval(Duration.ofSeconds(2))
         .until(
             () -> {
-              boolean noticed = !fixture.events(Event.Type.CONNECTION_LOST).isEmpty();
+              boolean noticed = fixture.events(Event.Type.CONNECTION_LOST).size() > lostBefore;
               if (!noticed) {
                 fixture.proxy.cut(Cut.RESET);
               }
