@@ -135,6 +135,7 @@ final class SendQueueAdmission implements AdmissionRule.Load {
   }
 
   /** Returns false if the thread was interrupted. */
+  @SuppressWarnings("WaitNotInLoop") // waitOrReject decides again after each wake-up
   private boolean awaitSignal(PendingPublish pending) {
     byte[] payload = pending.message().payload();
     waiters++;
