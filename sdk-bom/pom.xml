@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.floatvalve</groupId>
   <artifactId>floatvalve-bom</artifactId>
-  <version>0.4.0</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Floatvalve BOM</name>
   <description>The versions of all Floatvalve artifacts.</description>
@@ -72,5 +72,27 @@
         </plugin>
       </plugins>
     </pluginManagement>
+    <plugins>
+      <plugin>
+        <!-- Writes the version, which .mvn/maven.config sets, into the POM that is published. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.8.0</version>
+        <configuration>
+          <flattenMode>resolveCiFriendliesOnly</flattenMode>
+          <updatePomFile>true</updatePomFile>
+          <outputDirectory>${project.build.directory}</outputDirectory>
+        </configuration>
+        <executions>
+          <execution>
+            <id>version</id>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+            <phase>prepare-package</phase>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 </project>

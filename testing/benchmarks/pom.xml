@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.floatvalve</groupId>
     <artifactId>floatvalve</artifactId>
-    <version>0.4.0</version>
+    <version>${revision}</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>floatvalve-benchmarks</artifactId>

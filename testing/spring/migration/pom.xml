@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.floatvalve</groupId>
   <artifactId>floatvalve-testing-spring-migration</artifactId>
-  <version>0.4.0</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Floatvalve testing/spring/migration</name>
   <description>Services that move one queue to Floatvalve, with the library versions of a Spring Boot release.</description>

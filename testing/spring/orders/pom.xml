@@ -9,7 +9,7 @@
   </parent>
   <groupId>io.floatvalve</groupId>
   <artifactId>floatvalve-testing-spring-orders</artifactId>
-  <version>0.4.0</version>
+  <version>${revision}</version>
   <name>Floatvalve testing/spring/orders</name>
   <description>The service of examples/orders with spring-rabbit, and tests of both as processes.</description>
   <properties>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.floatvalve</groupId>
     <artifactId>floatvalve-testing-spring-migration</artifactId>
-    <version>0.4.0</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>floatvalve-testing-spring-boot-4</artifactId>
   <name>Floatvalve testing/spring/migration/boot-4</name>

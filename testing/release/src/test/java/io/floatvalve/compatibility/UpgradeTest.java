@@ -48,8 +48,9 @@ final class UpgradeTest {
   private static final String FOURTH_RELEASE = "99949fab";
   private static final String FIFTH_RELEASE = "ea48a140";
 
-  /** It stores messages as the fifth does, so only the main cases run with both. */
-  private static final String LAST_RELEASE = "782ec432";
+  // These store messages as the fifth does, so only the main cases run with them.
+  private static final String SIXTH_RELEASE = "782ec432";
+  private static final String LAST_RELEASE = "a23e388e";
 
   /** They also run on 0.2.0. {@link Format5Test} and {@link Format6Test} use the later APIs. */
   private static final Programs programs =
@@ -68,6 +69,7 @@ final class UpgradeTest {
         THIRD_RELEASE,
         FOURTH_RELEASE,
         FIFTH_RELEASE,
+        SIXTH_RELEASE,
         LAST_RELEASE
       })
   @NeedsRabbit
@@ -91,6 +93,7 @@ final class UpgradeTest {
         THIRD_RELEASE,
         FOURTH_RELEASE,
         FIFTH_RELEASE,
+        SIXTH_RELEASE,
         LAST_RELEASE
       })
   @NeedsPulsar
@@ -107,6 +110,7 @@ final class UpgradeTest {
     FOURTH_RELEASE + ", CLASSIC_QUEUE",
     FIFTH_RELEASE + ", DEFAULT_QUEUE",
     FIFTH_RELEASE + ", CLASSIC_QUEUE",
+    SIXTH_RELEASE + ", DEFAULT_QUEUE",
     LAST_RELEASE + ", DEFAULT_QUEUE"
   })
   @NeedsRabbit
@@ -123,6 +127,7 @@ final class UpgradeTest {
         THIRD_RELEASE,
         FOURTH_RELEASE,
         FIFTH_RELEASE,
+        SIXTH_RELEASE,
         LAST_RELEASE
       })
   @NeedsPulsar

@@ -20,10 +20,13 @@ final class ManualVersionTest {
 
   @Test
   void pages_nameTheVersionThatIsInstalled() throws IOException {
-    String installed = find(ROOT.resolve("pom.xml"), "(?m)^  <version>(.*)</version>").get(0);
+    String installed = find(ROOT.resolve(".mvn/maven.config"), "-Drevision=(.*)").get(0);
 
     assertThat(find(README, VERSION)).as("README").containsOnly(installed);
     assertThat(find(FIRST_PAGE, VERSION)).as("the first page").containsOnly(installed);
+    assertThat(find(ROOT.resolve("examples/orders/pom.xml"), "<floatvalve.version>(.*)<"))
+        .as("the example that readers copy")
+        .containsOnly(installed);
     for (Path page : pages()) {
       assertThat(find(page, VERSION)).as("%s", page).allMatch(installed::equals);
     }
