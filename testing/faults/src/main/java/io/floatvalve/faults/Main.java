@@ -5,10 +5,10 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.floatvalve.faults.backlog.GrowingPrefetchScenario;
 import io.floatvalve.faults.backlog.NodeCrashesScenario;
-import io.floatvalve.faults.backlog.OrderedRestartsScenario;
 import io.floatvalve.faults.backlog.PausedBatchesScenario;
 import io.floatvalve.faults.backlog.PausedInstanceScenario;
 import io.floatvalve.faults.broker.BrokerType;
+import io.floatvalve.faults.deployments.DeploymentsScenario;
 import io.floatvalve.faults.heap.SmallHeapScenario;
 import io.floatvalve.faults.load.Load;
 import io.floatvalve.faults.load.LoadScenario;
@@ -94,7 +94,8 @@ final class Main implements Callable<Integer> {
 
   @Option(
       names = "--parallel",
-      description = "The number of episodes that run at once. Default: 16, or 30 for partial.")
+      description =
+          "The number of episodes that run at once. Default: 16, 30 for partial, 6 for deployments.")
   private @Nullable Integer parallel;
 
   @Option(
@@ -197,7 +198,7 @@ final class Main implements Callable<Integer> {
       case SETUPS -> rabbit ? new RabbitSetupsScenario() : new PulsarSetupsScenario(seed, atOnce);
       case PARTIAL ->
           rabbit ? new RabbitPartialScenario(seed) : new PulsarPartialScenario(seed, atOnce);
-      case ORDERED_RESTARTS -> new OrderedRestartsScenario();
+      case DEPLOYMENTS -> new DeploymentsScenario(broker);
       case GROWING_PREFETCH -> new GrowingPrefetchScenario();
       case NODE_CRASHES -> new NodeCrashesScenario();
       case PAUSED_INSTANCE -> new PausedInstanceScenario();

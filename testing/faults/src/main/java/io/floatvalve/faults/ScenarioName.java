@@ -10,7 +10,7 @@ enum ScenarioName {
       1),
   SETUPS("broker seed episodes only repeat parallel", 16),
   PARTIAL("broker seed episodes only repeat parallel", 30),
-  ORDERED_RESTARTS("seed episodes only repeat parallel", 16),
+  DEPLOYMENTS("broker seed episodes only repeat parallel", 6),
   GROWING_PREFETCH("seed episodes only repeat", 1),
   NODE_CRASHES("seed episodes only repeat", 1),
   PAUSED_INSTANCE("seed episodes only repeat parallel", 16),

@@ -47,6 +47,10 @@ public final class PulsarBroker implements Broker {
     return new PulsarBroker(PulsarNode.start(List.of(settings)));
   }
 
+  public static PulsarBroker start(List<String> settings, String... jvmOptions) {
+    return new PulsarBroker(PulsarNode.start(settings, List.of(jvmOptions)));
+  }
+
   /** Starts a broker that checks permissions. A client without a token has all of them. */
   public static PulsarBroker startWithTokens(
       int proxies, List<String> settings, String... jvmOptions) {

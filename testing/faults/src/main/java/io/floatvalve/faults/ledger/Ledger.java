@@ -28,6 +28,9 @@ public final class Ledger {
   public static final String DUPLICATES = "duplicates";
   public static final String FAULTS = "faults";
 
+  /** Begins the name of a count for which a run reports the highest value instead of the sum. */
+  public static final String LONGEST = "longest ";
+
   private static final int NUMBERS_SHOWN = 10;
 
   private final BitSet withoutOutcome = new BitSet();

@@ -106,7 +106,10 @@ public final class Run {
 
   private void add(int number, Map<String, Integer> counts, int violations) {
     finished++;
-    counts.forEach((what, count) -> totals.merge(what, (long) count, Long::sum));
+    counts.forEach(
+        (what, count) ->
+            totals.merge(
+                what, (long) count, what.startsWith(Ledger.LONGEST) ? Long::max : Long::sum));
     if (violations > 0) {
       violated.add(number);
     }

@@ -1,0 +1,3 @@
+/** Replaces the instances of a service, once with Floatvalve and once with the plain client. */
+@org.jspecify.annotations.NullMarked
+package io.floatvalve.faults.deployments;
