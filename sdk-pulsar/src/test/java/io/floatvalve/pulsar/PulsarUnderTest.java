@@ -22,7 +22,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pulsar.client.api.MessageId;
 import org.apache.pulsar.client.api.Reader;
-import org.apache.pulsar.client.api.SubscriptionType;
 
 /** Lets the contract tests run on Pulsar, with topics that have no partitions. */
 final class PulsarUnderTest implements BrokerUnderTest {
@@ -120,17 +119,6 @@ final class PulsarUnderTest implements BrokerUnderTest {
         Integer.parseInt(properties.getOrDefault("x-floatvalve-attempts", "0")),
         properties.getOrDefault("x-floatvalve-reason", ""),
         Instant.parse(properties.getOrDefault("x-floatvalve-failed-at", "")));
-  }
-
-  @Override
-  public AutoCloseable keepSubscribed(String topic) throws IOException {
-    return BrokerFixture.pulsarClient(node)
-        .newConsumer()
-        .topic(topic)
-        .subscriptionName(SUBSCRIPTION)
-        .subscriptionType(SubscriptionType.Shared)
-        .receiverQueueSize(0)
-        .subscribe();
   }
 
   @Override

@@ -20,6 +20,7 @@ import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarTap;
 import java.net.ConnectException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -94,6 +95,35 @@ final class ReturnedMessagesTest {
       assertThat(count(tested, "consumer.waiting")).isGreaterThan(2);
       free.countDown();
     }
+  }
+
+  @Test
+  void startInAnOutage_movesNothingToARetryTopicWithATtl(PulsarNode node) throws Exception {
+    String namespace = "public/" + topic("expiring");
+    node.rest().createNamespace(namespace);
+    node.rest().send("POST", "namespaces/" + namespace + "/messageTTL", "600");
+    String topic = "persistent://" + namespace + "/orders";
+    send(node, topic, 0, 20);
+    AtomicInteger calls = new AtomicInteger();
+    try (FaultProxy admin = FaultProxy.to(node.host(), URI.create(node.adminUrl()).getPort());
+        PulsarMessaging messaging =
+            PulsarMessaging.builder()
+                .serviceUrl(node.serviceUrl())
+                .adminUrl("http://" + admin.host() + ":" + admin.port())
+                .build()) {
+      admin.stall();
+      BrokerFixture.from(messaging, topic)
+          .concurrency(2)
+          .backOffOn(ConnectException.class)
+          .start(
+              delivery -> {
+                calls.incrementAndGet();
+                admin.unstall();
+                throw new ConnectException();
+              });
+      eventually().until(() -> calls.get() >= 7);
+    }
+    assertThat(backlog(node, topic)).isEqualTo(20);
   }
 
   /** Without batch index acknowledgement, a returned batch would repeat its refused start. */

@@ -124,8 +124,8 @@ public interface ReceiveLink {
   /**
    * Requeues polled messages that no handler has started. RabbitMQ: {@code basic.nack} with {@code
    * requeue}, because {@code basic.reject} counts as a failed delivery. Pulsar: requests the
-   * redelivery of the messages. If {@link Traits#requeues} is false, this does nothing, and the
-   * messages are requeued when the channel is closed.
+   * redelivery of the messages, unless the link was stopped. If {@link Traits#requeues} is false,
+   * this does nothing, and the messages are requeued when the channel is closed.
    *
    * @param messages in the order in which they were polled
    */

@@ -101,14 +101,6 @@ public interface BrokerUnderTest extends AutoCloseable {
     return true;
   }
 
-  /**
-   * Adds a consumer that takes no messages, if the broker needs one during an immediate restart.
-   * Without any consumer, Pulsar can hold messages back until the next one is published.
-   */
-  default AutoCloseable keepSubscribed(String destination) throws Exception {
-    return () -> {};
-  }
-
   /** Kills the broker, and waits until it has ended. */
   void kill();
 

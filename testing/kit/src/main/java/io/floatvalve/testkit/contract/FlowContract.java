@@ -105,7 +105,6 @@ interface FlowContract {
     fixture.publish("m", 300);
     MessageConsumer first = fixture.consumer().startBatch(301, NEVER, batch -> {});
     fixture.waitUntil(() -> fixture.consumerMetrics().received() == 300);
-    AutoCloseable idleConsumer = fixture.broker.keepSubscribed(fixture.destination);
     first.close();
     fixture.restartApplication();
     Queue<Integer> sizes = new ConcurrentLinkedQueue<>();
@@ -114,7 +113,6 @@ interface FlowContract {
         fixture.consumer().startBatch(100, NEVER, batch -> sizes.add(batch.size()));
 
     fixture.awaitAcknowledged(300);
-    idleConsumer.close();
     assertThat(sizes).containsExactly(100, 100, 100);
     fixture.closeAndAssertAllAcknowledged(second);
   }
