@@ -139,9 +139,8 @@ class QuorumCeilingTest {
    * Two earlier channels have left 250 to 399 ahead of 0 to 249. That happens if only some
    * consumers can read the policy.
    */
-  @ParameterizedTest
-  @ValueSource(ints = {200, 503})
-  void withManagementApi_keepsTheOrderOfMoreThan250(int status) throws Exception {
+  @Test
+  void policyThatLiftsTheLimit_keepsTheOrderOfMoreThan250() throws Exception {
     String queue = fixture.queue("quorum");
     fixture.publish(queue, 0, 400);
     read(fixture, queue, 400);
@@ -150,7 +149,7 @@ class QuorumCeilingTest {
     try (AdminServer admin = AdminServer.start();
         RabbitMessaging instance =
             RabbitMessaging.builder().uri(fixture.node.uri()).managementUri(admin.url()).build()) {
-      admin.answer(status, "{\"effective_policy_definition\": {}}");
+      admin.answer(200, "{\"effective_policy_definition\": {\"delivery-limit\": 1000000}}");
       instance.consumer(queue).ordered().start(each -> handled.add(ConsumerFixture.number(each)));
 
       eventually().until(() -> handled.size() == 400);
@@ -158,19 +157,20 @@ class QuorumCeilingTest {
     }
   }
 
-  @Test
-  void withManagementApi_takesFewMoreThanItsPredecessors() throws Exception {
+  /** Otherwise each restart of a fleet would bring more messages nearer to the delivery limit. */
+  @ParameterizedTest
+  @ValueSource(ints = {200, 503})
+  void withManagementApi_takesOnly250OfWhatThreeInstancesHaveLeft(int status) throws Exception {
     String queue = fixture.queue("quorum");
     fixture.publish(queue, 0, MESSAGES);
-    read(fixture, queue, 257);
-    read(fixture, queue, 250);
+    read(fixture, queue, 750);
     try (AdminServer admin = AdminServer.start();
         RabbitMessaging instance =
             RabbitMessaging.builder().uri(fixture.node.uri()).managementUri(admin.url()).build()) {
-      admin.answer(200, "{\"effective_policy_definition\": {}}");
+      admin.answer(status, "{\"effective_policy_definition\": {}}");
 
       assertThat(takenInOutage(queue, instance.consumer(queue).ordered(), "handler"))
-          .isLessThanOrEqualTo(260);
+          .isLessThanOrEqualTo(250);
     }
   }
 

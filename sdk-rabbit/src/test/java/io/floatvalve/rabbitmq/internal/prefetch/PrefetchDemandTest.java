@@ -42,9 +42,8 @@ class PrefetchDemandTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"LOW,true,0", "HIGH,false,7", "LOW_FOR_NOW,true,7", "LOW_FOR_NOW,false,0"})
-  void requeuedMessagesBeyondTheCeiling_waitForThePolicy(
-      Limit limit, boolean requeuedHere, int further) {
+  @CsvSource({"LOW,0", "HIGH,7"})
+  void requeuedMessagesBeyondTheCeiling_waitForThePolicy(Limit limit, int further) {
     PrefetchPlan plan =
         PrefetchPlan.of(
             quorumQueue(true, false), PrefetchPlanTest.requestWithSmallHeap(true, 16, 32));
@@ -58,7 +57,7 @@ class PrefetchDemandTest {
     assertThat(ceiling.update(Duration.ZERO, Duration.ofMinutes(30), limit)).isTrue();
 
     assertThat(sizes.awaitsPolicy(250)).isFalse();
-    assertThat(sizes.furtherRequeued(250, 1_000, 1, requeuedHere)).isEqualTo(further);
+    assertThat(sizes.furtherRequeued(250, 1_000, 1)).isEqualTo(further);
   }
 
   @Test
