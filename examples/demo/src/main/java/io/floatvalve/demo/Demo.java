@@ -36,6 +36,7 @@ import org.slf4j.LoggerFactory;
 final class Demo {
   private static final int LINES = 2_500;
   private static final long INTERVAL_NANOS = 1_000_000;
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   // The index of the line at which each fault happens.
   private static final int WRONG_ROUTING_KEY = 499;
@@ -162,12 +163,23 @@ final class Demo {
     if (outcome instanceof Unconfirmed failed) {
       Message message = failed.message();
       boolean wrongKey = failed instanceof Returned;
-      publisher.publish(wrongKey ? Message.of(message.payload()) : message);
+      publishAgain(wrongKey ? Message.of(message.payload()) : message, publisher);
+    }
+  }
+
+  /** The queue can still be full, until the consumer has caught up. */
+  private static void publishAgain(Message message, Publisher<String> publisher) {
+    long end = System.nanoTime() + PATIENCE.toNanos();
+    while (publisher.publishAsync(message).join() instanceof Unconfirmed failed) {
+      if (System.nanoTime() - end > 0) {
+        throw new IllegalStateException("The broker does not accept a line: " + failed);
+      }
+      LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
     }
   }
 
   private void awaitAllReceived() throws InterruptedException {
-    long end = System.nanoTime() + Duration.ofSeconds(10).toNanos();
+    long end = System.nanoTime() + PATIENCE.toNanos();
     while (received.size() < LINES && System.nanoTime() < end) {
       Thread.sleep(10);
     }
