@@ -190,7 +190,10 @@ public sealed interface PublishOutcome {
      * The broker rejected the message, for example because the queue has reached its length limit.
      */
     REFUSED,
-    /** The publisher's {@code timeout} expired before the broker confirmed the message. */
+    /**
+     * The publisher's {@code timeout} expired before the broker confirmed the message, or {@code
+     * failFast} rejected the message because the broker is silent.
+     */
     TIMEOUT,
     /** The connection was lost before a confirm or nack arrived. */
     CONNECTION_LOST,
@@ -199,11 +202,14 @@ public sealed interface PublishOutcome {
      * nack.
      */
     CHANNEL_CLOSED,
-    /** The publisher had no connection to the broker when its {@code timeout} expired. */
+    /**
+     * The publisher had no connection to the broker when its {@code timeout} expired, or when
+     * {@code failFast} rejected the message.
+     */
     NO_CONNECTION,
     /**
-     * The broker was blocking the connection when the publisher's {@code timeout} expired. RabbitMQ
-     * does this during a memory or disk alarm.
+     * The broker was blocking the connection when the publisher's {@code timeout} expired, or when
+     * {@code failFast} rejected the message. RabbitMQ does this during a memory or disk alarm.
      */
     CONNECTION_BLOCKED,
     /** The publisher's send queue in memory was full. */

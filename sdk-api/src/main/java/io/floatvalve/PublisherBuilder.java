@@ -53,6 +53,21 @@ public interface PublisherBuilder<T> {
   PublisherBuilder<T> blockIfQueueFull(boolean block);
 
   /**
+   * Sets whether messages fail at once during an outage, so that it cannot block all threads of a
+   * web server. Use it with a short {@link #timeout}, such as 2 s. Default: false.
+   *
+   * <p>Once the broker has answered nothing for a whole {@code timeout} while a message waited, a
+   * new message waits only if no other one does. All others are {@code NotSent} at once, until the
+   * broker answers again. Idle time, a {@link #rateLimit}, and an unavailable partition beside
+   * working ones do not count.
+   *
+   * @since 0.5.0
+   */
+  default PublisherBuilder<T> failFast(boolean failFast) {
+    throw new UnsupportedOperationException("failFast");
+  }
+
+  /**
    * Opens the publisher. If the broker is unreachable, this method returns after at most 5 seconds,
    * and the publisher connects later. Throws {@link MessagingException} if the broker rejects the
    * publisher, for example because a permission is missing.

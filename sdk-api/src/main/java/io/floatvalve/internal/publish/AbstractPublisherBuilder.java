@@ -41,6 +41,7 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   private int maxInFlight = 10_000;
   private MemoryLimit memoryLimit = MemoryLimit.shared(64L << 20);
   private boolean blockIfQueueFull = true;
+  private boolean failFast;
 
   /**
    * Creates a builder with the default settings.
@@ -140,6 +141,12 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   }
 
   @Override
+  public B failFast(boolean failFast) {
+    this.failFast = failFast;
+    return chose(Setting.FAIL_FAST);
+  }
+
+  @Override
   public Publisher<T> open() {
     publishers.applyOverrides(name, this);
     Interceptor bound = new BrokerEndpoint(publishers.broker(), address, null).bind(interceptor);
@@ -157,6 +164,7 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
         maxInFlight,
         memoryLimit,
         blockIfQueueFull,
+        failFast,
         maxMessageBytes(),
         nativeSettings());
   }

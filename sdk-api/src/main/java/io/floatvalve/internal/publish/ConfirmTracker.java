@@ -279,6 +279,7 @@ final class ConfirmTracker implements PublishLink.Listener {
       if (!isCurrent(1)) {
         return;
       }
+      engine.failFast().brokerAnswered(now);
       if (confirmed || outage.isActive() || link().isExclusive()) {
         nackingSince = 0;
       } else if (nackingSince == 0) {
@@ -325,6 +326,7 @@ final class ConfirmTracker implements PublishLink.Listener {
       if (!isCurrent(count)) {
         return;
       }
+      engine.failFast().brokerAnswered(now);
       nackingSince = 0;
       long oldest = inFlight.oldest();
       int open = inFlight.size();

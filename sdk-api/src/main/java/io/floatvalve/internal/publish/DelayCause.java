@@ -28,6 +28,14 @@ final class DelayCause {
     };
   }
 
+  /** Returns false if only a rate limit, a later attempt or some partitions delay messages. */
+  boolean isBroker() {
+    ConfirmTracker channel = engine.recovery().latest();
+    return !engine.state().sends()
+        || channel.inFlight().size() > 0
+        || (engine.hasMessageToSend() && !channel.outage().isActive());
+  }
+
   /** Returns the reason for the delay, for error messages. */
   String describe() {
     return switch (engine.state()) {
@@ -54,6 +62,16 @@ final class DelayCause {
         + engine.settings().timeout()
         + "; "
         + describe();
+  }
+
+  /** Returns the outcome of a message that the {@link FailFastRule} rejects. */
+  NotSent outcomeOfFailFast(Message message) {
+    String detail =
+        "rejected by failFast, because the broker has answered nothing for at least "
+            + engine.settings().timeout()
+            + "; "
+            + describe();
+    return new NotSent(message, reason(), detail);
   }
 
   /** Returns the outcome of a message that was not sent before its timeout expired. */

@@ -24,6 +24,7 @@ final class OutcomeCounter {
   private final Map<Reason, Long> reasons = new EnumMap<>(Reason.class);
   private final Map<Reason, Long> unreported = new EnumMap<>(Reason.class);
   private @Nullable Unconfirmed last;
+  private long failedFast; // of the unreported ones
   private long reportedNanos;
 
   OutcomeCounter(long now) {
@@ -39,6 +40,11 @@ final class OutcomeCounter {
     } else {
       confirmed++;
     }
+  }
+
+  /** Must be called in addition to {@link #count(PublishOutcome)}. */
+  void countFailedFast() {
+    failedFast++;
   }
 
   long count(Kind kind) {
@@ -81,9 +87,11 @@ final class OutcomeCounter {
         TextFormat.count(total, "message")
             + " not confirmed: "
             + unreported
+            + (failedFast == 0 ? "" : ", of which failFast rejected " + failedFast)
             + ". The last reason: "
             + latest.detail();
     unreported.clear();
+    failedFast = 0;
     last = null;
     reportedNanos = now;
     return text;

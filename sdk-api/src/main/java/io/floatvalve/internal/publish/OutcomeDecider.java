@@ -118,6 +118,7 @@ final class OutcomeDecider {
     pending.waiterCompletes =
         !pending.hidden && pending.waiter != null && pending.getNumberOfDependents() == 0;
     pending.setOutcome(all);
+    engine.failFast().messageEnded();
     outcomes.count(all);
     if (all.kind() == Kind.CONFIRMED) {
       engine.latencies().recordPublishTime(now - pending.intendedNanos);

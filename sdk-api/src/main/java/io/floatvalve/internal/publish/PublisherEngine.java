@@ -80,6 +80,7 @@ public final class PublisherEngine implements AutoCloseable {
   private final OutcomeCounter outcomes;
   private final PublisherMemory memory;
   private final RateMonitor throttling;
+  private final FailFastRule failFast;
   private final SendLoop sending;
   private final ChannelRecovery recovery;
   private final SendQueueAdmission admission;
@@ -105,6 +106,7 @@ public final class PublisherEngine implements AutoCloseable {
     BrokerLimitDetector brokerLimit = new BrokerLimitDetector(publishers.broker().hasQuotas(), now);
     this.throttling = new RateMonitor(name, true, brokerLimit, settings.rateLimits(), now);
     RateLimits limits = new RateLimits(settings.rateLimits());
+    this.failFast = new FailFastRule(settings);
     this.sending = new SendLoop(this, queue, limits);
     this.recovery = new ChannelRecovery(this, lock.newCondition());
     this.delayCause = new DelayCause(this, sending);
@@ -243,6 +245,7 @@ public final class PublisherEngine implements AutoCloseable {
     if (shared != null) {
       pending.deadlineNanos = shared.next(pending.deadlineNanos, decider.progressNanos());
     }
+    failFast.messageArrived(pending.calledNanos);
     NotSent notSent = admission.awaitSpace(pending);
     if (shared != null) {
       shared.update(pending.deadlineNanos, decider.progressNanos());
@@ -252,6 +255,7 @@ public final class PublisherEngine implements AutoCloseable {
       deadlines.add(pending);
     } else {
       pending.setOutcome(notSent);
+      failFast.messageEnded();
       outcomes.count(notSent);
       latencies().recordUnconfirmed(System.nanoTime() - pending.intendedNanos, false);
     }
@@ -352,6 +356,9 @@ public final class PublisherEngine implements AutoCloseable {
   void changeState(PublisherState.Event event) {
     assert holdsLock();
     state = state.on(event);
+    if (state.sends()) {
+      failFast.brokerAccepts();
+    }
     ticks.wake();
   }
 
@@ -366,6 +373,16 @@ public final class PublisherEngine implements AutoCloseable {
 
   OutcomeDecider decider() {
     return decider;
+  }
+
+  FailFastRule failFast() {
+    assert holdsLock();
+    return failFast;
+  }
+
+  OutcomeCounter outcomes() {
+    assert holdsLock();
+    return outcomes;
   }
 
   DelayCause delayCause() {
@@ -424,6 +441,9 @@ public final class PublisherEngine implements AutoCloseable {
     lock.lock();
     try {
       queue.moveDelayedToFront(now);
+      if (failFast.check(delayCause.isBroker(), now)) {
+        admission.wakeAll();
+      }
       deadlines.expireMessages(now);
       admission.wakeIfNotFull(now);
       sending.checkPartitionAgain();

@@ -26,5 +26,6 @@ public record PublisherSettings(
     int maxInFlight,
     MemoryLimit memoryLimit,
     boolean blockIfQueueFull,
+    boolean failFast,
     int maxMessageBytes,
     @Nullable Object nativeSettings) {}

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * queue.
  *
  * <p>A message gets the outcome {@code NotSent} instead if it is too large, the publisher is closed
- * or fenced, its timeout expires, the waiting thread is interrupted, or the rule rejects it.
- * Guarded by the engine's lock, which is released while a thread waits.
+ * or fenced, its timeout expires, the waiting thread is interrupted, or that rule or the {@link
+ * FailFastRule} rejects it. Guarded by the engine's lock, which is released while a thread waits.
  */
 final class SendQueueAdmission implements AdmissionRule.Load {
   private final PublisherEngine engine;
@@ -115,6 +115,10 @@ final class SendQueueAdmission implements AdmissionRule.Load {
       }
       if (pending.nanosLeft(pending.queuedNanos) <= 0) {
         return delayCause.outcomeAfterTimeout(message);
+      }
+      if (engine.failFast().rejects()) {
+        engine.outcomes().countFailedFast();
+        return delayCause.outcomeOfFailFast(message);
       }
       if (overdue == null && pending.queuedNanos - pending.calledNanos >= engine.timeoutNanos()) {
         overdue = pending;
@@ -245,7 +249,7 @@ final class SendQueueAdmission implements AdmissionRule.Load {
     }
   }
 
-  /** Wakes all waiting threads, because the publisher was closed. */
+  /** Wakes all waiting threads, because their messages are now rejected. */
   void wakeAll() {
     assert engine.holdsLock();
     space.signalAll();

@@ -20,6 +20,8 @@ import org.springframework.util.unit.DataSize;
  * @param memoryLimit Limit for the size of all messages without an outcome. The default is 64MB, or
  *     less in a small heap.
  * @param blockIfQueueFull Whether a caller waits while the send queue is full. The default is true.
+ * @param failFast Whether messages fail at once after the broker has answered nothing for a whole
+ *     timeout. The default is false.
  * @param rateLimit Limits for the rate at which messages are sent. By default, there are none.
  * @param typeId Value of the header __TypeId__, by which spring-rabbit chooses a class. It has no
  *     default.
@@ -30,6 +32,7 @@ public record PublisherProperties(
     @Nullable Integer maxInFlight,
     @Nullable DataSize memoryLimit,
     @Nullable Boolean blockIfQueueFull,
+    @Nullable Boolean failFast,
     @Nullable RateProperties rateLimit,
     @Nullable String typeId) {
 
@@ -40,6 +43,7 @@ public record PublisherProperties(
     filter.set(Setting.MAX_IN_FLIGHT, maxInFlight, builder::maxInFlight);
     filter.set(Setting.MEMORY_LIMIT, memoryLimit, size -> builder.memoryLimit(size.toBytes()));
     filter.set(Setting.BLOCK_IF_QUEUE_FULL, blockIfQueueFull, builder::blockIfQueueFull);
+    filter.set(Setting.FAIL_FAST, failFast, builder::failFast);
     filter.set(Setting.RATE_LIMIT, rateLimit, rate -> builder.rateLimit(rate.limits()));
   }
 }
