@@ -88,6 +88,23 @@ final class UnavailablePartitionTest {
   }
 
   @Test
+  void failFast_isNotStartedByOnePartition(PulsarNode node) throws Exception {
+    try (PulsarMessaging messaging = messaging(node)) {
+      Publisher<String> publisher =
+          publisher(node, messaging).timeout(Duration.ofSeconds(3)).failFast(true).open();
+      exceedQuota(node, "producer_request_hold");
+      eventually().until(() -> findings(messaging).contains("partition-unavailable"));
+
+      var held = publisher.publishAsync("held", message -> message.key(KEY_OF_FULL));
+      assertThat(held.join().kind()).isEqualTo(Kind.UNKNOWN);
+      var unused = publisher.publishAsync("held too", message -> message.key(KEY_OF_FULL));
+      var other = publisher.publishAsync("other", message -> message.key(KEY_OF_HEALTHY));
+
+      assertThat(other.join().kind()).isNotEqualTo(Kind.NOT_SENT);
+    }
+  }
+
+  @Test
   void waitingMessages_leaveMemoryForTheOtherPartition(PulsarNode node) throws Exception {
     try (PulsarMessaging messaging = messaging(node)) {
       Publisher<String> publisher =

@@ -158,6 +158,33 @@ class RabbitFaultsTest {
 
   @Test
   @DisruptsBroker
+  void failFast_rejectsMessagesOnlyDuringAMemoryAlarm() throws Exception {
+    Publisher<byte[]> publisher =
+        messaging.publisher(queue).timeout(Duration.ofSeconds(1)).failFast(true).open();
+    Load load = load(publisher);
+
+    node.setMemoryAlarm(true);
+    try {
+      eventually()
+          .until(() -> load.outcomes.stream().anyMatch(RabbitFaultsTest::failedFastInAnAlarm));
+    } finally {
+      node.setMemoryAlarm(false);
+    }
+    load.awaitMoreOutcomes(Kind.CONFIRMED, 300);
+    load.stop();
+
+    assertThat(publisher.flush(TIMEOUT)).isTrue();
+    load.assertOutcomesMatch(broker.stored(queue));
+  }
+
+  private static boolean failedFastInAnAlarm(PublishOutcome outcome) {
+    return outcome instanceof PublishOutcome.NotSent rejected
+        && rejected.reason() == PublishOutcome.Reason.CONNECTION_BLOCKED
+        && rejected.detail().contains("failFast");
+  }
+
+  @Test
+  @DisruptsBroker
   void publishing_continuesAfterAMemoryAlarm() throws Exception {
     Publisher<byte[]> publisher = messaging.publisher(queue).timeout(Duration.ofSeconds(3)).open();
     Load load = load(publisher);

@@ -131,6 +131,18 @@ final class PublisherPropertiesTest {
   }
 
   @Test
+  void failFast_rejectsMessagesAfterATimeoutWithoutConfirms() {
+    withoutConfirms(
+        "timeout=200ms fail-fast=true",
+        publisher ->
+            eventually()
+                .until(
+                    () ->
+                        publisher.publishAsync(new byte[1]).getNow(null) instanceof NotSent rejected
+                            && rejected.detail().contains("failFast")));
+  }
+
+  @Test
   void timeout_endsTheWaitForAConfirm() {
     withoutConfirms(
         "timeout=500ms",

@@ -6,6 +6,7 @@ package io.floatvalve.testkit.contract;
 public abstract class PublisherFaultContract extends Contract
     implements PublisherRecoveryContract,
         MissingConfirmContract,
+        FailFastContract,
         LongJobContract,
         PublisherCloseFaultContract {
   /** Creates the tests. */
