@@ -2,7 +2,6 @@ package io.floatvalve.rabbitmq;
 
 import io.floatvalve.Message;
 import io.floatvalve.rabbitmq.RequestException.Reason;
-import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.request.ReplyQueue;
 import java.time.Duration;
 import java.util.HashMap;
@@ -11,6 +10,9 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The requests of one requester that wait for their replies. Thread-safe. */
@@ -18,7 +20,9 @@ final class OpenRequests implements ReplyQueue.Requests {
   /** A request is open until {@code reply} completes, which can happen on a reader thread. */
   record Request(String correlationId, String replyTo, CompletableFuture<Message> reply) {}
 
-  private final Object lock = new Object();
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition turn = lock.newCondition();
+  private final Condition allEnded = lock.newCondition();
   private final String destination;
   private final int limit;
   private final Duration timeout;
@@ -42,10 +46,13 @@ final class OpenRequests implements ReplyQueue.Requests {
     long deadline = deadlineFromNow();
     String id = UUID.randomUUID().toString();
     Request request;
-    synchronized (lock) {
-      Threads.await(lock, () -> closed || (replyQueue != null && open.size() < limit), deadline);
+    lock.lock();
+    try {
+      await(turn, this::callerCanContinue, deadline);
       request = new Request(id, replyQueueOrThrow(), new CompletableFuture<>());
       open.put(id, request);
+    } finally {
+      wakeNextAndUnlock();
     }
     var unused =
         request
@@ -55,8 +62,35 @@ final class OpenRequests implements ReplyQueue.Requests {
     return request;
   }
 
+  private boolean callerCanContinue() {
+    return closed || (replyQueue != null && open.size() < limit);
+  }
+
+  /**
+   * Thousands of callers may wait for one free place. So only one is woken, which wakes the next if
+   * it leaves a place, also after an interrupt.
+   */
+  private void wakeNextAndUnlock() {
+    if (callerCanContinue()) {
+      turn.signal();
+    }
+    lock.unlock();
+  }
+
+  /** An interrupt ends the wait, and stays set. */
+  private static void await(Condition changed, BooleanSupplier done, long deadline) {
+    try {
+      long left = deadline - System.nanoTime();
+      while (!done.getAsBoolean() && left > 0) {
+        left = changed.awaitNanos(left);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   private String replyQueueOrThrow() {
-    assert Thread.holdsLock(lock);
+    assert lock.isHeldByCurrentThread();
     String problem;
     if (closed) {
       problem = "the requester is closed";
@@ -74,25 +108,35 @@ final class OpenRequests implements ReplyQueue.Requests {
   }
 
   private void remove(String id) {
-    synchronized (lock) {
+    lock.lock();
+    try {
       open.remove(id);
-      lock.notifyAll();
+      if (open.isEmpty()) {
+        allEnded.signalAll();
+      }
+    } finally {
+      wakeNextAndUnlock();
     }
   }
 
   @Override
   public @Nullable CompletableFuture<Message> replyOf(@Nullable String correlationId) {
-    synchronized (lock) {
+    lock.lock();
+    try {
       Request request = open.get(correlationId);
       return request == null ? null : request.reply();
+    } finally {
+      lock.unlock();
     }
   }
 
   @Override
   public void queueReady(String name) {
-    synchronized (lock) {
+    lock.lock();
+    try {
       replyQueue = name;
-      lock.notifyAll();
+    } finally {
+      wakeNextAndUnlock();
     }
   }
 
@@ -100,10 +144,13 @@ final class OpenRequests implements ReplyQueue.Requests {
   @Override
   public void queueLost(String detail) {
     List<Request> lost;
-    synchronized (lock) {
+    lock.lock();
+    try {
       replyQueue = null;
       whyNoQueue = detail;
       lost = List.copyOf(open.values());
+    } finally {
+      lock.unlock();
     }
     for (Request each : lost) {
       each.reply()
@@ -115,18 +162,23 @@ final class OpenRequests implements ReplyQueue.Requests {
   /** Accepts no further requests, and waits for the open ones. */
   @Override
   public void close() {
-    synchronized (lock) {
+    lock.lock();
+    try {
       closed = true;
-      lock.notifyAll();
-      Threads.await(lock, open::isEmpty, deadlineFromNow());
+      turn.signalAll();
+      await(allEnded, open::isEmpty, deadlineFromNow());
+    } finally {
+      lock.unlock();
     }
   }
 
   /** Accepts no further requests, and fails the open ones. */
   void abort(String detail) {
-    synchronized (lock) {
+    lock.lock();
+    try {
       closed = true;
-      lock.notifyAll();
+    } finally {
+      wakeNextAndUnlock();
     }
     queueLost(detail);
   }

@@ -20,9 +20,12 @@ import io.floatvalve.testkit.NullArguments;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.Readings;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -111,6 +114,58 @@ class RequestReplyContractTest extends TopologyFixture {
     for (int i = 0; i < 500; i++) {
       assertThat(replies.get(i).get()).isEqualTo("re " + i);
     }
+  }
+
+  @Test
+  void reply_wakesOneBlockedCaller_andNoneIsForgottenAfterInterrupts() throws Exception {
+    var requester = requester(queue).maxOpenRequests(1).timeout(Duration.ofHours(1)).open();
+    var unused = requester.requestAsync("first");
+    List<Long> waits = new CopyOnWriteArrayList<>();
+    List<Thread> callers =
+        blockCallers(
+            150,
+            () -> {
+              long before = waitsOfThisThread();
+              var unusedReply = requester.requestAsync("a");
+              waits.add(waitsOfThisThread() - before);
+            });
+
+    echo();
+    callers.subList(0, 30).forEach(Thread::interrupt);
+
+    eventually().until(() -> waits.size() == 150);
+    assertThat(waits.stream().mapToLong(each -> each).sum()).isLessThan(150 * 10);
+  }
+
+  @Test
+  void close_releasesAllBlockedCallers() throws Exception {
+    var requester = requester(queue).maxOpenRequests(1).timeout(Duration.ofHours(1)).open();
+    var first = requester.requestAsync("first");
+    List<CompletableFuture<String>> replies = new CopyOnWriteArrayList<>();
+    blockCallers(20, () -> replies.add(requester.requestAsync("a")));
+
+    Thread closer = Threads.start("closer", requester::close);
+
+    eventually().until(() -> replies.size() == 20);
+    replies.forEach(each -> assertFails(each, Reason.NOT_SENT, false));
+    echo();
+    assertThat(first.get()).isEqualTo("re first");
+    eventually().until(() -> !closer.isAlive());
+  }
+
+  private static List<Thread> blockCallers(int count, Runnable call) {
+    var callers = IntStream.range(0, count).mapToObj(i -> Threads.start("caller", call)).toList();
+    eventually()
+        .until(
+            () -> callers.stream().allMatch(each -> each.getState() == Thread.State.TIMED_WAITING));
+    return callers;
+  }
+
+  @SuppressWarnings("deprecation") // Java 17 has no threadId()
+  private static long waitsOfThisThread() {
+    return ManagementFactory.getThreadMXBean()
+        .getThreadInfo(Thread.currentThread().getId())
+        .getWaitedCount();
   }
 
   @Test

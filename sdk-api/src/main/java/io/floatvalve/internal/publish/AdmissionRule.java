@@ -43,7 +43,7 @@ final class AdmissionRule {
   /** While callbacks publish, other callers get only the memory limit divided by this. */
   private static final int BESIDE_CALLBACKS = 4;
 
-  static final long USUAL_WAIT_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long USUAL_WAIT_NANOS = Duration.ofSeconds(1).toNanos();
 
   // The rate of the application's own limit is certain, so more of the timeout can be used.
   private static final double LIMITED_SHARE = 0.75;
@@ -141,6 +141,24 @@ final class AdmissionRule {
         || load.usedBytes() > maxBytes(true) / 2
         || !leavesSpaceForCallbacks(2 * BESIDE_CALLBACKS)
         || !backlog.hasSpace(2L * queue.size(), 2 * queue.bytes());
+  }
+
+  /** Returns the size of the largest message for which the {@code memoryLimit} leaves space. */
+  long freeBytes() {
+    long used = load.usedBytes();
+    return used == 0 ? Long.MAX_VALUE : settings.memoryLimit().bytes() - used;
+  }
+
+  /**
+   * Returns when a waiting caller must ask again if nobody wakes it, because the decision also
+   * depends on how long it has waited. That is after a second, plus one for every 1,000 waiting
+   * callers so that they leave the lock to others, and after each half of the timeout.
+   */
+  long nanosUntilNextDecision(PendingPublish pending, long now) {
+    long usual = USUAL_WAIT_NANOS * (1 + load.waiters() / MAX_QUEUED);
+    long half = timeoutNanos / 2;
+    long untilNextHalf = half - (now - pending.calledNanos) % half;
+    return Math.min(Math.min(usual, untilNextHalf), pending.deadlineNanos - now);
   }
 
   long maxBytes(boolean callerCanWait) {

@@ -1,6 +1,10 @@
 package io.floatvalve.internal.publish;
 
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,18 +18,21 @@ import org.jspecify.annotations.Nullable;
  * rules for who completes a future.
  */
 final class OutcomeWaiters implements PendingPublish.Waits {
+  /** Nobody wakes a dispatcher thread if the application completes the future itself. */
+  private static final long LONGEST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final PublisherEngine engine;
   private final SendLoop sending;
-  private final Condition outcomeDecided;
+  private final Supplier<Condition> conditions;
 
   // guarded by the engine's lock
-  private int waitingDispatcherThreads; // threads in awaitDecision
+  private final Map<PendingPublish, Condition> awaitedByDispatcher = new HashMap<>();
   private PendingPublish.@Nullable Waiter toWake; // woken when the lock is released
 
-  OutcomeWaiters(PublisherEngine engine, SendLoop sending, Condition outcomeDecided) {
+  OutcomeWaiters(PublisherEngine engine, SendLoop sending, Supplier<Condition> conditions) {
     this.engine = engine;
     this.sending = sending;
-    this.outcomeDecided = outcomeDecided;
+    this.conditions = conditions;
   }
 
   @Override
@@ -73,17 +80,17 @@ final class OutcomeWaiters implements PendingPublish.Waits {
   @Override
   public boolean awaitDecision(PendingPublish pending, long nanos) {
     engine.lock();
-    waitingDispatcherThreads++;
     try {
       long left = nanos;
       while (!pending.decided() && !pending.isDone() && left > 0) {
-        left = outcomeDecided.awaitNanos(left);
+        Condition decided = awaitedByDispatcher.computeIfAbsent(pending, key -> conditions.get());
+        long step = Math.min(left, LONGEST_WAIT_NANOS);
+        left -= step - decided.awaitNanos(step);
       }
       return true;
     } catch (InterruptedException e) {
       return false;
     } finally {
-      waitingDispatcherThreads--;
       engine.unlock();
     }
   }
@@ -99,8 +106,9 @@ final class OutcomeWaiters implements PendingPublish.Waits {
       waiter.next = toWake;
       toWake = waiter;
     }
-    if (waitingDispatcherThreads > 0) {
-      outcomeDecided.signalAll();
+    Condition decided = awaitedByDispatcher.isEmpty() ? null : awaitedByDispatcher.remove(pending);
+    if (decided != null) {
+      decided.signalAll();
     }
   }
 

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 final class PendingPublish extends CompletableFuture<PublishOutcome> {
   /**
    * The application can complete the future with methods that do not call {@link #wakeWaiter}, such
-   * as {@code completeAsync}. So a waiting thread also checks the future regularly.
+   * as {@code completeAsync}. So a waiting thread also checks the future regularly. The caller of
+   * {@code publish} gets no future, so thousands of them can sleep undisturbed.
    */
   private static final long LONGEST_PARK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -71,7 +72,7 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
   @Nullable FailedAttempts failedAttempts;
   private volatile @Nullable PublishOutcome outcome;
   private volatile boolean callbacksDone;
-  volatile boolean excludedFromFlush; // a callback of this future calls flush or close
+  volatile boolean excludedFromFlush; // a callback of this future calls flush, close or exit
   @Nullable PendingPublish next;
 
   PendingPublish(Message message, long intendedNanos, long calledNanos, Owner owner) {
@@ -329,7 +330,11 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
     long start = System.nanoTime();
     long left = nanos;
     while (!decided() && !isDone() && left > 0) {
-      LockSupport.parkNanos(this, Math.min(left, LONGEST_PARK_NANOS));
+      if (callerWaits && nanos == Long.MAX_VALUE) {
+        LockSupport.park(this); // the publish timeout ends this wait
+      } else {
+        LockSupport.parkNanos(this, Math.min(left, LONGEST_PARK_NANOS));
+      }
       if (Thread.interrupted()) {
         owner.waits().stoppedWaiting(this);
         return false;

@@ -111,9 +111,9 @@ public final class PublisherEngine implements AutoCloseable {
     this.recovery = new ChannelRecovery(this, lock.newCondition());
     this.delayCause = new DelayCause(this, sending);
     this.admission =
-        new SendQueueAdmission(this, sending, queue, limits, delayCause, lock.newCondition());
+        new SendQueueAdmission(this, sending, queue, limits, delayCause, new BlockedCallers(lock));
     this.deadlines = new PublishTimeouts(this, queue, delayCause, now);
-    this.waits = new OutcomeWaiters(this, sending, lock.newCondition());
+    this.waits = new OutcomeWaiters(this, sending, lock::newCondition);
     this.decider = new OutcomeDecider(this, queue, outcomes, waits);
     this.report = new PublisherStatusReader(this, queue, outcomes, throttling, watch);
     this.closer = new PublisherCloser(this, outcomes);

@@ -9,7 +9,6 @@ import io.floatvalve.internal.memory.PublisherMemory;
 import io.floatvalve.internal.publish.AdmissionRule.Caller;
 import io.floatvalve.internal.publish.AdmissionRule.Decision;
 import io.floatvalve.internal.rate.RateLimits;
-import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +29,7 @@ final class SendQueueAdmission implements AdmissionRule.Load {
   private final SendQueue queue;
   private final RateLimits limits;
   private final DelayCause delayCause;
-  private final Condition space;
+  private final BlockedCallers blocked;
   private long reservedForBytes; // others leave space until they have published this many
   private int waiters; // threads that wait in awaitSpace
 
@@ -46,7 +45,7 @@ final class SendQueueAdmission implements AdmissionRule.Load {
       SendQueue queue,
       RateLimits limits,
       DelayCause delayCause,
-      Condition space) {
+      BlockedCallers blocked) {
     this.engine = engine;
     this.recovery = engine.recovery();
     this.sending = sending;
@@ -55,7 +54,7 @@ final class SendQueueAdmission implements AdmissionRule.Load {
     this.queue = queue;
     this.limits = limits;
     this.delayCause = delayCause;
-    this.space = space;
+    this.blocked = blocked;
     this.rule = new AdmissionRule(settings, queue, memory, limits, this);
   }
 
@@ -88,7 +87,12 @@ final class SendQueueAdmission implements AdmissionRule.Load {
       return new NotSent(message, Reason.TOO_LARGE, detail);
     }
     Caller caller = caller();
-    NotSent notSent = waitOrReject(caller, pending);
+    NotSent notSent;
+    try {
+      notSent = waitOrReject(caller, pending);
+    } finally {
+      leave(pending);
+    }
     pending.sharesPayload =
         notSent == null && caller != Caller.BLOCKING && memory.tryShare(message.payload());
     if (caller == Caller.CALLBACK) {
@@ -96,10 +100,17 @@ final class SendQueueAdmission implements AdmissionRule.Load {
     } else if (notSent == null) {
       reservedForBytes -= pending.bytes;
     }
+    return notSent;
+  }
+
+  /** A thread that stops waiting, for whatever reason, wakes the next one while there is space. */
+  private void leave(PendingPublish pending) {
     if (overdue == pending) {
       overdue = null;
     }
-    return notSent;
+    if (blocked.remove(pending)) {
+      wakeIfNotFull(pending.queuedNanos);
+    }
   }
 
   private @Nullable NotSent waitOrReject(Caller caller, PendingPublish pending) {
@@ -139,14 +150,12 @@ final class SendQueueAdmission implements AdmissionRule.Load {
   }
 
   /** Returns false if the thread was interrupted. */
-  @SuppressWarnings("WaitNotInLoop") // waitOrReject decides again after each wake-up
   private boolean awaitSignal(PendingPublish pending) {
     byte[] payload = pending.message().payload();
     waiters++;
     memory.addBlocked(payload);
     try {
-      long left = pending.deadlineNanos - System.nanoTime();
-      long unused = space.awaitNanos(Math.min(AdmissionRule.USUAL_WAIT_NANOS, left));
+      blocked.await(pending, rule.nanosUntilNextDecision(pending, System.nanoTime()));
       pending.queuedNanos = System.nanoTime();
       return true;
     } catch (InterruptedException e) {
@@ -229,29 +238,33 @@ final class SendQueueAdmission implements AdmissionRule.Load {
   }
 
   /**
-   * If the send queue is at most half full, wakes the threads that wait for space. Must be called
-   * after a message was dequeued, confirmed or rejected.
+   * If the send queue is at most half full, begins to wake the threads that wait for space. Must be
+   * called after a message was dequeued, confirmed or rejected.
    */
   void wakeIfHalfEmpty() {
     assert engine.holdsLock();
     // Waking a thread after each message would cost two thread switches per message. So wait until
     // the queue is half empty, or until the timer wakes the threads.
-    if (waiters > 0 && !rule.isHalfFull(recovery.latest().window().backlog())) {
-      space.signalAll();
+    if (blocked.allSleep() && !rule.isHalfFull(recovery.latest().window().backlog())) {
+      wakeIfNotFull(System.nanoTime());
     }
   }
 
-  /** If the send queue is not full, wakes the threads that wait for space. Called by the timer. */
+  /** Wakes the first thread whose message can enter the send queue. The timer calls it too. */
   void wakeIfNotFull(long now) {
     assert engine.holdsLock();
-    if (waiters > 0 && rule.admits(caller(), 0, 0, now)) {
-      space.signalAll();
+    if (!blocked.allSleep()) {
+      return;
+    }
+    PendingPublish next = overdue == null ? blocked.firstUpTo(rule.freeBytes()) : overdue;
+    if (next != null && rule.admits(Caller.BLOCKING, next.bytes, 0, now)) {
+      blocked.wake(next);
     }
   }
 
   /** Wakes all waiting threads, because their messages are now rejected. */
   void wakeAll() {
     assert engine.holdsLock();
-    space.signalAll();
+    blocked.wakeAll();
   }
 }
