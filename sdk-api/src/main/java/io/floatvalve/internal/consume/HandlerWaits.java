@@ -1,6 +1,7 @@
 package io.floatvalve.internal.consume;
 
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
+import io.floatvalve.internal.util.CallbackWaits;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +14,8 @@ import java.util.function.BooleanSupplier;
  *
  * <p>A handler may itself pause or close the consumer. It would then wait for itself until the
  * timeout, so {@link #await} ignores a handler while that handler is pausing or closing the
- * consumer.
+ * consumer. It also ignores one that has called {@code System.exit}, which waits for the shutdown
+ * hook that closes the consumer.
  */
 final class HandlerWaits {
   private final ConsumerEngine engine;
@@ -23,6 +25,7 @@ final class HandlerWaits {
   /** The messages of handlers for which no thread waits. Guarded by the engine's lock. */
   private final Set<InboundDelivery> ignored = new HashSet<>();
 
+  private final Set<InboundDelivery> exiting = new HashSet<>(); // those that stay ignored
   private volatile boolean abandoned;
 
   HandlerWaits(ConsumerEngine engine, UnsettledDeliveries unsettled) {
@@ -55,24 +58,22 @@ final class HandlerWaits {
   boolean await(long deadline, boolean untilAcknowledged) {
     boolean interrupted = false;
     boolean ignoresCaller = ignoreCaller();
-    engine.lock.lock();
     try {
       while (true) {
-        if (isDone(untilAcknowledged)) {
-          return true;
-        }
-        long nanos = deadline - System.nanoTime();
-        if (nanos <= 0 || abandoned) {
-          return false;
-        }
+        long nanos = Math.min(CallbackWaits.EXIT_CHECK_NANOS, deadline - System.nanoTime());
         try {
-          long unused = changed.awaitNanos(Math.min(nanos, TimeUnit.MILLISECONDS.toNanos(50)));
+          if (awaitUntil(() -> abandoned || isDone(untilAcknowledged), nanos)) {
+            return !abandoned || engine.locked(() -> isDone(untilAcknowledged));
+          }
         } catch (InterruptedException e) {
           interrupted = true;
         }
+        if (nanos <= 0) {
+          return false;
+        }
+        ignoreExitingHandlers();
       }
     } finally {
-      engine.lock.unlock();
       if (ignoresCaller) {
         stopIgnoringCaller();
       }
@@ -80,6 +81,52 @@ final class HandlerWaits {
         Thread.currentThread().interrupt();
       }
     }
+  }
+
+  private boolean awaitUntil(BooleanSupplier done, long nanos) throws InterruptedException {
+    long deadline = System.nanoTime() + nanos;
+    engine.lock.lock();
+    try {
+      while (!done.getAsBoolean()) {
+        long left = deadline - System.nanoTime();
+        if (left <= 0) {
+          return false;
+        }
+        long unused = changed.awaitNanos(Math.min(left, TimeUnit.MILLISECONDS.toNanos(50)));
+      }
+      return true;
+    } finally {
+      engine.lock.unlock();
+    }
+  }
+
+  /** Returns how many messages stay in this stage, because their handlers are exiting the JVM. */
+  long countExiting(Stage stage) {
+    assert engine.lock.isHeldByCurrentThread();
+    return exiting.stream().filter(d -> d.stage() == stage).count();
+  }
+
+  private void ignoreExitingHandlers() {
+    for (Thread thread : engine.locked(this::awaitedThreads)) {
+      if (CallbackWaits.isExiting(thread)) {
+        engine.runLocked(
+            () -> {
+              exiting.addAll(messagesOf(thread));
+              ignored.addAll(exiting);
+            });
+      }
+    }
+  }
+
+  private Set<Thread> awaitedThreads() {
+    Set<Thread> threads = new HashSet<>();
+    for (InboundDelivery d = unsettled.oldest(); d != null; d = d.next()) {
+      Thread thread = d.thread();
+      if (d.inHandler() && thread != null && !ignored.contains(d)) {
+        threads.add(thread);
+      }
+    }
+    return threads;
   }
 
   private boolean isDone(boolean untilAcknowledged) {
@@ -94,15 +141,12 @@ final class HandlerWaits {
 
   /** Waits while a condition holds. It is checked under the engine's lock, at least every 50 ms. */
   void awaitWhile(BooleanSupplier condition) {
-    engine.lock.lock();
     try {
-      while (condition.getAsBoolean()) {
-        long unused = changed.awaitNanos(TimeUnit.MILLISECONDS.toNanos(50));
+      while (!awaitUntil(() -> !condition.getAsBoolean(), CallbackWaits.EXIT_CHECK_NANOS)) {
+        ignoreExitingHandlers();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } finally {
-      engine.lock.unlock();
     }
   }
 
@@ -137,9 +181,13 @@ final class HandlerWaits {
   }
 
   private Set<InboundDelivery> messagesOfCaller() {
+    return messagesOf(Thread.currentThread());
+  }
+
+  private Set<InboundDelivery> messagesOf(Thread thread) {
     Set<InboundDelivery> messages = new HashSet<>();
     for (InboundDelivery d = unsettled.oldest(); d != null; d = d.next()) {
-      if (d.inHandler() && d.thread() == Thread.currentThread()) {
+      if (d.inHandler() && d.thread() == thread) {
         messages.add(d);
       }
     }

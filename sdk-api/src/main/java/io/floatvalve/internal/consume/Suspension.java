@@ -144,7 +144,7 @@ final class Suspension {
             wanted
                 && !channel.isLost()
                 && !engine.isClosing()
-                && engine.unsettled().count(stage) > 0);
+                && engine.unsettled().count(stage) > engine.handlers.countExiting(stage));
   }
 
   private Duration timeout() {

@@ -2,6 +2,8 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.util.CallbackThread;
+import io.floatvalve.internal.util.CallbackWaits;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -109,14 +111,39 @@ final class OutcomeDispatcher {
     lock.lock();
     try {
       queue.addAllTo(into);
-      for (Worker worker : running) {
-        PendingPublish p = worker.current;
-        if (p != null && p.owner.callbacks() == queue) {
-          into.add(p);
-        }
-      }
+      collectRunning(running, queue, into);
     } finally {
       lock.unlock();
+    }
+  }
+
+  /** Returns one publisher's messages whose callbacks have called {@code System.exit}. */
+  List<PendingPublish> exiting(CallbackQueue queue) {
+    List<Worker> workers;
+    lock.lock();
+    try {
+      workers = List.copyOf(running);
+    } finally {
+      lock.unlock();
+    }
+    List<Worker> exiting = workers.stream().filter(CallbackWaits::isExiting).toList();
+    List<PendingPublish> messages = new ArrayList<>();
+    lock.lock();
+    try {
+      collectRunning(exiting, queue, messages);
+    } finally {
+      lock.unlock();
+    }
+    return messages;
+  }
+
+  private static void collectRunning(
+      Iterable<Worker> workers, CallbackQueue queue, List<PendingPublish> into) {
+    for (Worker worker : workers) {
+      PendingPublish p = worker.current;
+      if (p != null && p.owner.callbacks() == queue) {
+        into.add(p);
+      }
     }
   }
 

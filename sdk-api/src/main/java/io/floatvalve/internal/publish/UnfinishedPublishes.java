@@ -46,16 +46,44 @@ final class UnfinishedPublishes {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    // `isDone` completes a future that was left to a waiting thread.
-    messages.removeIf(each -> each.isDone() && each.callbacksDone());
+    messages.removeIf(this::isFinished);
     return messages.size();
   }
 
+  private boolean isFinished(PendingPublish pending) {
+    // `isDone` completes a future that was left to a waiting thread.
+    return (pending.isDone() && pending.callbacksDone())
+        || (callbacks.abandoned && pending.decided());
+  }
+
+  private void ignoreExitingCallbacks() {
+    List<PendingPublish> exiting = dispatcher.exiting(callbacks);
+    exiting.forEach(each -> each.excludedFromFlush = true);
+    if (exiting.size() >= CallbackWaits.MAX_EXITING) {
+      callbacks.abandoned = true;
+    }
+  }
+
   /** Returns false if the deadline has passed. */
-  private static boolean awaitFinished(PendingPublish pending, long deadline)
+  private boolean awaitFinished(PendingPublish pending, long deadline) throws InterruptedException {
+    while (!isFinished(pending)) {
+      long nanos = Math.min(CallbackWaits.EXIT_CHECK_NANOS, deadline - System.nanoTime());
+      if (!awaitCallbacks(pending, System.nanoTime() + nanos)) {
+        if (nanos <= 0) {
+          return false;
+        }
+        ignoreExitingCallbacks();
+      }
+    }
+    return true;
+  }
+
+  private boolean awaitCallbacks(PendingPublish pending, long deadline)
       throws InterruptedException {
-    pending.awaitCompletion(deadline);
-    while (!pending.callbacksDone()) {
+    if (!callbacks.abandoned) {
+      pending.awaitCompletion(deadline);
+    }
+    while (!isFinished(pending)) {
       if (deadline - System.nanoTime() <= 0) {
         return false;
       }

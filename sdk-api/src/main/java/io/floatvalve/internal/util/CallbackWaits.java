@@ -10,14 +10,39 @@ public final class CallbackWaits {
    */
   public static final int SILENT_SECONDS = 3;
 
+  /** How often a waiting thread asks {@link #isExiting}. */
+  public static final long EXIT_CHECK_NANOS = 250_000_000;
+
+  /**
+   * If this many callbacks of a publisher or requester have called {@code System.exit}, the others
+   * are not awaited. They would probably do the same, and each would block another thread.
+   */
+  public static final int MAX_EXITING = 2;
+
   private CallbackWaits() {}
 
-  /** A thread in {@code System.exit} waits for the shutdown hooks, so none must wait for it. */
+  /**
+   * A thread in {@code System.exit} waits for the shutdown hooks, so none must wait for it. Reading
+   * a stack can pause the JVM, so the caller must hold no lock.
+   */
   public static boolean isExiting(Thread thread) {
-    return Arrays.stream(thread.getStackTrace())
-        .anyMatch(
-            frame ->
-                frame.getClassName().equals(Runtime.class.getName())
-                    && frame.getMethodName().equals("exit"));
+    return isShuttingDown()
+        && Arrays.stream(thread.getStackTrace())
+            .anyMatch(
+                frame ->
+                    frame.getClassName().equals(Runtime.class.getName())
+                        && frame.getMethodName().equals("exit"));
+  }
+
+  /**
+   * The JDK reveals a shutdown only by this exception. No hook is removed, because none runs yet.
+   */
+  private static boolean isShuttingDown() {
+    try {
+      Runtime.getRuntime().removeShutdownHook(Thread.currentThread());
+      return false;
+    } catch (IllegalStateException | SecurityException e) {
+      return true;
+    }
   }
 }

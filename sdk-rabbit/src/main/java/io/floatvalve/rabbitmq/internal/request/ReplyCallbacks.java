@@ -11,7 +11,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class ReplyCallbacks {
   private static final int LIMIT = 64;
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final Executor THREADS = Executors.newCachedThreadPool(Threads::daemon);
+  private static final Executor THREADS =
+      new ThreadPoolExecutor(
+          0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), Threads::daemon);
   private static final Executor AFTER_A_SECOND =
       CompletableFuture.delayedExecutor(SECOND_NANOS, TimeUnit.NANOSECONDS, Runnable::run);
   private static final ThreadLocal<@Nullable Call> CURRENT = new ThreadLocal<>();
@@ -62,18 +65,18 @@ public final class ReplyCallbacks {
    * the end of the shutdown fails.
    */
   public void drain(long deadline) {
-    synchronized (lock) {
-      List<Call> calls = callsOfOtherThreads();
-      int silentSeconds = 0;
-      while (silentSeconds < CallbackWaits.SILENT_SECONDS && deadline - System.nanoTime() > 0) {
-        List<Call> due = new ArrayList<>(calls);
+    List<Call> calls = callsOfOtherThreads();
+    int silentSeconds = 0;
+    while (silentSeconds < CallbackWaits.SILENT_SECONDS && deadline - System.nanoTime() > 0) {
+      List<Call> due = new ArrayList<>(calls);
+      synchronized (lock) {
         due.removeIf(each -> each.task == null || !unfinished.contains(each));
-        if (due.isEmpty()) {
-          return;
-        }
-        long nanos = Math.min(SECOND_NANOS, deadline - System.nanoTime());
-        silentSeconds = await(due, nanos) ? 0 : silentSeconds + 1;
       }
+      if (due.isEmpty()) {
+        return;
+      }
+      long nanos = Math.min(SECOND_NANOS, deadline - System.nanoTime());
+      silentSeconds = await(due, nanos) ? 0 : silentSeconds + 1;
     }
   }
 
@@ -82,35 +85,44 @@ public final class ReplyCallbacks {
    * for as long as they keep ending. Returns false if some have not ended.
    */
   public boolean awaitAll(long deadline) {
-    synchronized (lock) {
-      List<Call> calls = callsOfOtherThreads();
-      int silentSeconds = 0;
-      while (!calls.isEmpty()
-          && !Thread.currentThread().isInterrupted()
-          && (silentSeconds < CallbackWaits.SILENT_SECONDS || deadline - System.nanoTime() > 0)) {
-        silentSeconds = await(calls, SECOND_NANOS) ? 0 : silentSeconds + 1;
-      }
-      return calls.isEmpty();
+    List<Call> calls = callsOfOtherThreads();
+    int silentSeconds = 0;
+    while (!calls.isEmpty()
+        && !Thread.currentThread().isInterrupted()
+        && (silentSeconds < CallbackWaits.SILENT_SECONDS || deadline - System.nanoTime() > 0)) {
+      silentSeconds = await(calls, SECOND_NANOS) ? 0 : silentSeconds + 1;
     }
+    return calls.isEmpty();
   }
 
   /** Nobody waits for a callback that closes its requester, or two would wait for each other. */
   private List<Call> callsOfOtherThreads() {
-    unfinished.remove(CURRENT.get());
-    lock.notifyAll();
-    return new ArrayList<>(unfinished);
+    synchronized (lock) {
+      unfinished.remove(CURRENT.get());
+      lock.notifyAll();
+      return new ArrayList<>(unfinished);
+    }
   }
 
   /** Removes the calls that end in time from the list, and returns whether there were any. */
   private boolean await(List<Call> calls, long nanos) {
     long deadline = System.nanoTime() + nanos;
-    for (Call each : calls) {
-      Threads.await(lock, () -> !unfinished.contains(each), deadline);
+    synchronized (lock) {
+      for (Call each : calls) {
+        Threads.await(lock, () -> !unfinished.contains(each), deadline);
+      }
+      if (calls.retainAll(unfinished)) {
+        return true;
+      }
     }
-    if (unfinished.containsAll(calls)) {
-      unfinished.removeIf(Call::isExiting);
+    List<Call> exiting = calls.stream().filter(Call::isExiting).toList();
+    synchronized (lock) {
+      exiting.forEach(unfinished::remove);
+      if (exiting.size() >= CallbackWaits.MAX_EXITING) {
+        unfinished.clear();
+      }
+      return calls.retainAll(unfinished);
     }
-    return calls.retainAll(unfinished);
   }
 
   private void startWaiting() {
