@@ -17,6 +17,7 @@ import io.floatvalve.benchmarks.library.SpringRabbit;
 import io.floatvalve.benchmarks.library.Usage;
 import io.floatvalve.benchmarks.quota.QuotaCommand;
 import io.floatvalve.benchmarks.start.StartCommand;
+import io.floatvalve.benchmarks.threads.ThreadsCommand;
 import io.floatvalve.benchmarks.trouble.TroubleCommand;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
@@ -42,6 +43,7 @@ import picocli.CommandLine.Option;
       QuotaCommand.class,
       StartCommand.class,
       TroubleCommand.class,
+      ThreadsCommand.class,
       IdleCommand.class
     },
     mixinStandardHelpOptions = true,

@@ -10,11 +10,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The folder with the jars of the commit that this code is compared with. */
-record Release(Path folder) {
+public record Release(Path folder) {
   private static final Pattern OWN_MODULE = Pattern.compile("/sdk-[a-z]+/target/");
 
   /** Builds a commit or "last", unless its jars exist. */
-  static Release build(Path project, String commit) throws IOException, InterruptedException {
+  public static Release build(Path project, String commit)
+      throws IOException, InterruptedException {
     Process build =
         new ProcessBuilder(project.resolve("testing/release/build-releases").toString(), commit)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
@@ -26,12 +27,12 @@ record Release(Path folder) {
     return new Release(Path.of(folder).toRealPath());
   }
 
-  String name() {
+  public String name() {
     return String.valueOf(folder.getFileName());
   }
 
   /** Returns the class path of this process, with the release in place of the current modules. */
-  String classPath() {
+  public String classPath() {
     return Stream.concat(
             Stream.of(folder + "/*"),
             Pattern.compile(File.pathSeparator)

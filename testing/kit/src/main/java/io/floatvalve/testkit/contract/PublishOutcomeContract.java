@@ -39,6 +39,15 @@ interface PublishOutcomeContract {
   }
 
   @Test
+  default void failFast_rejectsNothingWhileTheBrokerAnswers(Fixture fixture) throws Exception {
+    Load load = new Load();
+
+    awaitAll(load.publish(fixture.publisher().failFast(true).open(), "m", 100));
+
+    load.assertAllOutcomes(Kind.CONFIRMED, 100);
+  }
+
+  @Test
   default void eachMessage_hasOneOutcome_ifManyThreadsPublish(Fixture fixture) throws Exception {
     Load load = new Load();
     Publisher<byte[]> publisher = fixture.publisher().open();
