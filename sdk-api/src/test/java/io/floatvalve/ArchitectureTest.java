@@ -45,6 +45,7 @@ final class ArchitectureTest {
   private static final Set<String> ALGORITHMS =
       Set.of(
           "AdmissionRule",
+          "FailFastRule",
           "PublisherState",
           "PeakSecond",
           "BrokerLimitDetector",
@@ -143,8 +144,10 @@ final class ArchitectureTest {
           // The rules, threads and counters, which do not know the engine.
           Set.of(
               "AdmissionRule",
+              "BlockedCallers",
               "CallbackTurns",
               "DuplicatePublishers",
+              "FailFastRule",
               "JvmKeepAlive",
               "OutcomeCounter",
               "OutcomeDispatcher",
