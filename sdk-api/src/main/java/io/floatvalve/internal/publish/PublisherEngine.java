@@ -246,7 +246,13 @@ public final class PublisherEngine implements AutoCloseable {
       pending.deadlineNanos = shared.next(pending.deadlineNanos, decider.progressNanos());
     }
     failFast.messageArrived(pending.calledNanos);
-    NotSent notSent = admission.awaitSpace(pending);
+    NotSent notSent;
+    try {
+      notSent = admission.awaitSpace(pending);
+    } catch (Throwable e) { // such as an OutOfMemoryError; the message must not count as waiting
+      failFast.messageEnded();
+      throw e;
+    }
     if (shared != null) {
       shared.update(pending.deadlineNanos, decider.progressNanos());
     }
