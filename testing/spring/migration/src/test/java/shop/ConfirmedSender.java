@@ -10,7 +10,13 @@ import org.springframework.amqp.rabbit.core.RabbitTemplate;
 record ConfirmedSender(RabbitTemplate template) {
   void send(String exchange, String routingKey, Object value) throws Exception {
     var sent = new CorrelationData();
-    template.convertAndSend(exchange, routingKey, value, sent);
+    try {
+      template.convertAndSend(exchange, routingKey, value, sent);
+    } catch (AmqpException e) {
+      var failure = new AmqpException("The message for " + routingKey + " could not be sent");
+      failure.addSuppressed(e); // with a lost connection as the cause, Spring MVC answers 200
+      throw failure;
+    }
     boolean confirmed = sent.getFuture().get(30, TimeUnit.SECONDS).isAck();
     if (!confirmed || sent.getReturned() != null) {
       throw new AmqpException("The broker has not stored the message for " + routingKey);

@@ -8,11 +8,13 @@ import io.floatvalve.spring.FloatvalveListener;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import java.io.IOException;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.amqp.AmqpException;
+import org.springframework.amqp.AmqpIOException;
 
 @NeedsRabbit
 final class ConfirmedSenderTest extends SwitchFixture {
@@ -40,6 +42,23 @@ final class ConfirmedSenderTest extends SwitchFixture {
         .isInstanceOf(AmqpException.class);
     assertThatThrownBy(() -> sender.send("missing", small, "b")).isInstanceOf(AmqpException.class);
     assertThat(client.take(small, 1)).containsExactly("a");
+  }
+
+  /** Spring MVC would answer with 200, because it takes this cause for the loss of its client. */
+  @Test
+  void lostConnection_isNotTheCauseOfTheException() {
+    var template = service(false).with(PROPERTIES).start().template();
+    var lost = new AmqpIOException(new SocketException("Broken pipe"));
+    template.setBeforePublishPostProcessors(
+        message -> {
+          throw lost;
+        });
+
+    assertThatThrownBy(() -> new ConfirmedSender(template).send("", queue, "a"))
+        .isInstanceOf(AmqpException.class)
+        .hasNoCause()
+        .hasMessageNotContaining("Broken pipe")
+        .hasSuppressedException(lost);
   }
 
   record Moved(ListenerService.Work work) {
