@@ -183,12 +183,12 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   }
 
   /** Like {@link #addProblem}, but {@link #health} is {@code DEGRADED}. */
-  protected final void addLimitation(Health.Finding problem) {
+  public final void addLimitation(Health.Finding problem) {
     limitations.put(key(problem.code(), problem.source()), problem);
   }
 
   /** Removes a problem or a limitation. Does nothing if there is none. */
-  protected final void removeProblem(String code, String source) {
+  public final void removeProblem(String code, String source) {
     problems.remove(key(code, source));
     limitations.remove(key(code, source));
   }
@@ -230,6 +230,20 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   /** Like {@link #pause}, but the consumers also unsubscribe and return all their messages. */
   public final void suspend(Duration timeout) {
     consumers.suspend(Bounds.waitOf(timeout));
+  }
+
+  /**
+   * Waits for running handlers, and for the outcomes and callbacks of earlier publishes, because
+   * the application is about to close what they need. After the timeout, it ends those that are
+   * left as {@link #close} does. All other publishers stay open for as long as they get confirms.
+   */
+  public final void finishPublishes(Duration timeout) {
+    shutdown.finishPublishes(Bounds.waitOf(timeout));
+  }
+
+  /** Like {@link #finishPublishes}, for the replies and callbacks of earlier requests. */
+  public final void finishRequests(Duration timeout) {
+    shutdown.finishRequests(Bounds.waitOf(timeout));
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.publish.Publishers;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.RequesterShutdown;
+import io.floatvalve.internal.util.Daemons;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -27,6 +28,7 @@ final class Shutdown {
   private final EventLog log;
   private final Runnable closeMonitoring;
   private final AtomicBoolean closing = new AtomicBoolean();
+  private final AtomicBoolean watching = new AtomicBoolean();
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean complete;
   private volatile boolean cutShort;
@@ -88,6 +90,48 @@ final class Shutdown {
       waitForHandlersAgain.run();
       closed.countDown();
     }
+  }
+
+  /** See {@link BrokerMessaging#finishPublishes}. */
+  void finishPublishes(Duration timeout) {
+    if (closing.get()) {
+      boolean unused = closeWithin(timeout);
+      return;
+    }
+    boolean interrupted = Thread.interrupted();
+    Runnable waitForHandlersAgain = consumers.ignoreHandlersOfCaller();
+    Runnable waitForCallbacksAgain = publishers.excludeCallerFromFlush();
+    try {
+      long deadline = System.nanoTime() + timeout.toNanos();
+      if (!consumers.pause(timeout)) {
+        consumers.giveUpHandlers();
+      }
+      publishers.finishWithin(timeUntil(deadline));
+      if (!watching.getAndSet(true)) {
+        Daemons.named("floatvalve-closer", () -> closeStuckPublishers(deadline)).start();
+      }
+    } finally {
+      waitForCallbacksAgain.run();
+      waitForHandlersAgain.run();
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /** In an outage, each further job would otherwise prolong the shutdown by a publish timeout. */
+  private void closeStuckPublishers(long deadline) {
+    try {
+      publishers.closeStuckAfter(timeUntil(deadline));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** See {@link BrokerMessaging#finishRequests}. */
+  void finishRequests(Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    publishers.requesters().forEach(each -> each.finish(deadline));
   }
 
   private boolean closeRequesters(long deadline) {
