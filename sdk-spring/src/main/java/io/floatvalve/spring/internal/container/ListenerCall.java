@@ -28,6 +28,7 @@ final class ListenerCall implements InvocationHandler {
   private final ContainerDelivery control;
   private final CallOutput output;
   private volatile @Nullable RuntimeException outage;
+  private volatile @Nullable RuntimeException unsupportedCommand;
 
   ListenerCall(Delivery<byte[]> delivery, CallOutput output) {
     this.delivery = delivery;
@@ -113,6 +114,22 @@ final class ListenerCall implements InvocationHandler {
     }
   }
 
+  /** Returns what the channel has thrown for a command that needs Spring's consumers, or null. */
+  @Nullable RuntimeException unsupportedCommand() {
+    return unsupportedCommand;
+  }
+
+  /** Keeps the message, even if the listener catches the exception. */
+  private RuntimeException rejectCommand(Method method) {
+    var failure =
+        new ImmediateRequeueAmqpException(
+            "The listener of '%s' calls Channel.%s, which needs Spring's own consumers. Give it a SimpleRabbitListenerContainerFactory."
+                .formatted(delivery.source(), method.getName()));
+    unsupportedCommand = failure;
+    control.postpone();
+    return failure;
+  }
+
   @Override
   public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
     switch (method.getName()) {
@@ -134,9 +151,10 @@ final class ListenerCall implements InvocationHandler {
           "txSelect",
           "close",
           "abort" ->
-          throw new ImmediateRequeueAmqpException(
-              "The listener of '%s' calls Channel.%s, which needs Spring's own consumers. Give it a SimpleRabbitListenerContainerFactory."
-                  .formatted(delivery.source(), method.getName()));
+          throw rejectCommand(method);
+      case "isOpen" -> {
+        return output.isOpen();
+      }
       case "equals" -> {
         return of(arguments[0]) == this;
       }

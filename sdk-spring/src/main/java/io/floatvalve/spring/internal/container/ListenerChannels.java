@@ -26,6 +26,15 @@ import org.jspecify.annotations.Nullable;
  * borrow one of their own.
  */
 final class ListenerChannels {
+  /** The connection has reached its {@code channel_max}. Spring's cache may hold all channels. */
+  static final class NoFreeChannel extends IOException {
+    private static final long serialVersionUID = 1;
+
+    NoFreeChannel() {
+      super("Spring's connection has no free channel");
+    }
+  }
+
   private final Connection connection;
   private final ConcurrentLinkedQueue<ConfirmChannel> idle = new ConcurrentLinkedQueue<>();
   private final Set<Channel> all = ConcurrentHashMap.newKeySet();
@@ -38,10 +47,7 @@ final class ListenerChannels {
   }
 
   Channel open() throws IOException {
-    Channel channel =
-        connection
-            .openChannel()
-            .orElseThrow(() -> new IOException("Spring's connection has no free channel"));
+    Channel channel = connection.openChannel().orElseThrow(NoFreeChannel::new);
     all.add(channel);
     channel.addShutdownListener(signal -> all.remove(channel));
     if (closed) {

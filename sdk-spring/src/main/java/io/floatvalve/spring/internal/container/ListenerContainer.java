@@ -37,6 +37,7 @@ public final class ListenerContainer extends CheckedContainer {
   /** Taken after Spring's lock for its consumers, whose name and type differ between versions. */
   private final ReentrantLock switchLock = new ReentrantLock();
 
+  private final StoppedFinding finding = new StoppedFinding();
   private volatile @Nullable QueueConsumers switched; // written under switchLock
   private volatile CompletableFuture<Void> stopped = CompletableFuture.completedFuture(null);
   private volatile @Nullable Executor executor;
@@ -115,6 +116,7 @@ public final class ListenerContainer extends CheckedContainer {
   @Override
   protected void doStart() {
     stopped.join();
+    finding.remove();
     try {
       super.doStart();
     } catch (Switched e) {
@@ -210,8 +212,10 @@ public final class ListenerContainer extends CheckedContainer {
       boolean invalid = !call.hasLastAttempt() && ListenerFailures.showsInvalidListener(e, this);
       if ((invalid || ListenerFailures.stopsContainer(e)) && call.outage() == null) {
         abort(e);
+        return;
       }
     }
+    Optional.ofNullable(call.unsupportedCommand()).ifPresent(this::abort);
   }
 
   /** Looks at a failure before the error handler does, which may replace it. */
@@ -248,6 +252,8 @@ public final class ListenerContainer extends CheckedContainer {
 
   private void abort(Throwable failure) {
     LOG.error("The listener of {} stops after a fatal error.", getQueueNamesAsSet(), failure);
+    Optional.ofNullable(switched)
+        .ifPresent(each -> finding.add(each.messaging(), getQueueNamesAsSet(), failure));
     stop(() -> {});
     publishConsumerFailedEvent("The listener has thrown a fatal error", true, failure);
     if (failure instanceof Error error) {

@@ -1,0 +1,94 @@
+package shop;
+
+import static io.floatvalve.testkit.Eventually.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static shop.ListenerService.SIMPLE;
+import static shop.PlainClient.numbers;
+
+import com.rabbitmq.client.Channel;
+import io.floatvalve.testkit.NeedsRabbit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.amqp.AmqpResourceNotAvailableException;
+import org.springframework.amqp.rabbit.annotation.RabbitListener;
+
+/** What a listener can do with its {@link Channel} parameter. */
+@NeedsRabbit
+final class SwitchedChannelTest extends SwitchFixture {
+  interface Work {
+    void handle(String body, Channel channel) throws Exception;
+  }
+
+  record Listener(Work work) {
+    @RabbitListener(id = "listener", queues = "${queue}")
+    void handle(String body, Channel channel) throws Exception {
+      work.handle(body, channel);
+    }
+  }
+
+  private ListenerService start(ListenerService service, Work work) {
+    return service
+        .with("queue=" + queue, SIMPLE + "default-requeue-rejected=false")
+        .withBean(Listener.class, () -> new Listener(work))
+        .start();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void unsupportedCommand_stopsTheListener_andKeepsAllMessages(boolean caught) throws Exception {
+    client.send(queue, numbers(50));
+    var repaired = new AtomicBoolean();
+    var service =
+        start(
+            service(true),
+            (body, channel) -> {
+              calls.add(body);
+              try {
+                if (!repaired.get()) {
+                  channel.basicGet(queue, false);
+                }
+              } catch (Exception e) {
+                if (!caught) {
+                  throw e;
+                }
+              }
+            });
+    eventually().until(() -> calls.size() > 1 || !service.container().isRunning());
+
+    assertThat(calls.size()).isOne();
+    eventually().until(() -> client.count(queue) == 50);
+    assertThat(service.health()).contains("DEGRADED", "listener-stopped", "Channel.basicGet");
+
+    repaired.set(true);
+    calls.clear();
+    service.container().start();
+    eventually().untilAsserted(() -> assertThat(calls).isEqualTo(numbers(50)));
+    assertThat(service.health()).doesNotContain("listener-stopped");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void commands_needNoFreeChannel(boolean switched) throws Exception {
+    var service =
+        start(
+            service(switched).with("spring.rabbitmq.requested-channel-max=10"),
+            (body, channel) -> {
+              if (channel.isOpen()) {
+                channel.queueDeclarePassive(queue);
+                calls.add(body);
+              }
+            });
+    eventually().until(() -> client.channel.consumerCount(queue) == 1);
+    var connection = service.template().getConnectionFactory().createConnection();
+    assertThatThrownBy(() -> IntStream.range(0, 11).forEach(i -> connection.createChannel(false)))
+        .isInstanceOf(AmqpResourceNotAvailableException.class);
+
+    client.send(queue, numbers(5));
+
+    eventually().until(() -> calls.size() + client.count(queue + ".rejected") >= 5);
+    assertThat(calls).isEqualTo(numbers(5));
+  }
+}
