@@ -64,13 +64,6 @@
       <version>${floatvalve.version}</version>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <!-- Starts RabbitMQ for OrdersOnRabbitTest. In your own project, use Testcontainers instead. -->
-      <groupId>io.floatvalve</groupId>
-      <artifactId>floatvalve-testing-kit</artifactId>
-      <version>${floatvalve.version}</version>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
   <build>
     <finalName>orders</finalName>

@@ -14,10 +14,12 @@
   <description>The service of examples/orders with spring-rabbit, and tests of both as processes.</description>
   <properties>
     <java.version>17</java.version>
+    <pulsar.version>4.2.4</pulsar.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Surefire runs the tests with these tags, as plain ./check does. -->
     <groups>contract | !(rabbit | pulsar | slow)</groups>
+    <test.excluded>long</test.excluded>
     <test.timeout>5m</test.timeout>
     <test.unanalysed>OrdersServiceTest|Service</test.unanalysed>
   </properties>
@@ -56,6 +58,12 @@
     </dependency>
     <dependency>
       <groupId>io.floatvalve</groupId>
+      <artifactId>floatvalve-pulsar</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-jackson</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>
@@ -77,6 +85,7 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <excludedGroups>${test.excluded}</excludedGroups>
           <forkedProcessTimeoutInSeconds>1500</forkedProcessTimeoutInSeconds>
           <!-- In its own thread, a test fails in time even if it ignores the interrupt. -->
           <properties>

@@ -17,7 +17,11 @@ class Queues {
 
   @Bean
   Publisher<Order> publisher(Messaging messaging) {
-    return messaging.publisher("orders", JSON).timeout(ofSeconds(2)).open();
+    return messaging
+        .publisher("orders", JSON)
+        .timeout(ofSeconds(2))
+        .failFast(true) // an outage must not block the threads of the web server
+        .open();
   }
 
   @Bean
@@ -25,6 +29,7 @@ class Queues {
     messaging.declare("orders"); // creates the queue if it does not exist
     return messaging
         .consumer("orders", JSON)
+        .concurrency(8) // below the 10 connections of the database pool
         .deadLetter("orders.dead") // after 5 attempts
         .noRetryOn(DataIntegrityViolationException.class) // an invalid order
         .backOffOn(Outages.database()) // orders wait while the database is down

@@ -55,6 +55,13 @@ final class OrdersServiceTest {
       int afterSigterm = 0;
       for (int round = 1; round <= Math.max(1, ROUNDS); round++) {
         Service service = Service.start(kind, broker.uri());
+        if (kind == Kind.FLOATVALVE) {
+          eventually()
+              .untilAsserted(
+                  () ->
+                      assertThat(service.get("/actuator/floatvalve"))
+                          .contains("\"status\":\"UP\"", "orders"));
+        }
         AtomicBoolean stop = new AtomicBoolean();
         List<Thread> clients = startClients(service, 32, round + "-", stop);
         int before = answers.size();
@@ -164,6 +171,7 @@ final class OrdersServiceTest {
         if (kind == Kind.FLOATVALVE) {
           assertThat(health).startsWith("503 ").contains("DOWN");
           assertThat(answer).isEqualTo(503);
+          eventually().until(() -> service.get("/actuator/health").startsWith("200 "));
         }
       }
     }
