@@ -4,9 +4,9 @@ import io.floatvalve.Messaging;
 import io.floatvalve.Publisher;
 import io.floatvalve.jackson.JsonCodec;
 import java.time.Duration;
-import org.springframework.beans.factory.annotation.Value;
 import org.springframework.modulith.events.ApplicationModuleListener;
-import org.springframework.modulith.events.IncompleteEventPublications;
+import org.springframework.modulith.events.FailedEventPublications;
+import org.springframework.modulith.events.ResubmissionOptions;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
@@ -16,16 +16,16 @@ import org.springframework.transaction.annotation.Propagation;
 @EnableScheduling
 class Outbox {
   private final Publisher<Order> orders;
-  private final IncompleteEventPublications stored;
-  private final Duration retry;
+  private final FailedEventPublications failed;
 
-  Outbox(
-      Messaging messaging,
-      IncompleteEventPublications stored,
-      @Value("${outbox.retry}") Duration retry) {
-    this.orders = messaging.publisher("orders", JsonCodec.of(Order.class)).open();
-    this.stored = stored;
-    this.retry = retry;
+  Outbox(Messaging messaging, FailedEventPublications failed) {
+    this.orders =
+        messaging
+            .publisher("orders", JsonCodec.of(Order.class))
+            .timeout(Duration.ofSeconds(5))
+            .failFast(true)
+            .open();
+    this.failed = failed;
   }
 
   @ApplicationModuleListener(propagation = Propagation.NOT_SUPPORTED)
@@ -35,6 +35,6 @@ class Outbox {
 
   @Scheduled(fixedDelayString = "${outbox.retry}")
   public void publishAgain() {
-    stored.resubmitIncompletePublicationsOlderThan(retry);
+    failed.resubmit(ResubmissionOptions.defaults().withBatchSize(1_000).withMaxInFlight(1_000));
   }
 }

@@ -23,7 +23,9 @@ class ShopApplication {
           place(context.getBean(Shop.class), new Order(input.next(), input.next()));
         } else {
           System.out.println(
-              "Outbox: "
+              "Orders: "
+                  + database.queryForObject("select count(*) from orders", Long.class)
+                  + ", Outbox: "
                   + database.queryForList(
                       "select distinct status from event_publication", String.class));
         }
