@@ -97,15 +97,13 @@ public final class ReplyCallbacks {
 
   /** Like {@link #awaitAll}, but never waits beyond the deadline. */
   public boolean awaitUntil(long deadline) {
-    synchronized (lock) {
-      List<Call> calls = callsOfOtherThreads();
-      while (!calls.isEmpty()
-          && !Thread.currentThread().isInterrupted()
-          && deadline - System.nanoTime() > 0) {
-        boolean unused = await(calls, Math.min(SECOND_NANOS, deadline - System.nanoTime()));
-      }
-      return calls.isEmpty();
+    List<Call> calls = callsOfOtherThreads();
+    while (!calls.isEmpty()
+        && !Thread.currentThread().isInterrupted()
+        && deadline - System.nanoTime() > 0) {
+      boolean unused = await(calls, Math.min(SECOND_NANOS, deadline - System.nanoTime()));
     }
+    return calls.isEmpty();
   }
 
   /** Nobody waits for a callback that closes its requester, or two would wait for each other. */
