@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.MessagingException;
 import io.floatvalve.testkit.contract.BrokerUnderTest.DeadLetter;
+import java.io.EOFException;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -27,6 +29,23 @@ interface NamedExceptionContract {
     fixture.awaitAcknowledged(1);
     assertThat(fixture.deadLetters()).extracting(DeadLetter::attempts).containsExactly(1);
     fixture.closeAndAssertAllAcknowledged(consumer);
+  }
+
+  @Test
+  default void namedExceptions_matchTheCauseThatAMessagingExceptionSuppresses(Fixture fixture)
+      throws Exception {
+    fixture.publish("m", 1);
+
+    fixture
+        .consumer()
+        .noRetryOn(EOFException.class)
+        .start(
+            delivery -> {
+              throw new MessagingException("the reply is incomplete", new EOFException());
+            });
+
+    fixture.awaitDeadLettered(1);
+    assertThat(fixture.deadLetters()).extracting(DeadLetter::attempts).containsExactly(1);
   }
 
   @Test

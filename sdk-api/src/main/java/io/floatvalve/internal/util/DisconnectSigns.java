@@ -1,4 +1,4 @@
-package io.floatvalve;
+package io.floatvalve.internal.util;
 
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * The signs by which Spring's web servers recognise that their own client has gone. They ignore an
  * exception that has one, and so answer a failed request with 200 (spring-framework issue 34481).
  */
-final class DisconnectSigns {
+public final class DisconnectSigns {
   private static final int MAX_CAUSES = 100;
   private static final Pattern PHRASE = Pattern.compile("(?i)(connection) reset|(broken) pipe");
   private static final Pattern TYPE = Pattern.compile("(EOF|Eof|Aborted)Exception");
@@ -15,7 +15,7 @@ final class DisconnectSigns {
   private DisconnectSigns() {}
 
   /** Says the same in other words. */
-  static @Nullable String reword(@Nullable String text) {
+  public static @Nullable String reword(@Nullable String text) {
     return text == null
         ? null
         : PHRASE
@@ -24,7 +24,7 @@ final class DisconnectSigns {
   }
 
   /** Spring looks at the type of each cause, and at the text of the last one. */
-  static boolean areIn(@Nullable Throwable failure) {
+  public static boolean areIn(@Nullable Throwable failure) {
     try {
       Throwable each = failure;
       for (int depth = 0; each != null && depth < MAX_CAUSES; depth++) {
