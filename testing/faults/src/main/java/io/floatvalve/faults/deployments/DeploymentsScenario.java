@@ -74,7 +74,8 @@ public final class DeploymentsScenario extends Scenario {
       Result result =
           new Rollout(deployment, source, FloatvalveInstance::new, ledger, threads).run();
       Result plain = plainRun.get();
-      result.judge(plain, source.documentedDrops(), ledger);
+      // On RabbitMQ, Floatvalve keeps the order even where the plain client does not.
+      result.judge(rabbit ? plain.inOrder() : plain, source.documentedDrops(), ledger);
       result.count("", ledger);
       plain.count(PLAIN, ledger);
       ledger.count(Ledger.DUPLICATES + PLAIN, plainLedger.total(Ledger.DUPLICATES));

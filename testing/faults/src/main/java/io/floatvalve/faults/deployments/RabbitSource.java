@@ -154,10 +154,12 @@ final class RabbitSource implements Source {
    */
   @Override
   public int documentedDrops() {
-    boolean hasCeiling = singleActive || deployment.order() != Order.NONE;
-    return hasCeiling && deployment.change() == Change.RESTART_LOOP
-        ? deployment.instances() * CEILING
-        : 0;
+    boolean ordered = deployment.order() != Order.NONE;
+    if (deployment.change() != Change.RESTART_LOOP || (!ordered && !singleActive)) {
+      return 0;
+    }
+    // An ordered standby handles no retries, so nothing delays its stop.
+    return ordered && singleActive ? CEILING : deployment.instances() * CEILING;
   }
 
   @Override

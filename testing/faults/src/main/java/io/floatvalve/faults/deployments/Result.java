@@ -20,6 +20,10 @@ record Result(
     Duration longestPause) {
   static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
+  Result inOrder() {
+    return new Result(dropped, List.of(), stuck, starved, longestPause);
+  }
+
   /** Records a violation for each kind of harm that exceeds that of the plain client. */
   void judge(Result plain, int documentedDrops, Ledger ledger) {
     if (dropped.size() <= plain.dropped.size()) {
