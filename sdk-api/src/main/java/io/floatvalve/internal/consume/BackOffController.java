@@ -155,6 +155,13 @@ final class BackOffController {
     return isDue(now, alone) ? waiting.remove() : null;
   }
 
+  /** Removes and returns all waiting messages, due or not. */
+  List<InboundDelivery> removeAll() {
+    List<InboundDelivery> all = List.copyOf(waiting);
+    waiting.clear();
+    return all;
+  }
+
   void clear() {
     waiting.clear();
   }

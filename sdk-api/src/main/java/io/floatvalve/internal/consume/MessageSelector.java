@@ -154,6 +154,8 @@ final class MessageSelector {
     if (engine.receivingChannel() != channel) {
       return List.of();
     }
+    // These have failed while the retry queue could not be used.
+    engine.backOff().removeAll().forEach(unsettled::addReady);
     List<InboundDelivery> all = batch.removeAll();
     for (InboundDelivery d = unsettled.pollReady(); d != null; d = unsettled.pollReady()) {
       all.add(d);

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 public final class QueuePolicies {
   private static final String POLICY = "effective_policy_definition";
   private static final Duration INTERVAL = Duration.ofSeconds(5);
+  private static final long HARMLESS_DELIVERY_LIMIT = 100_000;
 
   private final RefreshingCache<String, Json> queues;
 
@@ -82,7 +83,8 @@ public final class QueuePolicies {
   private static List<String> harmfulRules(Json queue) {
     Json policy = queue.at(POLICY);
     List<String> keys = new ArrayList<>(List.of("message-ttl", "expires"));
-    if (queue.at("type").text().equals("quorum")) {
+    if (queue.at("type").text().equals("quorum")
+        && policy.at("delivery-limit").number().orElse(0) < HARMLESS_DELIVERY_LIMIT) {
       keys.add("delivery-limit");
     }
     if (dropsWhenFull(policy.at("overflow"), queue.at("arguments").at("x-overflow"))) {
