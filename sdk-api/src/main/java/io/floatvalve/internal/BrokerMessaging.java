@@ -241,11 +241,6 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
     shutdown.finishPublishes(Bounds.waitOf(timeout));
   }
 
-  /** Like {@link #finishPublishes}, for the replies and callbacks of earlier requests. */
-  public final void finishRequests(Duration timeout) {
-    shutdown.finishRequests(Bounds.waitOf(timeout));
-  }
-
   @Override
   public final void resume() {
     consumers.resume();

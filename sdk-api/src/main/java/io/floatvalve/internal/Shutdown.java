@@ -28,7 +28,6 @@ final class Shutdown {
   private final EventLog log;
   private final Runnable closeMonitoring;
   private final AtomicBoolean closing = new AtomicBoolean();
-  private final AtomicBoolean watching = new AtomicBoolean();
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean complete;
   private volatile boolean cutShort;
@@ -107,9 +106,7 @@ final class Shutdown {
         consumers.giveUpHandlers();
       }
       publishers.finishWithin(timeUntil(deadline));
-      if (!watching.getAndSet(true)) {
-        Daemons.named("floatvalve-closer", () -> closeStuckPublishers(deadline)).start();
-      }
+      Daemons.named("floatvalve-closer", () -> closeStuckPublishers(deadline)).start();
     } finally {
       waitForCallbacksAgain.run();
       waitForHandlersAgain.run();
@@ -126,12 +123,6 @@ final class Shutdown {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  /** See {@link BrokerMessaging#finishRequests}. */
-  void finishRequests(Duration timeout) {
-    long deadline = System.nanoTime() + timeout.toNanos();
-    publishers.requesters().forEach(each -> each.finish(deadline));
   }
 
   private boolean closeRequesters(long deadline) {

@@ -156,14 +156,6 @@ final class DefaultRequester<T, R> implements Requester<T, R>, RequesterShutdown
   }
 
   @Override
-  public void finish(long deadline) {
-    if (!callbacks.awaitUntil(deadline)) {
-      failOpenRequests();
-      boolean unused = awaitCallbacks(deadline);
-    }
-  }
-
-  @Override
   public void failOpenRequests() {
     requests.abort("Messaging was closed");
   }

@@ -84,7 +84,7 @@ final class ShutdownOrderTest {
   }
 
   @Test
-  void beanThatOutlivesTheDatabase_canPublish() {
+  void beanThatIsOlderThanTheDatabase_canPublish() {
     start("messaging farewell database", "25s");
 
     context.close();
@@ -93,7 +93,13 @@ final class ShutdownOrderTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"messaging pool database farewell", "messaging database farewell pool"})
+  @ValueSource(
+      strings = {
+        "messaging pool database farewell",
+        "messaging database farewell pool",
+        "messaging farewell pool database",
+        "pool database farewell messaging"
+      })
   void inAnOutage_callbacksSaveEveryMessage(String order) {
     start(order, "300ms");
     proxy.stall();
@@ -118,9 +124,20 @@ final class ShutdownOrderTest {
     assertThat(saved).hasValue(60);
   }
 
-  @Test
-  void callbacks_canRunOnAWaitingPool() {
-    start("pool messaging database", "300ms");
+  @ParameterizedTest
+  @ValueSource(strings = {"messaging pool lastJob database", "pool lastJob messaging"})
+  void bean_canStillUseAnOlderPool(String order) {
+    start(order, "25s");
+
+    context.close();
+
+    assertThat(confirmed).hasValue(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"pool messaging database", "messaging pool database"})
+  void callbacks_canRunOnAWaitingPool(String order) {
+    start(order, "300ms");
     proxy.stall();
     var unused = publisher.publishAsync("a").thenAcceptAsync(this::countOrSave, pool);
 
@@ -147,6 +164,8 @@ final class ShutdownOrderTest {
         case "messaging" -> context.registerBean(name, Messaging.class, () -> messaging);
         case "pool" -> context.registerBean(name, WaitingPool.class, () -> pool);
         case "database" -> context.registerBean(name, DataSource.class, this::database);
+        case "lastJob" ->
+            context.registerBean(name, DisposableBean.class, () -> () -> submitJobs(1));
         default -> context.registerBean(name, DisposableBean.class, () -> () -> publish(20));
       }
     }

@@ -1,5 +1,6 @@
 package shop;
 
+import io.floatvalve.MessagingException;
 import java.util.concurrent.TimeUnit;
 import org.springframework.amqp.AmqpException;
 import org.springframework.amqp.rabbit.connection.CorrelationData;
@@ -13,9 +14,8 @@ record ConfirmedSender(RabbitTemplate template) {
     try {
       template.convertAndSend(exchange, routingKey, value, sent);
     } catch (AmqpException e) {
-      var failure = new AmqpException("The message for " + routingKey + " could not be sent");
-      failure.addSuppressed(e); // with a lost connection as the cause, Spring MVC answers 200
-      throw failure;
+      // Spring MVC would take a broken pipe for the loss of its own client, and answer 200.
+      throw new MessagingException("The message for " + routingKey + " could not be sent", e);
     }
     boolean confirmed = sent.getFuture().get(30, TimeUnit.SECONDS).isAck();
     if (!confirmed || sent.getReturned() != null) {

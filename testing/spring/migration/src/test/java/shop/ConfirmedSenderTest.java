@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static shop.PlainClient.numbers;
 
+import io.floatvalve.MessagingException;
 import io.floatvalve.spring.FloatvalveListener;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,10 +57,22 @@ final class ConfirmedSenderTest extends SwitchFixture {
         });
 
     assertThatThrownBy(() -> new ConfirmedSender(template).send("", queue, "a"))
-        .isInstanceOf(AmqpException.class)
+        .isInstanceOf(MessagingException.class)
         .hasNoCause()
         .hasMessageNotContaining("Broken pipe")
         .hasSuppressedException(lost);
+  }
+
+  @Test
+  void refusedConnection_staysTheCause_soThatItCountsAsAnOutage() {
+    var template = service(false).with(PROPERTIES).start().template();
+    template.setBeforePublishPostProcessors(
+        message -> {
+          throw new AmqpIOException(new ConnectException("Connection refused"));
+        });
+
+    assertThatThrownBy(() -> new ConfirmedSender(template).send("", queue, "a"))
+        .hasRootCauseInstanceOf(ConnectException.class);
   }
 
   record Moved(ListenerService.Work work) {

@@ -38,6 +38,31 @@ final class SwitchedChannelTest extends SwitchFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  void basicRecover_repeatsTheMessage_andStopsNothing(boolean caught) throws Exception {
+    client.send(queue, numbers(5));
+    var recovered = new AtomicBoolean();
+
+    start(
+        service(true),
+        (body, channel) -> {
+          try {
+            if (recovered.getAndSet(true)) {
+              calls.add(body);
+            } else {
+              channel.basicRecover(true);
+            }
+          } catch (RuntimeException e) {
+            if (!caught) {
+              throw e;
+            }
+          }
+        });
+
+    eventually().untilAsserted(() -> assertThat(calls).hasSameElementsAs(numbers(5)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   void unsupportedCommand_stopsTheListener_andKeepsAllMessages(boolean caught) throws Exception {
     client.send(queue, numbers(50));
     var repaired = new AtomicBoolean();

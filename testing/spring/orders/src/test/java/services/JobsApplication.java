@@ -47,7 +47,7 @@ class JobsApplication {
     return messaging.publisher("jobs", Codec.text()).open();
   }
 
-  /** It is created before the database, and so destroyed after it. */
+  /** It is created before the database, so its turn comes after that of the database. */
   @Bean
   @ConditionalOnProperty(name = "farewell", havingValue = "late")
   Farewell lateFarewell(ObjectProvider<Messaging> messaging) {

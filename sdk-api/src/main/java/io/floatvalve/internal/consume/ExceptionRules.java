@@ -1,8 +1,6 @@
 package io.floatvalve.internal.consume;
 
-import io.floatvalve.MessagingException;
 import io.floatvalve.internal.util.DisconnectSigns;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -35,23 +33,13 @@ record ExceptionRules(List<Predicate<Throwable>> backOff, List<Predicate<Throwab
     return matches(backOff, failure);
   }
 
-  /** A {@link MessagingException} lists some causes as suppressed. */
-  private static @Nullable Throwable causeOf(Throwable failure) {
-    Throwable cause = failure.getCause();
-    return cause == null && failure instanceof MessagingException
-        ? Arrays.stream(failure.getSuppressed())
-            .limit(1)
-            .filter(DisconnectSigns::areIn)
-            .findAny()
-            .orElse(null)
-        : cause;
-  }
-
   static boolean matches(List<Predicate<Throwable>> rules, @Nullable Throwable failure) {
     boolean found = false;
     int depth = 0;
     try {
-      for (Throwable each = failure; each != null && !rules.isEmpty(); each = causeOf(each)) {
+      for (Throwable each = failure;
+          each != null && !rules.isEmpty();
+          each = DisconnectSigns.causeOf(each)) {
         if (++depth > MAX_CAUSES) {
           return false;
         }

@@ -10,12 +10,6 @@ public interface RequesterShutdown {
    */
   void drain(long deadline);
 
-  /**
-   * Waits for the earlier requests and their callbacks. If some are left at the deadline, it calls
-   * {@link #failOpenRequests} and {@link #awaitCallbacks}.
-   */
-  void finish(long deadline);
-
   /** Fails the open requests, and accepts no further ones. */
   void failOpenRequests();
 

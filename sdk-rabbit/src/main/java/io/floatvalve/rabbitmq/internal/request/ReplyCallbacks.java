@@ -95,17 +95,6 @@ public final class ReplyCallbacks {
     return calls.isEmpty();
   }
 
-  /** Like {@link #awaitAll}, but never waits beyond the deadline. */
-  public boolean awaitUntil(long deadline) {
-    List<Call> calls = callsOfOtherThreads();
-    while (!calls.isEmpty()
-        && !Thread.currentThread().isInterrupted()
-        && deadline - System.nanoTime() > 0) {
-      boolean unused = await(calls, Math.min(SECOND_NANOS, deadline - System.nanoTime()));
-    }
-    return calls.isEmpty();
-  }
-
   /** Nobody waits for a callback that closes its requester, or two would wait for each other. */
   private List<Call> callsOfOtherThreads() {
     synchronized (lock) {

@@ -114,17 +114,20 @@ final class ListenerCall implements InvocationHandler {
     }
   }
 
-  /** Returns what the channel has thrown for a command that needs Spring's consumers, or null. */
+  /** Returns what the channel has thrown for a command that stops the listener, or null. */
   @Nullable RuntimeException unsupportedCommand() {
     return unsupportedCommand;
   }
 
+  private RuntimeException unsupported(Method method) {
+    return new ImmediateRequeueAmqpException(
+        "The listener of '%s' calls Channel.%s, which needs Spring's own consumers. Give it a SimpleRabbitListenerContainerFactory."
+            .formatted(delivery.source(), method.getName()));
+  }
+
   /** Keeps the message, even if the listener catches the exception. */
   private RuntimeException rejectCommand(Method method) {
-    var failure =
-        new ImmediateRequeueAmqpException(
-            "The listener of '%s' calls Channel.%s, which needs Spring's own consumers. Give it a SimpleRabbitListenerContainerFactory."
-                .formatted(delivery.source(), method.getName()));
+    RuntimeException failure = unsupported(method);
     unsupportedCommand = failure;
     control.postpone();
     return failure;
@@ -144,14 +147,12 @@ final class ListenerCall implements InvocationHandler {
           control.reject(
               (boolean) arguments[1] ? Rejection.COUNTED_REQUEUE : Rejection.REJECT, null);
       case "basicPublish" -> output.publish(method, arguments);
-      case "basicGet",
-          "basicConsume",
-          "basicCancel",
-          "basicRecover",
-          "txSelect",
-          "close",
-          "abort" ->
-          throw rejectCommand(method);
+      case "basicGet", "basicConsume", "basicCancel", "txSelect" -> throw rejectCommand(method);
+      case "basicRecover" -> {
+        control.reject(Rejection.REQUEUE, null); // also if the listener catches the exception
+        throw unsupported(method);
+      }
+      case "close", "abort" -> throw unsupported(method);
       case "isOpen" -> {
         return output.isOpen();
       }

@@ -1,5 +1,6 @@
 package io.floatvalve.spring.internal.container;
 
+import io.floatvalve.internal.util.DisconnectSigns;
 import io.floatvalve.spring.internal.connection.BootBeans;
 import java.io.EOFException;
 import java.net.SocketException;
@@ -31,7 +32,7 @@ final class ListenerFailures {
   private ListenerFailures() {}
 
   private static Stream<Throwable> causes(Throwable failure) {
-    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+    return Stream.iterate(failure, Objects::nonNull, DisconnectSigns::causeOf).limit(MAX_CAUSES);
   }
 
   private static boolean is(String name, Throwable failure) {
