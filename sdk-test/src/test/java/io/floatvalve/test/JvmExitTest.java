@@ -49,8 +49,9 @@ final class JvmExitTest {
   }
 
   @Test
-  void shutdownHook_sendsAllMessages_ifEachCallbackExits(@TempDir Path folder) throws Exception {
-    assertThat(run(ExitInPublishCallbacks.class, folder, "1200")).contains("stored 1200");
+  void shutdownHook_runsAllCallbacks_ifManyOfThemExit(@TempDir Path folder) throws Exception {
+    assertThat(run(ExitInPublishCallbacks.class, folder, "50"))
+        .contains("stored 1200, callbacks 1200");
   }
 
   private static String run(Class<?> program, Path folder, String... arguments) throws Exception {

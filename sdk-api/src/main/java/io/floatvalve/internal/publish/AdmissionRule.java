@@ -143,6 +143,21 @@ final class AdmissionRule {
         || !backlog.hasSpace(2L * queue.size(), 2 * queue.bytes());
   }
 
+  /**
+   * Returns how long a further message needs under the application's rate limit, or 0 if that limit
+   * delays nothing. A twentieth of the timeout is added for the confirm.
+   */
+  long nanosAtRateLimit() {
+    if (limits.isEmpty() || !load.isRateLimited()) {
+      return 0;
+    }
+    double seconds =
+        Math.max(
+            queue.size() / limits.messagesPerSecond(),
+            (double) queue.bytes() / limits.bytesPerSecond());
+    return (long) Math.min(seconds * 1e9, (double) timeoutNanos) + timeoutNanos / 20;
+  }
+
   /** Returns the size of the largest message for which the {@code memoryLimit} leaves space. */
   long freeBytes() {
     long used = load.usedBytes();

@@ -44,20 +44,28 @@ final class BlockedCallers {
     return woken == null && !callers.isEmpty();
   }
 
-  /** Returns the oldest message that has at most this many bytes, or null. */
-  @Nullable PendingPublish firstUpTo(long bytes) {
+  /**
+   * Returns the oldest message that has at most this many bytes, or null. Those whose timeout ends
+   * before {@code confirmNanos} come last. Otherwise an overloaded publisher would only send
+   * messages that are about to time out.
+   */
+  @Nullable PendingPublish next(long bytes, long confirmNanos) {
     if (bytes < minBytes) {
       return null;
     }
+    PendingPublish late = null;
     int smallest = Integer.MAX_VALUE;
     for (PendingPublish each : callers.keySet()) {
       if (each.bytes <= bytes) {
-        return each;
+        if (each.timeoutRestarts || each.deadlineNanos - confirmNanos >= 0) {
+          return each;
+        }
+        late = each;
       }
       smallest = Math.min(smallest, each.bytes);
     }
     minBytes = smallest;
-    return null;
+    return late;
   }
 
   void wake(PendingPublish pending) {

@@ -32,9 +32,6 @@ final class CallbackQueue {
   private long roundEndedNanos = System.nanoTime();
   private long lastEndedNanos;
 
-  /** Whether so many callbacks have called {@code System.exit} that nobody waits for the others. */
-  volatile boolean abandoned;
-
   boolean isEmpty() {
     return head == null;
   }

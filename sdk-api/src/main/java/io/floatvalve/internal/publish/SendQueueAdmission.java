@@ -256,7 +256,8 @@ final class SendQueueAdmission implements AdmissionRule.Load {
     if (!blocked.allSleep()) {
       return;
     }
-    PendingPublish next = overdue == null ? blocked.firstUpTo(rule.freeBytes()) : overdue;
+    PendingPublish next =
+        overdue == null ? blocked.next(rule.freeBytes(), now + rule.nanosAtRateLimit()) : overdue;
     if (next != null && rule.admits(Caller.BLOCKING, next.bytes, 0, now)) {
       blocked.wake(next);
     }

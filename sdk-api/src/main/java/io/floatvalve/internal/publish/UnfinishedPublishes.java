@@ -52,16 +52,11 @@ final class UnfinishedPublishes {
 
   private boolean isFinished(PendingPublish pending) {
     // `isDone` completes a future that was left to a waiting thread.
-    return (pending.isDone() && pending.callbacksDone())
-        || (callbacks.abandoned && pending.decided());
+    return pending.isDone() && pending.callbacksDone();
   }
 
   private void ignoreExitingCallbacks() {
-    List<PendingPublish> exiting = dispatcher.exiting(callbacks);
-    exiting.forEach(each -> each.excludedFromFlush = true);
-    if (exiting.size() >= CallbackWaits.MAX_EXITING) {
-      callbacks.abandoned = true;
-    }
+    dispatcher.exiting(callbacks).forEach(each -> each.excludedFromFlush = true);
   }
 
   /** Returns false if the deadline has passed. */
@@ -80,9 +75,7 @@ final class UnfinishedPublishes {
 
   private boolean awaitCallbacks(PendingPublish pending, long deadline)
       throws InterruptedException {
-    if (!callbacks.abandoned) {
-      pending.awaitCompletion(deadline);
-    }
+    pending.awaitCompletion(deadline);
     while (!isFinished(pending)) {
       if (deadline - System.nanoTime() <= 0) {
         return false;

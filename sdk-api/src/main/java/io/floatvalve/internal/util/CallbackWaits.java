@@ -13,12 +13,6 @@ public final class CallbackWaits {
   /** How often a waiting thread asks {@link #isExiting}. */
   public static final long EXIT_CHECK_NANOS = 250_000_000;
 
-  /**
-   * If this many callbacks of a publisher or requester have called {@code System.exit}, the others
-   * are not awaited. They would probably do the same, and each would block another thread.
-   */
-  public static final int MAX_EXITING = 2;
-
   private CallbackWaits() {}
 
   /**

@@ -10,6 +10,7 @@ import io.floatvalve.RateLimit;
 import io.floatvalve.simulation.broker.SimulatedBroker;
 import io.floatvalve.simulation.broker.SimulatedBroker.Style;
 import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -134,6 +135,24 @@ final class BlockedCallersTest {
 
     assertThat(failures).containsOnly(Reason.INTERRUPTED).hasSize(200 - confirmed);
     assertThat(confirmed).isGreaterThanOrEqualTo(100);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void twiceTheRateLimit_stillGetsMostOfItConfirmed(Style style) {
+    var publisher =
+        builder(style)
+            .rateLimit(RateLimit.messagesPerSecond(50))
+            .timeout(Duration.ofSeconds(2))
+            .open();
+    broker.delayConfirms(0.03);
+
+    for (int i = 0; i < 1_500; i++) {
+      startCallers(publisher, 1, 1);
+      Time.sleep(0.009);
+    }
+
+    assertThat(confirmed).as("of 750 that the limit allows").isGreaterThan(650);
   }
 
   @Test

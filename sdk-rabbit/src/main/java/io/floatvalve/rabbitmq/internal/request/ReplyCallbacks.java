@@ -118,9 +118,6 @@ public final class ReplyCallbacks {
     List<Call> exiting = calls.stream().filter(Call::isExiting).toList();
     synchronized (lock) {
       exiting.forEach(unfinished::remove);
-      if (exiting.size() >= CallbackWaits.MAX_EXITING) {
-        unfinished.clear();
-      }
       return calls.retainAll(unfinished);
     }
   }
