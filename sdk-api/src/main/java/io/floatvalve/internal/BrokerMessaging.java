@@ -236,6 +236,7 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
    * Waits for running handlers, and for the outcomes and callbacks of earlier publishes, because
    * the application is about to close what they need. After the timeout, it ends those that are
    * left as {@link #close} does. All other publishers stay open for as long as they get confirms.
+   * Requesters close.
    */
   public final void finishPublishes(Duration timeout) {
     shutdown.finishPublishes(Bounds.waitOf(timeout));

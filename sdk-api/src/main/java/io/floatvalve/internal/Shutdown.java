@@ -105,7 +105,9 @@ final class Shutdown {
       if (!consumers.pause(timeout)) {
         consumers.giveUpHandlers();
       }
+      publishers.requesters().forEach(each -> each.drain(deadline));
       publishers.finishWithin(timeUntil(deadline));
+      boolean unused = closeRequesters(deadline);
       Daemons.named("floatvalve-closer", () -> closeStuckPublishers(deadline)).start();
     } finally {
       waitForCallbacksAgain.run();

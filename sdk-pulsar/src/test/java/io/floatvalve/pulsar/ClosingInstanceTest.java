@@ -1,6 +1,5 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.pulsar.BrokerFixture.from;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.Readings.count;
@@ -70,7 +69,8 @@ final class ClosingInstanceTest {
   }
 
   private ConsumerBuilder<byte[]> builder(PulsarMessaging messaging, boolean ordered) {
-    return ordered ? from(messaging, topic).orderedBy(Message::key) : from(messaging, topic);
+    var builder = BrokerFixture.from(messaging, topic);
+    return ordered ? builder.orderedBy(Message::key) : builder;
   }
 
   private void record(Delivery<byte[]> delivery) {

@@ -10,9 +10,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.FactoryBean;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -50,8 +53,26 @@ final class DestructionOrder {
   /** Must be called for each bean, when it is complete. */
   void add(Object bean, String name) {
     if (beans.containsBeanDefinition(name) && beans.getBeanDefinition(name).isSingleton()) {
-      created.putIfAbsent(name, kindOf(bean));
+      Kind kind = kindOf(bean);
+      if (kind == Kind.MESSAGING || kind == Kind.DATABASE || hasDestroyMethod(bean, name)) {
+        created.putIfAbsent(name, kind);
+      }
     }
+  }
+
+  /** Spring leaves the other beans in place, so that jobs can still look up an event listener. */
+  private boolean hasDestroyMethod(Object bean, String name) {
+    BeanDefinition definition = beans.getMergedBeanDefinition(name);
+    String method = definition.getDestroyMethodName();
+    boolean declared =
+        RootBeanDefinition.INFER_METHOD.equals(method)
+            ? Stream.of("close", "shutdown")
+                .anyMatch(each -> ClassUtils.hasMethod(bean.getClass(), each))
+            : method == null ? bean instanceof AutoCloseable : !method.isEmpty();
+    boolean annotated =
+        definition instanceof RootBeanDefinition root
+            && !root.getExternallyManagedDestroyMethods().isEmpty();
+    return declared || annotated || bean instanceof DisposableBean;
   }
 
   boolean isDatabase(Object bean) {

@@ -157,6 +157,17 @@ final class ShutdownOrderTest {
     assertThat(saved).hasValue(1);
   }
 
+  @Test
+  void callbackOfAnOpenRequest_canRunOnAnOlderPool() {
+    start("pool messaging", "25s");
+    var requester = messaging.requester(queue, Codec.text(), Codec.text()).open();
+    var unused = requester.requestAsync("a").whenCompleteAsync((reply, failure) -> save(), pool);
+
+    context.close();
+
+    assertThat(saved).hasValue(1);
+  }
+
   private void start(String order, String closeTimeout) {
     TestPropertyValues.of("floatvalve.close-timeout=" + closeTimeout).applyTo(context);
     for (String name : order.split(" ", -1)) {
