@@ -14,9 +14,11 @@ import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.springframework.amqp.AmqpException;
 import org.springframework.amqp.AmqpIOException;
+import org.springframework.amqp.rabbit.connection.CachingConnectionFactory;
 
 @NeedsRabbit
 final class ConfirmedSenderTest extends SwitchFixture {
@@ -35,15 +37,36 @@ final class ConfirmedSenderTest extends SwitchFixture {
 
   @Test
   void send_throwsUnlessTheMessageIsStored() throws Exception {
-    var sender = new ConfirmedSender(service(false).with(PROPERTIES).start().template());
+    var template = service(false).with(PROPERTIES).start().template();
+    ((CachingConnectionFactory) template.getConnectionFactory())
+        .setExecutor(Executors.newCachedThreadPool(ConfirmedSenderTest::springThread));
+    var sender = new ConfirmedSender(template);
     String small = client.newQueue(Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
     sender.send("", small, "a");
 
     assertThatThrownBy(() -> sender.send("", small, "full")).isInstanceOf(AmqpException.class);
     assertThatThrownBy(() -> sender.send("amq.direct", small, "unbound"))
         .isInstanceOf(AmqpException.class);
-    assertThatThrownBy(() -> sender.send("missing", small, "b")).isInstanceOf(AmqpException.class);
+    assertThatThrownBy(() -> sender.send("missing", small, "b"))
+        .isInstanceOfAny(AmqpException.class, MessagingException.class);
     assertThat(client.take(small, 1)).containsExactly("a");
+  }
+
+  /**
+   * Spring waits for confirms in the background before it caches a channel again. That task throws
+   * if the broker has closed the channel first, as it does for a missing exchange. Any other
+   * exception still fails the test.
+   */
+  private static Thread springThread(Runnable task) {
+    Thread thread = new Thread(task, "spring-channels");
+    thread.setDaemon(true);
+    thread.setUncaughtExceptionHandler(
+        (failed, e) -> {
+          if (!"PublisherCallbackChannel is closed".equals(e.getMessage())) {
+            failed.getThreadGroup().uncaughtException(failed, e);
+          }
+        });
+    return thread;
   }
 
   /** Spring MVC would answer with 200, because it takes this cause for the loss of its client. */
