@@ -162,7 +162,7 @@ public final class NodeCrashesScenario extends Scenario {
     }
     int unacknowledged = unacknowledged(backlog.queue);
     ledger.count(kind + ": unacknowledged after the node has returned", unacknowledged);
-    if (warned && unacknowledged >= backlog.left()) {
+    if (warned && !nodes.get(0).isAtLeast("4.3") && unacknowledged >= backlog.left()) {
       backlog.unhandled().stream()
           .forEach(each -> ledger.knownLimit(each, "stuck after a node crash"));
     } else {

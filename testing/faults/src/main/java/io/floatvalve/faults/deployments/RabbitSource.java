@@ -136,6 +136,11 @@ final class RabbitSource implements Source {
   }
 
   @Override
+  public boolean hasDropped() throws IOException {
+    return channel.messageCount(queue + DROPPED) > 0;
+  }
+
+  @Override
   public List<Integer> dropped() throws Exception {
     List<Integer> numbers = new ArrayList<>();
     broker.drain(

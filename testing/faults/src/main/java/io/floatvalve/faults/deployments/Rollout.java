@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 /** Takes the steps of a deployment with one client, and lets the service catch up. */
 final class Rollout {
   private static final int BURST = 150;
+  private static final int DELIVERY_LIMIT = 20;
 
   private final Deployment deployment;
   private final Source source;
@@ -93,13 +94,19 @@ final class Rollout {
       case ALL_AT_ONCE -> instances.restartAll();
       case SCALE_OUT -> instances.start(deployment.instances() - 1);
       case SCALE_IN -> instances.stopOldest(1 + random.nextInt(deployment.instances() - 1));
-      case RESTART_LOOP -> {
-        for (int i = 0; i < source.restarts(); i++) {
-          instances.restartAll();
-          letRun(200, 1_200);
-        }
-      }
+      case RESTART_LOOP -> restartInALoop();
       case RESTARTS_AND_CUTS -> restartAndCut();
+    }
+  }
+
+  private void restartInALoop() throws Exception {
+    for (int restarts = 1; restarts <= source.restarts(); restarts++) {
+      instances.restartAll();
+      letRun(200, 1_200);
+      // Each instance that stops requeues a message at most once, so that explains no drop yet.
+      if (restarts == DELIVERY_LIMIT / deployment.instances() && source.hasDropped()) {
+        ledger.violation("messages reached the delivery limit after only " + restarts + " restarts");
+      }
     }
   }
 

@@ -28,6 +28,11 @@ interface Source extends Closeable {
   /** Returns how many restarts a restart loop has. */
   int restarts();
 
+  /** Returns whether the broker has dropped any message so far. */
+  default boolean hasDropped() throws IOException {
+    return false;
+  }
+
   /** Returns the messages that the broker reports to have dropped at the delivery limit. */
   default List<Integer> dropped() throws Exception {
     return List.of();

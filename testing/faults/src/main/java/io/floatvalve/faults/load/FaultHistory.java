@@ -94,6 +94,11 @@ final class FaultHistory {
     return mayHaveRedelivered(history.publishedAt(), history.outcomeAt());
   }
 
+  /** Unlike {@link #mayHaveBeenSentTwice}, this includes the faults that only cause nacks. */
+  synchronized boolean wasUnconfirmedInAFault(MessageHistory history) {
+    return occurrences.stream().anyMatch(each -> each.overlaps(history.publishedAt() - DETECTION_MILLIS, history.outcomeAt()));
+  }
+
   private boolean mayHaveRedelivered(int from, int to) {
     return occurrences.stream()
         .anyMatch(each -> each.fault().redelivers() && each.overlaps(from - DETECTION_MILLIS, to));

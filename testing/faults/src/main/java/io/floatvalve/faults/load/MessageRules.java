@@ -94,9 +94,7 @@ final class MessageRules {
 
   private boolean wasDeleted(MessageHistory history) {
     boolean deadLetter = hasFailedLastAttempt(history) || history.has(Mark.DEAD_LETTERED);
-    return history.places().contains(Place.DELETED)
-        || ((deadLetter || history.failures() > 0)
-            && faults.mayHaveDeleted(history.lastAttemptAt(), deadLetter));
+    return (deadLetter || history.failures() > 0) && faults.mayHaveDeleted(history.lastAttemptAt(), deadLetter);
   }
 
   private boolean isStuck(MessageHistory history) {
@@ -151,7 +149,7 @@ final class MessageRules {
 
   /** Returns whether a later message may have been handled before this message. */
   private boolean mayBeOvertaken(MessageHistory history) {
-    return !history.isConfirmed() || settings.resend();
+    return !history.isConfirmed() || (settings.resend() && faults.wasUnconfirmedInAFault(history));
   }
 
   private void collectPublishTimes(List<MessageHistory> histories) {

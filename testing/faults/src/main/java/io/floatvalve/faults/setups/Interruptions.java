@@ -1,24 +1,40 @@
 package io.floatvalve.faults.setups;
 
-import java.util.ArrayList;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.List;
 
-/** The times at which an episode has kept its application from consuming. One thread uses it. */
+/** The times at which an episode has kept its application from consuming. Thread-safe. */
 final class Interruptions {
   enum Kind {
     /** From the call of {@code close()} until the next start has returned. */
     RESTART,
     PAUSE,
+    /** All handlers are in a call. */
+    BUSY,
     /** From the reset of the connections until the application connects again. */
     CUT
   }
 
   private record Span(Kind kind, long fromNanos, long toNanos) {}
 
-  private final List<Span> spans = new ArrayList<>();
+  private final List<Span> spans = new CopyOnWriteArrayList<>();
 
   void add(Kind kind, long fromNanos, long toNanos) {
     spans.add(new Span(kind, fromNanos, toNanos));
+  }
+
+  /** Adds an interruption that lasts from now until {@link #end}. */
+  void begin(Kind kind) {
+    add(kind, System.nanoTime(), Long.MAX_VALUE);
+  }
+
+  void end(Kind kind) {
+    long now = System.nanoTime();
+    spans.replaceAll(span -> span.kind() == kind && span.toNanos() > now ? new Span(kind, span.fromNanos(), now) : span);
+  }
+
+  boolean hasBegun(long fromNanos, long toNanos, Kind kind) {
+    return spans.stream().anyMatch(span -> span.kind() == kind && span.fromNanos() >= fromNanos && span.fromNanos() <= toNanos);
   }
 
   /** Returns the interruptions of several instances together. */
@@ -26,6 +42,13 @@ final class Interruptions {
     Interruptions all = new Interruptions();
     instances.forEach(each -> all.spans.addAll(each.spans));
     return all;
+  }
+
+  /** Leaves out the interruptions that were over at a time. */
+  Interruptions since(long nanos) {
+    Interruptions later = new Interruptions();
+    later.spans.addAll(spans.stream().filter(span -> span.toNanos() >= nanos).toList());
+    return later;
   }
 
   /** Counts the interruptions of the given kinds that overlap a time. */

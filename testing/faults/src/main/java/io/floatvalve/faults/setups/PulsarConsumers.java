@@ -1,5 +1,6 @@
 package io.floatvalve.faults.setups;
 
+import static java.util.Objects.requireNonNullElse;
 import static java.util.Objects.requireNonNull;
 
 import io.floatvalve.Delivery;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** A consumer of Floatvalve, and possibly a plain consumer of the same subscription. */
 final class PulsarConsumers implements Fleet.Instance, AutoCloseable {
   private static final int WORK_MILLIS = 15;
+  private static final int DEFAULT_CONCURRENCY = 16;
   private static final int POLL_MILLIS = 200;
   static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(4);
 
@@ -35,6 +37,8 @@ final class PulsarConsumers implements Fleet.Instance, AutoCloseable {
   static final Duration ORDERED_DELAY = Duration.ofMillis(50);
 
   final PulsarMessaging messaging;
+  final Interruptions interruptions = new Interruptions();
+  private final BusyHandlers busy;
   private final PulsarNamespace namespace;
   private final PulsarSetup setup;
   private final PulsarAttempts attempts;
@@ -56,6 +60,7 @@ final class PulsarConsumers implements Fleet.Instance, AutoCloseable {
     this.setup = setup;
     this.attempts = attempts;
     this.ledger = ledger;
+busy = new BusyHandlers(requireNonNullElse(setup.concurrency, DEFAULT_CONCURRENCY), interruptions);
   }
 
   @Override
@@ -65,6 +70,7 @@ final class PulsarConsumers implements Fleet.Instance, AutoCloseable {
 
   @Override
   public void pause() {
+interruptions.begin(Interruptions.Kind.PAUSE);
     requireNonNull(ours).pause(Duration.ofMillis(1));
   }
 
@@ -128,11 +134,13 @@ final class PulsarConsumers implements Fleet.Instance, AutoCloseable {
   }
 
   private void handle(Delivery<?> delivery) {
+    busy.callBegan();
     try {
       work(busyUntilNanos);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    busy.callEnded();
     if (attempts.succeeds(delivery)) {
       delivery.ack();
     } else {
@@ -230,7 +238,9 @@ final class PulsarConsumers implements Fleet.Instance, AutoCloseable {
     MessageConsumer consumer = ours;
     ours = null;
     if (consumer != null) {
+interruptions.begin(Interruptions.Kind.RESTART);
       consumer.close();
+interruptions.end(Interruptions.Kind.RESTART);
     }
   }
 

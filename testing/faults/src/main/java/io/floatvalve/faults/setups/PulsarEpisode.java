@@ -49,6 +49,8 @@ final class PulsarEpisode {
   private final PulsarAttempts attempts;
   private final Set<String> findings = new TreeSet<>();
   private boolean deletedRetriesReported;
+ private long resetFromNanos = Long.MAX_VALUE;
+ private long resetToNanos = Long.MAX_VALUE;
 
   PulsarEpisode(
       String name,
@@ -91,7 +93,9 @@ final class PulsarEpisode {
         }
       }
     }
-    judgeReturns(frames);
+    // After a reset of the cursor, the broker delivers each entry as a new one.
+    judgeReturns(frames.stream().filter(frame -> frame.seen().nanos() < resetFromNanos).toList());
+    judgeReturns(frames.stream().filter(frame -> frame.seen().nanos() > resetToNanos).toList());
     for (String topic : namespace.topics(true)) {
       read(topic, attempts::recordDeadLetter);
     }
@@ -107,6 +111,7 @@ final class PulsarEpisode {
               namespace.readEverything(inspector),
               namespace.deletions,
               frames,
+instances.stream().map(each -> each.interruptions).toList(), setup.type == SubscriptionType.Shared && !setup.showsPolicies(),
               deletedRetriesReported)
           .judge(ledger);
       runControl(adminUrl);
@@ -174,12 +179,11 @@ final class PulsarEpisode {
     }
   }
 
-  /** After a reset of the cursor, the broker delivers each entry as a new one. */
   private void judgeReturns(List<PulsarFrame> frames) {
     PulsarReturns returns = new PulsarReturns(frames);
     ledger.count("entries returned by a running instance", returns.returned());
     List<PulsarFrame.Entry> twice = returns.returnedTwice();
-    if (!twice.isEmpty() && !setup.faults.contains(PulsarSetup.Fault.CURSOR_RESET)) {
+    if (!twice.isEmpty()) {
       ledger.violation(
           twice.size()
               + " returned twice by one instance, first "
@@ -205,7 +209,8 @@ final class PulsarEpisode {
             consumers.restart(setup.restartAddsOrder ? SubscriptionType.Key_Shared : setup.type);
         case UNLOAD -> namespace.unload();
         case CUT -> proxies.get(0).cut(FaultProxy.Cut.RESET);
-        case CURSOR_RESET -> namespace.resetCursor();
+        case CURSOR_RESET -> {
+resetFromNanos = System.nanoTime(); namespace.resetCursor(); resetToNanos = System.nanoTime();}
       }
     }
   }

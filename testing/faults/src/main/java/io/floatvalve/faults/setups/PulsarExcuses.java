@@ -10,16 +10,18 @@ import java.util.Optional;
 
 /**
  * Excuses a missing message only if a policy has deleted its newest copy, and Floatvalve has
- * neither acknowledged that copy nor held it until the end.
+ * not acknowledged that copy, held it until the end, or released it without a reason.
  *
  * @param stored everything that the topics have ever stored
  * @param frames the network traffic of Floatvalve
+ * @param mayPassOn whether the subscription is Shared, and the consumer cannot see the policy
  * @param retriesReported whether a finding has named a harmful policy of the retry topic
  */
 record PulsarExcuses(
     List<PulsarStored> stored,
     PulsarDeletions deletions,
     List<PulsarFrame> frames,
+    List<Interruptions> instances, boolean mayPassOn,
     boolean retriesReported) {
   void judge(Ledger ledger) {
     for (int number : ledger.missing()) {
@@ -31,7 +33,7 @@ record PulsarExcuses(
   }
 
   private void judge(PulsarStored message, Ledger ledger) {
-    Fate fate = message.fateIn(frames);
+    Fate fate = message.fateIn(frames, instances);
     Optional<String> policy = deletions.policyThatDeleted(message, stored);
     String text =
         "%s: %s, %s"
@@ -39,11 +41,20 @@ record PulsarExcuses(
                 policy.orElse("no policy"),
                 kind(message),
                 fate.name().toLowerCase(Locale.ROOT).replace('_', ' '));
-    if (policy.isPresent() && fate != Fate.ACKNOWLEDGED && fate != Fate.HELD) {
+    if (policy.isPresent() && waitedAtTheBroker(fate)) {
       ledger.excuse(message.number(), text);
+    } else if (policy.isPresent() && fate == Fate.PASSED_ON && mayPassOn) {
+      ledger.knownLimit(message.number(), text);
     } else {
       ledger.count("no excuse (" + text + ")");
     }
+  }
+
+  private static boolean waitedAtTheBroker(Fate fate) {
+    return switch (fate) {
+      case NOT_DELIVERED, INTERRUPTED, SENT_TO_A_CLOSED_CONSUMER -> true;
+      case PASSED_ON, RETURNED, HELD, ACKNOWLEDGED -> false;
+    };
   }
 
   private String kind(PulsarStored message) {

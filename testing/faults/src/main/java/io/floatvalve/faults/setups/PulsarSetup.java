@@ -148,6 +148,11 @@ final class PulsarSetup {
     return type == SubscriptionType.Shared && !(adminUrl && (ttlSeconds > 0 || evicts()));
   }
 
+  /** The other roles may not read the policies of the namespace. */
+  boolean showsPolicies() {
+    return adminUrl && access == Access.SUPERUSER;
+  }
+
   /** A subscription has one type, and an exclusive one has one consumer. */
   boolean allowsSeveralInstances() {
     return type != SubscriptionType.Exclusive && !restartAddsOrder;

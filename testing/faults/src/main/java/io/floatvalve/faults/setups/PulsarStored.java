@@ -1,5 +1,7 @@
 package io.floatvalve.faults.setups;
 
+import io.floatvalve.faults.setups.Interruptions.Kind;
+import java.time.Duration;
 import io.floatvalve.testkit.FaultProxy.Direction;
 import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarFrame.Entry;
@@ -21,12 +23,18 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
     NOT_DELIVERED,
     /** It was delivered before a restart, the end of its instance or a lost connection. */
     INTERRUPTED,
+    /** A paused or busy instance has released it. */
+    PASSED_ON,
+    /** An instance has released it without such a reason. */
     RETURNED,
     /** It was on its way when its consumer closed. */
     SENT_TO_A_CLOSED_CONSUMER,
     HELD,
     ACKNOWLEDGED
   }
+
+  /** A consumer waits for its running calls before it releases messages. */
+  private static final Duration RELEASE_DELAY = Duration.ofSeconds(2);
 
   private record ConsumerId(int connection, long id) {}
 
@@ -47,7 +55,7 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
   }
 
   /** Follows the message through the network traffic of Floatvalve. */
-  Fate fateIn(List<PulsarFrame> frames) {
+  Fate fateIn(List<PulsarFrame> frames, List<Interruptions> instances) {
     Fate fate = Fate.NOT_DELIVERED;
     ConsumerId consumer = new ConsumerId(-1, -1);
     int holder = -1;
@@ -62,18 +70,26 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
         holder = Fleet.instanceOf(connection);
         fate = closed.contains(consumer) ? Fate.SENT_TO_A_CLOSED_CONSUMER : Fate.HELD;
       } else if (fromHolder && isReturnedBy(frame, consumer.id())) {
-        fate = Fate.RETURNED;
+        fate = releasedAt(frame, instances.get(holder));
       } else if (frame instanceof PulsarFrame.CloseConsumer close
           && close.seen().direction() == Direction.TO_BROKER) {
         ConsumerId ended = new ConsumerId(connection, close.consumer());
         closed.add(ended);
-        fate = fromHolder && ended.equals(consumer) ? Fate.INTERRUPTED : fate;
+        fate = fromHolder && ended.equals(consumer) ? releasedAt(frame, instances.get(holder)) : fate;
       } else if (frame instanceof PulsarFrame.Subscribe again) {
         closed.remove(new ConsumerId(connection, again.consumer()));
         fate = fromHolder && again.topic().equals(topic) ? Fate.INTERRUPTED : fate;
       }
     }
     return fate;
+  }
+
+  private static Fate releasedAt(PulsarFrame frame, Interruptions own) {
+    long nanos = frame.seen().nanos();
+    if (own.count(nanos, nanos, Kind.RESTART) > 0) {
+      return Fate.INTERRUPTED;
+    }
+    return own.count(nanos - RELEASE_DELAY.toNanos(), nanos, Kind.PAUSE, Kind.BUSY) > 0 ? Fate.PASSED_ON : Fate.RETURNED;
   }
 
   private boolean isReturnedBy(PulsarFrame frame, long consumer) {

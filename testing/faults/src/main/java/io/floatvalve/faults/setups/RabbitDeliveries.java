@@ -1,5 +1,6 @@
 package io.floatvalve.faults.setups;
 
+import java.util.function.Predicate;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import java.util.ArrayList;
@@ -17,7 +18,7 @@ import java.util.stream.Stream;
 public final class RabbitDeliveries {
   enum End {
     ACKNOWLEDGED,
-    /** Floatvalve has nacked the first delivery while the application ran, to requeue it. */
+    /** Floatvalve has nacked the first delivery for the reason of {@link RabbitPassingOn}. */
     PASSED_ON,
     /**
      * The broker has cancelled a consumer, as 4.3 does at a timeout, and Floatvalve has closed its
@@ -55,6 +56,7 @@ public final class RabbitDeliveries {
   private record Requeue(int instance, long restarts, Stored message) {}
 
   private final List<Interruptions> instances;
+  private final Predicate<AmqpTap.Event> mayPassOn;
   private final List<Requeue> requeues = new ArrayList<>();
   private final Set<ChannelId> cancelledByBroker = new HashSet<>();
   private final Map<Stored, List<Sent>> byMessage = new HashMap<>();
@@ -62,14 +64,15 @@ public final class RabbitDeliveries {
   private final Map<ChannelId, NavigableMap<Long, Sent>> unacknowledged = new HashMap<>();
   private final Map<ChannelId, End> closed = new HashMap<>();
 
-  RabbitDeliveries(List<AmqpTap.Event> frames, List<Interruptions> instances) {
+  RabbitDeliveries(List<AmqpTap.Event> frames, List<Interruptions> instances, Predicate<AmqpTap.Event> mayPassOn) {
+this.mayPassOn = mayPassOn;
     this.instances = instances;
     frames.forEach(this::read);
   }
 
   /** Counts the unacknowledged messages of a single instance that was never interrupted. */
   public static int countKept(List<AmqpTap.Event> frames) {
-    return new RabbitDeliveries(frames, List.of(new Interruptions())).keptBy(0).size();
+    return new RabbitDeliveries(frames, List.of(new Interruptions()), nack -> false).keptBy(0).size();
   }
 
   /** Returns the ends of the deliveries of a message from a queue in a time, oldest first. */
@@ -100,6 +103,10 @@ public final class RabbitDeliveries {
     return unacknowledged.values().stream()
         .flatMap(channel -> channel.values().stream())
         .filter(sent -> Fleet.instanceOf(sent.deliver.connection()) == instance);
+  }
+
+  int passedOn() {
+    return (int) byMessage.values().stream().flatMap(List::stream).filter(sent -> sent.end == End.PASSED_ON).count();
   }
 
   int requeued() {
@@ -201,8 +208,8 @@ public final class RabbitDeliveries {
           .values()
           .forEach(sent -> requeues.add(new Requeue(instance, restarts, sent.message)));
     }
-    boolean nacked = end == End.REQUEUED && frame.requeue();
-    deliveries.values().forEach(sent -> sent.end = nacked && sent.isFirst() ? End.PASSED_ON : end);
+    boolean passedOn = end == End.REQUEUED && frame.requeue() && mayPassOn.test(frame);
+    deliveries.values().forEach(sent -> sent.end = passedOn && sent.isFirst() ? End.PASSED_ON : end);
     deliveries.clear();
   }
 }

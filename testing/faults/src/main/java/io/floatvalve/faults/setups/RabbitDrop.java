@@ -33,6 +33,8 @@ record RabbitDrop(int number, String queue, String reason, long nanos) {
 
   /**
    * Returns why a plain client would have lost the message too, or null if Floatvalve has lost it.
+   *
+   * @param interruptions those since the message was sent to this queue
    */
   @Nullable String excuse(Evidence seen, RabbitSetup setup, Interruptions interruptions) {
     if (followsOurCopy(seen)) {
@@ -172,7 +174,7 @@ record RabbitDrop(int number, String queue, String reason, long nanos) {
       case CONSUMER_TIMEOUT -> queue.equals(SOURCE) ? "after a consumer timeout" : null;
       case ACKNOWLEDGED -> {
         if (!queue.equals(RETRY)) {
-          yield "before its delivery";
+          yield ends.isEmpty() ? "before its delivery" : null;
         }
         long since = nanos - NOTICE.plusMillis(millis).toNanos();
         yield interruptions.count(since, nanos, CUT, RESTART, PAUSE) > 0

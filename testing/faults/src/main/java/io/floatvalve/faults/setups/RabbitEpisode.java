@@ -56,6 +56,7 @@ final class RabbitEpisode {
   private final List<FaultProxy> proxies = new ArrayList<>();
   private final List<RabbitInstance> instances = new ArrayList<>();
   private final List<Interruptions> interruptions = new ArrayList<>();
+  private final List<Long> publishedNanos = new ArrayList<>();
   private final AmqpTap tap;
 
   private @Nullable RabbitControl control;
@@ -138,7 +139,7 @@ final class RabbitEpisode {
           () -> plain.hasDrained() && numbers(plain.drops()).containsAll(ledger.missing()),
           WAIT_LIMIT);
       if (plain.hasLostItsDeadLetters()) {
-        excuseDeadLetters(numbers(plain.drops()));
+        excuseDeadLetters(numbers(plain.drops()), plain.deadLetters());
       }
       judge(plain);
     } finally {
@@ -181,6 +182,7 @@ final class RabbitEpisode {
       if (control != null) {
         control.publish(number);
       }
+      publishedNanos.add(System.nanoTime());
       outcomes.add(ledger.publish(publisher, message.build()));
     }
     outcomes.forEach(CompletableFuture::join);
@@ -198,6 +200,7 @@ final class RabbitEpisode {
         TimeUnit.MILLISECONDS.sleep(step.millis());
         instance.resume();
       }
+      case BUSY -> throw new IllegalArgumentException("only the workload makes handlers busy");
       case CUT -> {
         int accepted = proxy.accepted();
         proxy.cut(FaultProxy.Cut.RESET);
@@ -220,7 +223,7 @@ final class RabbitEpisode {
     List<RabbitDeliveries.Stored> kept;
     do {
       TimeUnit.SECONDS.sleep(1);
-      RabbitDeliveries deliveries = new RabbitDeliveries(tap.events(), interruptions);
+      RabbitDeliveries deliveries = readDeliveries();
       // A redelivered message can leave only through the retry queue, if no known policy forbids
       // it.
       List<RabbitDeliveries.Stored> held =
@@ -244,17 +247,22 @@ final class RabbitEpisode {
         : mayRepublish() && workload.retryDelay().compareTo(WAIT_LIMIT) < 0;
   }
 
-  private boolean mayPassOn() {
-    return requeuesAllowed && (plainConsumer || fleet.instances() > 1);
+  private RabbitDeliveries readDeliveries() {
+    List<AmqpTap.Event> frames = tap.events();
+    var passingOn = new RabbitPassingOn(frames, interruptions, plainConsumer, workload.adaptsToHandlers());
+    return new RabbitDeliveries(frames, interruptions, nack -> requeuesAllowed && passingOn.explains(nack));
   }
 
   private boolean mayRepublish() {
     return setup.permissions() == RabbitSetup.Permissions.ALL && setup.maxLength() == null;
   }
 
-  /** The broker reports no drop for the messages of an expired queue. */
-  private void excuseDeadLetters(Set<Integer> dropped) {
-    RabbitCopies.storedIn(DEAD, tap.events()).keySet().stream()
+  /** The broker reports no drop for the messages of an expired queue, but it deletes all of them. */
+  private void excuseDeadLetters(Set<Integer> dropped, Set<Integer> found) {
+    RabbitCopies.storedIn(DEAD, tap.events()).entrySet().stream()
+        .sorted(Map.Entry.comparingByValue())
+        .map(Map.Entry::getKey)
+        .takeWhile(number -> !found.contains(number))
         .filter(number -> !dropped.contains(number))
         .forEach(number -> ledger.excuse(number, DEAD + " expired like that of a plain client"));
   }
@@ -262,9 +270,10 @@ final class RabbitEpisode {
   private void judge(RabbitPlainClient plain) {
     tap.events(RabbitDeliveries::isConsumerTimeout)
         .forEach(frame -> ledger.count("consumer timeouts"));
-    RabbitDeliveries deliveries = new RabbitDeliveries(tap.events(), interruptions);
+    RabbitDeliveries deliveries = readDeliveries();
     Interruptions all = Interruptions.ofAll(interruptions);
     ledger.count("requeued by a running instance", deliveries.requeued());
+ledger.count("passed on by a paused or busy instance", deliveries.passedOn());
     List<RabbitDeliveries.Stored> twice = deliveries.requeuedTwice();
     if (!twice.isEmpty()) {
       ledger.violation(twice.size() + " requeued twice by one instance, first " + twice.get(0));
@@ -278,20 +287,20 @@ final class RabbitEpisode {
     plain.drops().forEach(drop -> lastDrops.put(drop.number(), drop));
     for (RabbitDrop drop : lastDrops.values()) {
       Long copied = drop.queue().equals(RETRY) ? retries.get(drop.number()) : null;
-      long since = copied != null && copied < drop.nanos() ? copied : Long.MIN_VALUE;
+      long since = copied != null && copied < drop.nanos() ? copied : publishedNanos.get(drop.number());
       List<RabbitDeliveries.End> ends =
           deliveries.ends(drop.queue(), drop.number(), since, drop.nanos());
       String what = drop.reason() + " in " + drop.queue();
       RabbitDrop.Evidence seen = new RabbitDrop.Evidence(ends, firstCopy, plain.hasLostToo(drop));
-      String excuse =
-          drop.excuse(seen, setup, drop.queue().equals(SOURCE) ? all : interruptions.get(0));
+      Interruptions ofQueue = drop.queue().equals(SOURCE) ? all : interruptions.get(0);
+      String excuse = drop.excuse(seen, setup, ofQueue.since(since));
       if (excuse != null) {
         ledger.excuse(drop.number(), what + " " + excuse);
       } else if (drop.followsSubscribingAgain(seen, setup)) {
         ledger.knownLimit(drop.number(), "subscribing again after a consumer timeout");
       } else if (drop.followsClosingAfterTimeout(seen, setup)) {
         ledger.knownLimit(drop.number(), what + " at the close after a consumer timeout");
-      } else if (mayPassOn() && drop.followsPassingOn(seen, setup)) {
+      } else if (drop.followsPassingOn(seen, setup)) {
         ledger.knownLimit(drop.number(), what + " after passing it on");
       } else if (drop.precedesRefusalAtClose(seen, refused.get(drop.number()), all)) {
         ledger.knownLimit(drop.number(), "timed-out retry that did not fit at close()");

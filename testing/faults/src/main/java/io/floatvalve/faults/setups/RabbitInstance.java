@@ -48,7 +48,7 @@ final class RabbitInstance implements Fleet.Instance {
             setup.singleActive() ? queue.argument("x-single-active-consumer", true) : queue);
       }
       ExecutorService poller = Executors.newSingleThreadExecutor();
-      running = new Running(messaging, workload.start(messaging, poller), poller);
+      running = new Running(messaging, workload.start(messaging, poller, interruptions), poller);
     } catch (RuntimeException e) {
       messaging.close();
       throw e;
@@ -57,11 +57,13 @@ final class RabbitInstance implements Fleet.Instance {
 
   @Override
   public void pause() {
+interruptions.begin(Interruptions.Kind.PAUSE);
     requireNonNull(running).consumer().pause(Duration.ofMillis(1));
   }
 
   void resume() {
     requireNonNull(running).consumer().resume();
+interruptions.end(Interruptions.Kind.PAUSE);
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.floatvalve.faults.setups;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 import static io.floatvalve.faults.broker.RabbitBroker.headers;
 import static io.floatvalve.faults.setups.RabbitSetup.DEAD;
 import static io.floatvalve.faults.setups.RabbitSetup.DROPPED;
@@ -44,6 +46,7 @@ final class RabbitPlainClient implements AutoCloseable {
   private final List<Connection> readers = new ArrayList<>();
   private final Ledger ledger;
   private final List<RabbitDrop> drops = new CopyOnWriteArrayList<>();
+  private final Set<Integer> deadLetters = ConcurrentHashMap.newKeySet();
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private volatile boolean draining;
   private volatile long lastFoundNanos;
@@ -158,7 +161,15 @@ final class RabbitPlainClient implements AutoCloseable {
     lastFoundNanos = System.nanoTime();
   }
 
+  /** Returns the messages that {@link #drain} has found in the dead-letter queue. */
+  Set<Integer> deadLetters() {
+    return deadLetters;
+  }
+
   private void found(String queue, Delivery got) {
+    if (queue.equals(DEAD)) {
+      deadLetters.add(Messages.number(got.getBody()));
+    }
     ledger.found(queue, got.getBody(), headers(got.getProperties()));
     lastFoundNanos = System.nanoTime();
   }

@@ -114,6 +114,10 @@ final class RabbitWorkload {
     return slow == Slow.RETRIES ? earlierCalls > 0 : slow == Slow.FEW && number % 10 == 9;
   }
 
+  boolean adaptsToHandlers() {
+    return kind != Kind.PULL && prefetch == null;
+  }
+
   boolean fails(int number) {
     return failures[number] > 0;
   }
@@ -127,7 +131,8 @@ final class RabbitWorkload {
   }
 
   /** Starts the consumer. A pull consumer polls on {@code poller} until that is shut down. */
-  MessageConsumer start(Messaging messaging, ExecutorService poller) {
+  MessageConsumer start(Messaging messaging, ExecutorService poller, Interruptions interruptions) {
+BusyHandlers busy = new BusyHandlers(concurrency, interruptions);
     ConsumerBuilder<byte[]> builder = messaging.consumer(SOURCE).retryDelays(retryDelay);
     if (concurrency > 1) {
       builder.concurrency(concurrency);
@@ -139,13 +144,13 @@ final class RabbitWorkload {
       builder.maxAttempts(maxAttempts).deadLetter(DEAD);
     }
     return switch (kind) {
-      case PLAIN -> builder.start(this::handle);
-      case ORDERED -> builder.ordered().start(this::handle);
+      case PLAIN -> builder.start(each -> handle(List.of(each), busy));
+      case ORDERED -> builder.ordered().start(each -> handle(List.of(each), busy));
       case ORDERED_BY ->
           builder
               .orderedBy(each -> "key " + Messages.number(each.payload()) % keys())
-              .start(this::handle);
-      case BATCH -> builder.startBatch(8, Duration.ofMillis(100), this::handleBatch);
+              .start(each -> handle(List.of(each), busy));
+      case BATCH -> builder.startBatch(8, Duration.ofMillis(100), batch -> handle(batch, busy));
       case PULL -> {
         PullConsumer<byte[]> consumer = builder.pull();
         poller.execute(() -> poll(consumer, poller));
@@ -154,13 +159,14 @@ final class RabbitWorkload {
     };
   }
 
-  private void handle(Delivery<byte[]> delivery) throws Exception {
-    handleBatch(List.of(delivery));
-  }
-
-  private void handleBatch(List<Delivery<byte[]>> batch) throws Exception {
-    if (!succeeds(batch)) {
-      throw new IOException("a planned failure");
+  private void handle(List<Delivery<byte[]>> batch, BusyHandlers busy) throws Exception {
+    busy.callBegan();
+    try {
+      if (!succeeds(batch)) {
+        throw new IOException("a planned failure");
+      }
+    } finally {
+      busy.callEnded();
     }
   }
 

@@ -10,6 +10,7 @@ import io.floatvalve.faults.load.Timeline.Mark;
 import io.floatvalve.faults.load.Timeline.Place;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +19,7 @@ final class MessageRulesTest {
   private static final int KEY = 7;
 
   private long nanos;
-  private final EpisodeSettings settings = EpisodeSettings.DEFAULTS;
+  private EpisodeSettings settings = EpisodeSettings.DEFAULTS;
   private final Timeline timeline = new Timeline(3, settings, new Ledger(), () -> nanos);
 
   @Test
@@ -213,6 +214,23 @@ final class MessageRulesTest {
 
     expectViolations(Violation.OVERTAKEN);
     assertThat(check()).containsEntry(Violation.OVERTAKEN, List.of(0));
+  }
+
+  @Test
+  void resending_excusesOnlyAMessageThatWasUnconfirmedInAFault() {
+    Random random = new Random(1);
+    while (!settings.resend()) {
+      settings = EpisodeSettings.random(random);
+    }
+    timeline.recordPublished(0);
+    loseConnections();
+    timeline.recordOutcome(0, Kind.CONFIRMED);
+    advanceTime(LONG_MILLIS);
+    addMessage(1, Kind.CONFIRMED);
+    timeline.setMark(0, Mark.OVERTAKEN);
+    timeline.setMark(1, Mark.OVERTAKEN);
+
+    assertThat(check()).containsEntry(Violation.OVERTAKEN, List.of(1));
   }
 
   @Test

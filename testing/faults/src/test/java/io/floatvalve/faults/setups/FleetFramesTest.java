@@ -24,6 +24,7 @@ final class FleetFramesTest {
   private final List<AmqpTap.Event> amqp = new ArrayList<>();
   private final List<PulsarFrame> pulsar = new ArrayList<>();
   private boolean again;
+ private boolean hasReason = true;
 
   @Test
   void message_isKeptUntilItsInstanceReturnsIt() {
@@ -85,7 +86,7 @@ final class FleetFramesTest {
   }
 
   @Test
-  void nack_passesOnOnlyAFirstDelivery() {
+  void nack_passesOnOnlyAFirstDelivery_andOnlyWithAReason() {
     deliver(0);
     returnMessage(0);
     again = true;
@@ -93,6 +94,9 @@ final class FleetFramesTest {
     returnMessage(1);
 
     assertThat(ends()).containsExactly(End.PASSED_ON, End.REQUEUED);
+
+hasReason = false;
+assertThat(ends()).containsOnly(End.REQUEUED);
   }
 
   @Test
@@ -130,7 +134,7 @@ final class FleetFramesTest {
   }
 
   private RabbitDeliveries deliveries() {
-    return new RabbitDeliveries(amqp, List.of(new Interruptions(), new Interruptions()));
+    return new RabbitDeliveries(amqp, List.of(new Interruptions(), new Interruptions()), nack -> hasReason);
   }
 
   private void deliver(int instance) {

@@ -22,11 +22,13 @@ final class PulsarExcusesTest {
   private final PulsarDeletions deletions = new PulsarDeletions(3);
   private final List<PulsarStored> stored =
       new ArrayList<>(List.of(new PulsarStored(0, TOPIC, ENTRY, 1, 0)));
+  private final Interruptions instance = new Interruptions();
+  private boolean mayPassOn = true;
 
   private boolean isExcused(PulsarFrame... frames) {
     Ledger ledger = new Ledger();
     ledger.confirmed(0);
-    new PulsarExcuses(stored, deletions, List.of(frames), false).judge(ledger);
+    new PulsarExcuses(stored, deletions, List.of(frames), List.of(instance), mayPassOn, false).judge(ledger);
     return ledger.lost().isEmpty();
   }
 
@@ -67,6 +69,29 @@ final class PulsarExcusesTest {
 
     assertThat(isExcused(reconnect, DELIVERY)).isFalse();
     assertThat(isExcused(DELIVERY, reconnect)).isTrue();
+  }
+
+  @Test
+  void returnedMessage_needsABusyInstance_thatCannotSeeThePolicy() {
+    deletions.recordPosition(TOPIC, ENTRY, 3_000);
+    PulsarFrame request = new PulsarFrame.RedeliverUnacknowledged(SEEN, 0, List.of(ENTRY));
+    assertThat(isExcused(DELIVERY, request)).isFalse();
+
+    instance.add(Interruptions.Kind.BUSY, 0, 1);
+    assertThat(isExcused(DELIVERY, request)).isTrue();
+
+    mayPassOn = false;
+    assertThat(isExcused(DELIVERY, request)).isFalse();
+  }
+
+  @Test
+  void closedConsumer_isAnExcuseOnlyIfTheApplicationClosedIt() {
+    deletions.recordPosition(TOPIC, ENTRY, 3_000);
+    PulsarFrame close = new PulsarFrame.CloseConsumer(new PulsarFrame.Seen(1, FaultProxy.Direction.TO_BROKER, 0), 0);
+    assertThat(isExcused(DELIVERY, close)).isFalse();
+
+    instance.add(Interruptions.Kind.RESTART, 0, 1);
+    assertThat(isExcused(DELIVERY, close)).isTrue();
   }
 
   private static PulsarFrame ack(Map<Entry, Set<Integer>> remaining) {

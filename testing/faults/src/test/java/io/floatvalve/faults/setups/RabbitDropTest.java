@@ -51,6 +51,22 @@ final class RabbitDropTest {
   }
 
   @Test
+  void restarts_excuseNoMessageThatWasPublishedLater() {
+    interruptions.add(RESTART, 0, 1);
+    interruptions.add(RESTART, 4, 5);
+    RabbitDrop drop = new RabbitDrop(0, SOURCE, "delivery_limit", NOW);
+    Evidence seen = new Evidence(List.of(CONSUMER_TIMEOUT, APPLICATION_CLOSED), NO_COPY, false);
+
+    assertThat(drop.excuse(seen, LIMIT_1_AND_TTL, interruptions.since(0))).isNotNull();
+    assertThat(drop.excuse(seen, LIMIT_1_AND_TTL, interruptions.since(2))).isNull();
+  }
+
+  @Test
+  void acknowledgedMessage_doesNotCountAsUndelivered() {
+    assertThat(excuse(SOURCE, "expired", End.ACKNOWLEDGED)).isNull();
+  }
+
+  @Test
   void repeatedConsumerTimeouts_areNotExcused() {
     assertThat(excuse(SOURCE, "delivery_limit", CONSUMER_TIMEOUT, CONSUMER_TIMEOUT)).isNull();
   }
