@@ -34,7 +34,7 @@ record RabbitDrop(int number, String queue, String reason, long nanos) {
   /**
    * Returns why a plain client would have lost the message too, or null if Floatvalve has lost it.
    *
-   * @param interruptions those since the message was sent to this queue
+   * @param interruptions those since the message was published
    */
   @Nullable String excuse(Evidence seen, RabbitSetup setup, Interruptions interruptions) {
     if (followsOurCopy(seen)) {

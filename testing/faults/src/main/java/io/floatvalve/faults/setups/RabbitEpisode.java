@@ -287,13 +287,13 @@ ledger.count("passed on by a paused or busy instance", deliveries.passedOn());
     plain.drops().forEach(drop -> lastDrops.put(drop.number(), drop));
     for (RabbitDrop drop : lastDrops.values()) {
       Long copied = drop.queue().equals(RETRY) ? retries.get(drop.number()) : null;
-      long since = copied != null && copied < drop.nanos() ? copied : publishedNanos.get(drop.number());
+      long since = copied != null && copied < drop.nanos() ? copied : Long.MIN_VALUE;
       List<RabbitDeliveries.End> ends =
           deliveries.ends(drop.queue(), drop.number(), since, drop.nanos());
       String what = drop.reason() + " in " + drop.queue();
       RabbitDrop.Evidence seen = new RabbitDrop.Evidence(ends, firstCopy, plain.hasLostToo(drop));
       Interruptions ofQueue = drop.queue().equals(SOURCE) ? all : interruptions.get(0);
-      String excuse = drop.excuse(seen, setup, ofQueue.since(since));
+      String excuse = drop.excuse(seen, setup, ofQueue.since(publishedNanos.get(drop.number())));
       if (excuse != null) {
         ledger.excuse(drop.number(), what + " " + excuse);
       } else if (drop.followsSubscribingAgain(seen, setup)) {
