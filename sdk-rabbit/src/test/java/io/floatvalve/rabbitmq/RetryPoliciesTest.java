@@ -253,6 +253,20 @@ class RetryPoliciesTest {
   }
 
   @Test
+  void messagesThatFailAtTheStart_doNotEnterARetryQueueThatMayNotBeRead() throws Exception {
+    try (RabbitMessaging narrow = connectAs("noread")) {
+      String queue = queue("user", "classic", 0);
+      for (int start = 0; start < 5; start++) {
+        fixture.publish(queue, 10 * start, 10 * start + 10);
+        try (var unused = failOnce(narrow.consumer(queue, Codec.text()), SHORT)) {
+          awaitRetried(10 * start + 10);
+        }
+      }
+      assertThat(fixture.ready(queue + ".retry")).isZero();
+    }
+  }
+
+  @Test
   void fullRetryQueue_makesMessagesWaitInTheProcess() throws Exception {
     failOnce(consumer(queue("full", "classic", 10)), SHORT);
     awaitRetried(10);
