@@ -37,6 +37,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -66,6 +67,7 @@ final class SecurityTest {
   private static String rootToken;
   private static TlsProxy good;
   private static TlsProxy other;
+  private static TlsProxy advertised;
   private static PulsarNode node;
 
   @BeforeAll
@@ -76,14 +78,17 @@ final class SecurityTest {
     trusted = folder.resolve("client-authority.pem");
     good = tlsProxy(TRUSTED_AUTHORITY.issue("localhost"));
     other = tlsProxy(TRUSTED_AUTHORITY.issue("elsewhere.test"));
+    advertised = tlsProxy(TRUSTED_AUTHORITY.issue("elsewhere.test"));
     node =
-        PulsarNode.startWithTls(TRUSTED_AUTHORITY, List.of(good, other), PulsarTokens.settings());
+        PulsarNode.startWithTls(
+            TRUSTED_AUTHORITY, List.of(good, other, advertised), PulsarTokens.settings());
   }
 
   @AfterAll
   static void stopBroker() {
     good.close();
     other.close();
+    advertised.close();
     node.close();
   }
 
@@ -200,6 +205,18 @@ final class SecurityTest {
       assertThatThrownBy(() -> requireConnection(tls(stranger)))
           .hasMessageContaining("is not signed by a trusted authority");
     }
+  }
+
+  /** Floatvalve probes only the service URL, so here Pulsar's client must check the name itself. */
+  @Test
+  void brokerThatALookupNames_getsNoData_ifItsCertificateIsForAnotherHost() {
+    try (PulsarMessaging messaging = tls(good, client -> client.listenerName("tls2")).connect()) {
+      var unused = CompletableFuture.runAsync(() -> messaging.publisher(topic("secured")).open());
+
+      eventually()
+          .until(() -> advertised.endedConnections() + advertised.clientsThatSentData() > 0);
+    }
+    assertThat(advertised.clientsThatSentData()).isZero();
   }
 
   @Test

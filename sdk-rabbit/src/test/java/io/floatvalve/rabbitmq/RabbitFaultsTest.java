@@ -5,6 +5,7 @@ import static io.floatvalve.testkit.FailureReport.watch;
 import static io.floatvalve.testkit.Readings.count;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.Codec;
 import io.floatvalve.Event;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
@@ -130,6 +131,25 @@ class RabbitFaultsTest {
             .isTrue();
       }
     }
+  }
+
+  @Test
+  void thousandsOfUnroutableMessagesAmongOthers_areEachReturned() throws Exception {
+    Publisher<String> publisher =
+        messaging.exchangePublisher("amq.direct", queue, Codec.text()).open();
+    broker.withChannel(channel -> channel.queueBind(queue, "amq.direct", queue));
+    List<CompletableFuture<PublishOutcome>> outcomes = new ArrayList<>();
+    for (int i = 0; i < 3_000; i++) {
+      String key = i % 3 == 0 ? queue : queue + "-unbound";
+      outcomes.add(publisher.publishAsync("m-" + i, message -> message.routingKey(key)));
+    }
+
+    for (int i = 0; i < outcomes.size(); i++) {
+      assertThat(outcomes.get(i).join().kind())
+          .as("message %d", i)
+          .isEqualTo(i % 3 == 0 ? Kind.CONFIRMED : Kind.RETURNED);
+    }
+    assertThat(broker.stored(queue)).hasSize(1_000);
   }
 
   @Test

@@ -302,7 +302,8 @@ class RabbitMessagingTest {
   @Test
   void deletedQueue_isReportedWithAdviceToCreateIt() throws Exception {
     String queue = ConsumerFixture.newName("deleted");
-    try (RabbitMessaging messaging = watch(RabbitMessaging.create(node.uri()))) {
+    try (FaultProxy proxy = node.openProxy(); // so that a failure shows the frames
+        RabbitMessaging messaging = watch(ConsumerFixture.through(node, proxy).build())) {
       broker.withChannel(channel -> channel.queueDeclare(queue, true, false, false, null));
       messaging.consumer(queue).start(delivery -> {});
 

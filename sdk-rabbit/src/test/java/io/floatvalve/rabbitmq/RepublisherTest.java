@@ -64,6 +64,35 @@ class RepublisherTest {
   }
 
   @Test
+  void multipleAck_confirmsNoLaterMessage() throws Exception {
+    server.script(ScriptedAmqpServer.Script.SILENCE);
+    CompletableFuture<Void> firstTwo = CompletableFuture.allOf(send(), send());
+    CompletableFuture<Void> third = send();
+    server.awaitPublishes(3, TIMEOUT);
+
+    ScriptedAmqpServer.ServerChannel channel = server.awaitPublisher(TIMEOUT);
+    channel.ack(2, true);
+    channel.nack(3, false);
+
+    assertThat(firstTwo).succeedsWithin(TIMEOUT);
+    assertThat(third).failsWithin(TIMEOUT).withThrowableThat().withMessageContaining("nacked");
+  }
+
+  @Test
+  void lostConnection_failsTheUnconfirmedMessage() throws Exception {
+    server.script(ScriptedAmqpServer.Script.SILENCE);
+    CompletableFuture<Void> unconfirmed = send();
+    server.awaitPublishes(1, TIMEOUT);
+
+    server.dropConnections();
+
+    assertThat(unconfirmed)
+        .failsWithin(TIMEOUT)
+        .withThrowableThat()
+        .withCauseInstanceOf(IOException.class);
+  }
+
+  @Test
   void channel_isReplaced_ifTheBrokerDoesNotEnableConfirms() {
     server.answerConfirmSelects(false);
     // The first attempts can fail before the channel is opened.

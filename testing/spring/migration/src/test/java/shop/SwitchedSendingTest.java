@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static shop.ListenerService.SIMPLE;
 import static shop.PlainClient.numbers;
 
+import com.rabbitmq.client.Channel;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import java.io.IOException;
@@ -18,6 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.AmqpRejectAndDontRequeueException;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
+import org.springframework.amqp.support.AmqpHeaders;
+import org.springframework.messaging.handler.annotation.Header;
 
 /** A listener sends messages while Spring's connection or Floatvalve's fails. */
 @NeedsRabbit
@@ -136,6 +139,31 @@ final class SwitchedSendingTest extends SwitchFixture {
 
     client.takeEach(target, ALL);
     client.takeEach(queue + ".rejected", ALL);
+  }
+
+  record AcknowledgingListener(ListenerService.Work work) {
+    @RabbitListener(queues = "${queues}")
+    void handle(String body, Channel channel, @Header(AmqpHeaders.DELIVERY_TAG) long tag)
+        throws Exception {
+      work.handle(body);
+      channel.basicAck(tag, false);
+    }
+  }
+
+  @Test
+  void basicAck_doesNotOvertakeWhatTheCallHasSent() throws Exception {
+    client.send(queue, ALL);
+    var service = behindProxies(true).with("queues=" + queue);
+    ListenerService.Work forward =
+        body -> {
+          record(body, ofSpring::stall);
+          service.template().convertAndSend(target, body);
+        };
+    service.withBean(AcknowledgingListener.class, () -> new AcknowledgingListener(forward)).start();
+    cutAfterStall(ofSpring);
+
+    client.takeEach(target, ALL);
+    assertThat(service.floatvalveConsumes(queue)).isTrue();
   }
 
   @Test

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class TlsProxy implements AutoCloseable {
   private final SSLServerSocket server;
   private final AtomicInteger clientsThatSentData = new AtomicInteger();
+  private final AtomicInteger endedConnections = new AtomicInteger();
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private volatile @Nullable InetSocketAddress brokerAddress;
 
@@ -66,6 +67,11 @@ public final class TlsProxy implements AutoCloseable {
     return clientsThatSentData.get();
   }
 
+  /** Returns how many connections have ended, including those whose handshake failed. */
+  public int endedConnections() {
+    return endedConnections.get();
+  }
+
   private void acceptConnections() throws IOException {
     while (true) {
       SSLSocket client = (SSLSocket) server.accept();
@@ -95,6 +101,7 @@ public final class TlsProxy implements AutoCloseable {
       }
     } finally {
       sockets.remove(client);
+      endedConnections.incrementAndGet();
     }
   }
 

@@ -105,7 +105,8 @@ final class Rollout {
       letRun(200, 1_200);
       // Each instance that stops requeues a message at most once, so that explains no drop yet.
       if (restarts == DELIVERY_LIMIT / deployment.instances() && source.hasDropped()) {
-        ledger.violation("messages reached the delivery limit after only " + restarts + " restarts");
+        ledger.violation(
+            "messages reached the delivery limit after only " + restarts + " restarts");
       }
     }
   }

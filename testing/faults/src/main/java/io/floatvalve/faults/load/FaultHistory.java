@@ -96,7 +96,9 @@ final class FaultHistory {
 
   /** Unlike {@link #mayHaveBeenSentTwice}, this includes the faults that only cause nacks. */
   synchronized boolean wasUnconfirmedInAFault(MessageHistory history) {
-    return occurrences.stream().anyMatch(each -> each.overlaps(history.publishedAt() - DETECTION_MILLIS, history.outcomeAt()));
+    return occurrences.stream()
+        .anyMatch(
+            each -> each.overlaps(history.publishedAt() - DETECTION_MILLIS, history.outcomeAt()));
   }
 
   private boolean mayHaveRedelivered(int from, int to) {

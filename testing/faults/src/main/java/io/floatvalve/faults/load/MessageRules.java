@@ -4,7 +4,6 @@ import io.floatvalve.faults.ledger.Ledger;
 import io.floatvalve.faults.ledger.Violation;
 import io.floatvalve.faults.load.EpisodeSettings.LastFailure;
 import io.floatvalve.faults.load.Timeline.Mark;
-import io.floatvalve.faults.load.Timeline.Place;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -94,7 +93,8 @@ final class MessageRules {
 
   private boolean wasDeleted(MessageHistory history) {
     boolean deadLetter = hasFailedLastAttempt(history) || history.has(Mark.DEAD_LETTERED);
-    return (deadLetter || history.failures() > 0) && faults.mayHaveDeleted(history.lastAttemptAt(), deadLetter);
+    return (deadLetter || history.failures() > 0)
+        && faults.mayHaveDeleted(history.lastAttemptAt(), deadLetter);
   }
 
   private boolean isStuck(MessageHistory history) {

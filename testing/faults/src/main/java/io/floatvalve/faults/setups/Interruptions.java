@@ -1,7 +1,7 @@
 package io.floatvalve.faults.setups;
 
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** The times at which an episode has kept its application from consuming. Thread-safe. */
 final class Interruptions {
@@ -30,11 +30,20 @@ final class Interruptions {
 
   void end(Kind kind) {
     long now = System.nanoTime();
-    spans.replaceAll(span -> span.kind() == kind && span.toNanos() > now ? new Span(kind, span.fromNanos(), now) : span);
+    spans.replaceAll(
+        span ->
+            span.kind() == kind && span.toNanos() > now
+                ? new Span(kind, span.fromNanos(), now)
+                : span);
   }
 
   boolean hasBegun(long fromNanos, long toNanos, Kind kind) {
-    return spans.stream().anyMatch(span -> span.kind() == kind && span.fromNanos() >= fromNanos && span.fromNanos() <= toNanos);
+    return spans.stream()
+        .anyMatch(
+            span ->
+                span.kind() == kind
+                    && span.fromNanos() >= fromNanos
+                    && span.fromNanos() <= toNanos);
   }
 
   /** Returns the interruptions of several instances together. */

@@ -1,7 +1,7 @@
 package io.floatvalve.faults.setups;
 
-import static java.util.Objects.requireNonNullElse;
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.MessageConsumer;
@@ -60,7 +60,8 @@ final class PulsarConsumers implements Fleet.Instance, AutoCloseable {
     this.setup = setup;
     this.attempts = attempts;
     this.ledger = ledger;
-busy = new BusyHandlers(requireNonNullElse(setup.concurrency, DEFAULT_CONCURRENCY), interruptions);
+    busy =
+        new BusyHandlers(requireNonNullElse(setup.concurrency, DEFAULT_CONCURRENCY), interruptions);
   }
 
   @Override
@@ -70,7 +71,7 @@ busy = new BusyHandlers(requireNonNullElse(setup.concurrency, DEFAULT_CONCURRENC
 
   @Override
   public void pause() {
-interruptions.begin(Interruptions.Kind.PAUSE);
+    interruptions.begin(Interruptions.Kind.PAUSE);
     requireNonNull(ours).pause(Duration.ofMillis(1));
   }
 
@@ -238,9 +239,9 @@ interruptions.begin(Interruptions.Kind.PAUSE);
     MessageConsumer consumer = ours;
     ours = null;
     if (consumer != null) {
-interruptions.begin(Interruptions.Kind.RESTART);
+      interruptions.begin(Interruptions.Kind.RESTART);
       consumer.close();
-interruptions.end(Interruptions.Kind.RESTART);
+      interruptions.end(Interruptions.Kind.RESTART);
     }
   }
 

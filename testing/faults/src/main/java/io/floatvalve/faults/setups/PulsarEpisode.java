@@ -49,8 +49,8 @@ final class PulsarEpisode {
   private final PulsarAttempts attempts;
   private final Set<String> findings = new TreeSet<>();
   private boolean deletedRetriesReported;
- private long resetFromNanos = Long.MAX_VALUE;
- private long resetToNanos = Long.MAX_VALUE;
+  private long resetFromNanos = Long.MAX_VALUE;
+  private long resetToNanos = Long.MAX_VALUE;
 
   PulsarEpisode(
       String name,
@@ -111,7 +111,8 @@ final class PulsarEpisode {
               namespace.readEverything(inspector),
               namespace.deletions,
               frames,
-instances.stream().map(each -> each.interruptions).toList(), setup.type == SubscriptionType.Shared && !setup.showsPolicies(),
+              instances.stream().map(each -> each.interruptions).toList(),
+              setup.type == SubscriptionType.Shared && !setup.showsPolicies(),
               deletedRetriesReported)
           .judge(ledger);
       runControl(adminUrl);
@@ -210,7 +211,10 @@ instances.stream().map(each -> each.interruptions).toList(), setup.type == Subsc
         case UNLOAD -> namespace.unload();
         case CUT -> proxies.get(0).cut(FaultProxy.Cut.RESET);
         case CURSOR_RESET -> {
-resetFromNanos = System.nanoTime(); namespace.resetCursor(); resetToNanos = System.nanoTime();}
+          resetFromNanos = System.nanoTime();
+          namespace.resetCursor();
+          resetToNanos = System.nanoTime();
+        }
       }
     }
   }

@@ -9,8 +9,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Excuses a missing message only if a policy has deleted its newest copy, and Floatvalve has
- * not acknowledged that copy, held it until the end, or released it without a reason.
+ * Excuses a missing message only if a policy has deleted its newest copy, and Floatvalve has not
+ * acknowledged that copy, held it until the end, or released it without a reason.
  *
  * @param stored everything that the topics have ever stored
  * @param frames the network traffic of Floatvalve
@@ -21,7 +21,8 @@ record PulsarExcuses(
     List<PulsarStored> stored,
     PulsarDeletions deletions,
     List<PulsarFrame> frames,
-    List<Interruptions> instances, boolean mayPassOn,
+    List<Interruptions> instances,
+    boolean mayPassOn,
     boolean retriesReported) {
   void judge(Ledger ledger) {
     for (int number : ledger.missing()) {

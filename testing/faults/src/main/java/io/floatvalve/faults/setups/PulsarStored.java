@@ -1,10 +1,10 @@
 package io.floatvalve.faults.setups;
 
 import io.floatvalve.faults.setups.Interruptions.Kind;
-import java.time.Duration;
 import io.floatvalve.testkit.FaultProxy.Direction;
 import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarFrame.Entry;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -75,7 +75,8 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
           && close.seen().direction() == Direction.TO_BROKER) {
         ConsumerId ended = new ConsumerId(connection, close.consumer());
         closed.add(ended);
-        fate = fromHolder && ended.equals(consumer) ? releasedAt(frame, instances.get(holder)) : fate;
+        fate =
+            fromHolder && ended.equals(consumer) ? releasedAt(frame, instances.get(holder)) : fate;
       } else if (frame instanceof PulsarFrame.Subscribe again) {
         closed.remove(new ConsumerId(connection, again.consumer()));
         fate = fromHolder && again.topic().equals(topic) ? Fate.INTERRUPTED : fate;
@@ -89,7 +90,9 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
     if (own.count(nanos, nanos, Kind.RESTART) > 0) {
       return Fate.INTERRUPTED;
     }
-    return own.count(nanos - RELEASE_DELAY.toNanos(), nanos, Kind.PAUSE, Kind.BUSY) > 0 ? Fate.PASSED_ON : Fate.RETURNED;
+    return own.count(nanos - RELEASE_DELAY.toNanos(), nanos, Kind.PAUSE, Kind.BUSY) > 0
+        ? Fate.PASSED_ON
+        : Fate.RETURNED;
   }
 
   private boolean isReturnedBy(PulsarFrame frame, long consumer) {

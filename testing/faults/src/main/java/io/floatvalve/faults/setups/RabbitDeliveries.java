@@ -1,6 +1,5 @@
 package io.floatvalve.faults.setups;
 
-import java.util.function.Predicate;
 import io.floatvalve.testkit.AmqpTap;
 import io.floatvalve.testkit.FaultProxy;
 import java.util.ArrayList;
@@ -12,6 +11,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Reads from the frames of all instances how each delivery has ended. */
@@ -64,15 +64,20 @@ public final class RabbitDeliveries {
   private final Map<ChannelId, NavigableMap<Long, Sent>> unacknowledged = new HashMap<>();
   private final Map<ChannelId, End> closed = new HashMap<>();
 
-  RabbitDeliveries(List<AmqpTap.Event> frames, List<Interruptions> instances, Predicate<AmqpTap.Event> mayPassOn) {
-this.mayPassOn = mayPassOn;
+  RabbitDeliveries(
+      List<AmqpTap.Event> frames,
+      List<Interruptions> instances,
+      Predicate<AmqpTap.Event> mayPassOn) {
+    this.mayPassOn = mayPassOn;
     this.instances = instances;
     frames.forEach(this::read);
   }
 
   /** Counts the unacknowledged messages of a single instance that was never interrupted. */
   public static int countKept(List<AmqpTap.Event> frames) {
-    return new RabbitDeliveries(frames, List.of(new Interruptions()), nack -> false).keptBy(0).size();
+    return new RabbitDeliveries(frames, List.of(new Interruptions()), nack -> false)
+        .keptBy(0)
+        .size();
   }
 
   /** Returns the ends of the deliveries of a message from a queue in a time, oldest first. */
@@ -106,7 +111,11 @@ this.mayPassOn = mayPassOn;
   }
 
   int passedOn() {
-    return (int) byMessage.values().stream().flatMap(List::stream).filter(sent -> sent.end == End.PASSED_ON).count();
+    return (int)
+        byMessage.values().stream()
+            .flatMap(List::stream)
+            .filter(sent -> sent.end == End.PASSED_ON)
+            .count();
   }
 
   int requeued() {
@@ -209,7 +218,9 @@ this.mayPassOn = mayPassOn;
           .forEach(sent -> requeues.add(new Requeue(instance, restarts, sent.message)));
     }
     boolean passedOn = end == End.REQUEUED && frame.requeue() && mayPassOn.test(frame);
-    deliveries.values().forEach(sent -> sent.end = passedOn && sent.isFirst() ? End.PASSED_ON : end);
+    deliveries
+        .values()
+        .forEach(sent -> sent.end = passedOn && sent.isFirst() ? End.PASSED_ON : end);
     deliveries.clear();
   }
 }

@@ -249,15 +249,19 @@ final class RabbitEpisode {
 
   private RabbitDeliveries readDeliveries() {
     List<AmqpTap.Event> frames = tap.events();
-    var passingOn = new RabbitPassingOn(frames, interruptions, plainConsumer, workload.adaptsToHandlers());
-    return new RabbitDeliveries(frames, interruptions, nack -> requeuesAllowed && passingOn.explains(nack));
+    var passingOn =
+        new RabbitPassingOn(frames, interruptions, plainConsumer, workload.adaptsToHandlers());
+    return new RabbitDeliveries(
+        frames, interruptions, nack -> requeuesAllowed && passingOn.explains(nack));
   }
 
   private boolean mayRepublish() {
     return setup.permissions() == RabbitSetup.Permissions.ALL && setup.maxLength() == null;
   }
 
-  /** The broker reports no drop for the messages of an expired queue, but it deletes all of them. */
+  /**
+   * The broker reports no drop for the messages of an expired queue, but it deletes all of them.
+   */
   private void excuseDeadLetters(Set<Integer> dropped, Set<Integer> found) {
     RabbitCopies.storedIn(DEAD, tap.events()).entrySet().stream()
         .sorted(Map.Entry.comparingByValue())
@@ -273,7 +277,7 @@ final class RabbitEpisode {
     RabbitDeliveries deliveries = readDeliveries();
     Interruptions all = Interruptions.ofAll(interruptions);
     ledger.count("requeued by a running instance", deliveries.requeued());
-ledger.count("passed on by a paused or busy instance", deliveries.passedOn());
+    ledger.count("passed on by a paused or busy instance", deliveries.passedOn());
     List<RabbitDeliveries.Stored> twice = deliveries.requeuedTwice();
     if (!twice.isEmpty()) {
       ledger.violation(twice.size() + " requeued twice by one instance, first " + twice.get(0));

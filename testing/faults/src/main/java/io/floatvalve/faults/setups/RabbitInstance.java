@@ -57,13 +57,13 @@ final class RabbitInstance implements Fleet.Instance {
 
   @Override
   public void pause() {
-interruptions.begin(Interruptions.Kind.PAUSE);
+    interruptions.begin(Interruptions.Kind.PAUSE);
     requireNonNull(running).consumer().pause(Duration.ofMillis(1));
   }
 
   void resume() {
     requireNonNull(running).consumer().resume();
-interruptions.end(Interruptions.Kind.PAUSE);
+    interruptions.end(Interruptions.Kind.PAUSE);
   }
 
   @Override

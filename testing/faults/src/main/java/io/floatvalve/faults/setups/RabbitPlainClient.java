@@ -1,7 +1,5 @@
 package io.floatvalve.faults.setups;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
 import static io.floatvalve.faults.broker.RabbitBroker.headers;
 import static io.floatvalve.faults.setups.RabbitSetup.DEAD;
 import static io.floatvalve.faults.setups.RabbitSetup.DROPPED;
@@ -24,6 +22,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;

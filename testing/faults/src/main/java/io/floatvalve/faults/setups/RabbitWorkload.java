@@ -132,7 +132,7 @@ final class RabbitWorkload {
 
   /** Starts the consumer. A pull consumer polls on {@code poller} until that is shut down. */
   MessageConsumer start(Messaging messaging, ExecutorService poller, Interruptions interruptions) {
-BusyHandlers busy = new BusyHandlers(concurrency, interruptions);
+    BusyHandlers busy = new BusyHandlers(concurrency, interruptions);
     ConsumerBuilder<byte[]> builder = messaging.consumer(SOURCE).retryDelays(retryDelay);
     if (concurrency > 1) {
       builder.concurrency(concurrency);

@@ -24,7 +24,7 @@ final class FleetFramesTest {
   private final List<AmqpTap.Event> amqp = new ArrayList<>();
   private final List<PulsarFrame> pulsar = new ArrayList<>();
   private boolean again;
- private boolean hasReason = true;
+  private boolean hasReason = true;
 
   @Test
   void message_isKeptUntilItsInstanceReturnsIt() {
@@ -95,8 +95,8 @@ final class FleetFramesTest {
 
     assertThat(ends()).containsExactly(End.PASSED_ON, End.REQUEUED);
 
-hasReason = false;
-assertThat(ends()).containsOnly(End.REQUEUED);
+    hasReason = false;
+    assertThat(ends()).containsOnly(End.REQUEUED);
   }
 
   @Test
@@ -134,7 +134,8 @@ assertThat(ends()).containsOnly(End.REQUEUED);
   }
 
   private RabbitDeliveries deliveries() {
-    return new RabbitDeliveries(amqp, List.of(new Interruptions(), new Interruptions()), nack -> hasReason);
+    return new RabbitDeliveries(
+        amqp, List.of(new Interruptions(), new Interruptions()), nack -> hasReason);
   }
 
   private void deliver(int instance) {

@@ -28,7 +28,8 @@ final class PulsarExcusesTest {
   private boolean isExcused(PulsarFrame... frames) {
     Ledger ledger = new Ledger();
     ledger.confirmed(0);
-    new PulsarExcuses(stored, deletions, List.of(frames), List.of(instance), mayPassOn, false).judge(ledger);
+    new PulsarExcuses(stored, deletions, List.of(frames), List.of(instance), mayPassOn, false)
+        .judge(ledger);
     return ledger.lost().isEmpty();
   }
 
@@ -87,7 +88,9 @@ final class PulsarExcusesTest {
   @Test
   void closedConsumer_isAnExcuseOnlyIfTheApplicationClosedIt() {
     deletions.recordPosition(TOPIC, ENTRY, 3_000);
-    PulsarFrame close = new PulsarFrame.CloseConsumer(new PulsarFrame.Seen(1, FaultProxy.Direction.TO_BROKER, 0), 0);
+    PulsarFrame close =
+        new PulsarFrame.CloseConsumer(
+            new PulsarFrame.Seen(1, FaultProxy.Direction.TO_BROKER, 0), 0);
     assertThat(isExcused(DELIVERY, close)).isFalse();
 
     instance.add(Interruptions.Kind.RESTART, 0, 1);

@@ -31,7 +31,9 @@ final class RabbitPassingOnTest {
     own.add(PAUSE, SECONDS.toNanos(20), SECONDS.toNanos(22));
     other.add(PAUSE, SECONDS.toNanos(30), SECONDS.toNanos(32));
 
-    assertThat(List.of(9, 11, 13, 21, 23, 31)).filteredOn(this::explainsNackAt).containsExactly(11, 21);
+    assertThat(List.of(9, 11, 13, 21, 23, 31))
+        .filteredOn(this::explainsNackAt)
+        .containsExactly(11, 21);
 
     adapts = false;
     assertThat(List.of(11, 21)).filteredOn(this::explainsNackAt).containsExactly(21);
@@ -69,10 +71,20 @@ final class RabbitPassingOnTest {
   }
 
   private boolean explainsNackAt(int second) {
-    return new RabbitPassingOn(frames, List.of(own, other), false, adapts).explains(frame(second, 0, "basic.nack", SOURCE));
+    return new RabbitPassingOn(frames, List.of(own, other), false, adapts)
+        .explains(frame(second, 0, "basic.nack", SOURCE));
   }
 
   private static AmqpTap.Event frame(int second, int instance, String method, String queue) {
-    return new AmqpTap.Event(SECONDS.toNanos(second), Fleet.connection(instance, 1), TO_BROKER, AmqpTap.Kind.METHOD, 1, method, Map.of("queue", queue, "consumer-tag", queue), Optional.empty(), 0);
+    return new AmqpTap.Event(
+        SECONDS.toNanos(second),
+        Fleet.connection(instance, 1),
+        TO_BROKER,
+        AmqpTap.Kind.METHOD,
+        1,
+        method,
+        Map.of("queue", queue, "consumer-tag", queue),
+        Optional.empty(),
+        0);
   }
 }
