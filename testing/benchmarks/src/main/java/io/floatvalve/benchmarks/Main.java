@@ -18,7 +18,6 @@ import io.floatvalve.benchmarks.library.Usage;
 import io.floatvalve.benchmarks.quota.QuotaCommand;
 import io.floatvalve.benchmarks.start.StartCommand;
 import io.floatvalve.benchmarks.threads.ThreadsCommand;
-import io.floatvalve.benchmarks.trouble.TroubleCommand;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.PulsarNode;
@@ -42,7 +41,6 @@ import picocli.CommandLine.Option;
       FleetCommand.class,
       QuotaCommand.class,
       StartCommand.class,
-      TroubleCommand.class,
       ThreadsCommand.class,
       IdleCommand.class
     },
@@ -158,8 +156,8 @@ final class Main {
 
   private void measurePulsar(Report report) throws Exception {
     try (PulsarNode node = PulsarBrokers.start();
-        Library spring = new SpringPulsar(direct(node.serviceUrl()), new Usage(), false);
-        Library tunedSpring = new SpringPulsar(direct(node.serviceUrl()), new Usage(), true);
+        Library spring = new SpringPulsar(direct(node.serviceUrl()), false);
+        Library tunedSpring = new SpringPulsar(direct(node.serviceUrl()), true);
         Library plain = Library.plain(direct(node.serviceUrl()), new Usage());
         PulsarMessaging messaging = PulsarMessaging.create(node.serviceUrl())) {
       for (Report.Case each : Report.Case.values()) {

@@ -23,8 +23,6 @@ final class Network implements Closeable {
   /** Confirms become late just before the burst that follows a quiet time. */
   private static final int LATE_FROM_MILLIS = 4_600;
 
-  private static final int STALL_MILLIS = 3_000;
-
   private final Row row;
   private final Broker broker;
   private final Broker.Detour detour;
@@ -59,7 +57,7 @@ final class Network implements Closeable {
       at(Row.OUTAGE_END_MILLIS, proxy::accept);
     } else if (row.has(Row.Trouble.STALL)) {
       at(Row.OUTAGE_START_MILLIS, proxy::stall);
-      at(Row.OUTAGE_START_MILLIS + STALL_MILLIS, proxy::unstall);
+      at(Row.OUTAGE_START_MILLIS + row.stallMillis, proxy::unstall);
     } else if (row.has(Row.Trouble.ALARM)) {
       at(Row.OUTAGE_START_MILLIS, Executors.callable(() -> broker.setMemoryAlarm(true)));
       at(Row.OUTAGE_END_MILLIS - 500, () -> proxy.cut(FaultProxy.Cut.RESET));

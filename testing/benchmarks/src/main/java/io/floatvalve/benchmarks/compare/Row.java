@@ -33,7 +33,7 @@ final class Row {
     RESTART,
     /** Calls fail in an instance that will restart, and hang in one that will be killed. */
     OUTAGE_UNTIL_LAST_START,
-    /** The network passes nothing on for 3 s. */
+    /** The network passes nothing on for {@link Row#stallMillis}. */
     STALL,
     /** A memory alarm, at whose end all connections are lost. */
     ALARM,
@@ -67,6 +67,7 @@ final class Row {
   boolean forwards;
   boolean hasDeadLetters;
   private final Set<Trouble> troubles = EnumSet.noneOf(Trouble.class);
+  int stallMillis = 3_000;
   int restarts;
   int kills;
   int killAfterMillis;
@@ -171,6 +172,11 @@ final class Row {
   Row trouble(Trouble what) {
     troubles.add(what);
     return this;
+  }
+
+  Row stall(int millis) {
+    stallMillis = millis;
+    return trouble(Trouble.STALL);
   }
 
   /** Lets the service close and start again this often, each time soon after its first call. */

@@ -44,6 +44,14 @@ final class Rows {
   private static List<Row> onBoth(Broker.Kind broker) {
     return List.of(
         new Row(broker, "publish/late-confirms", 2_000).steady(200).trouble(Trouble.LATE_CONFIRMS),
+        new Row(broker, "publish/late-confirms-light", 400)
+            .steady(20)
+            .trouble(Trouble.LATE_CONFIRMS),
+        new Row(broker, "publish/late-confirms-heavy", 30_000)
+            .steady(2_000)
+            .trouble(Trouble.LATE_CONFIRMS),
+        new Row(broker, "publish/steady-far", 2_000).steady(200).roundTrip(200),
+        new Row(broker, "publish/steady-long-stall", 3_000).steady(200).stall(8_000),
         new Row(broker, "publish/first-burst-far", 1_000).publish(Publishing.ASYNC).roundTrip(250),
         new Row(broker, "publish/burst-after-quiet", 205)
             .publishAt(number -> Math.min(number, 5) * 1_000)

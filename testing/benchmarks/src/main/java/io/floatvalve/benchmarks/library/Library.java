@@ -6,7 +6,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -73,11 +72,6 @@ public interface Library extends Closeable {
   /** Returns whether the library's documentation allows the callback of a future to block. */
   default boolean letsCallbacksBlock() {
     return false;
-  }
-
-  /** Runs a task that sends many messages from the calling thread. */
-  default <T> T whileSending(Callable<T> task) throws Exception {
-    return task.call();
   }
 
   default void startConsumer(String queue, Handler handler) throws IOException {

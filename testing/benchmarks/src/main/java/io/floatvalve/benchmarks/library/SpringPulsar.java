@@ -24,12 +24,10 @@ import org.springframework.pulsar.listener.PulsarRecordMessageListener;
  */
 public final class SpringPulsar implements Library {
   private final PulsarClient client;
-  private final Usage usage;
   private final boolean tuned;
 
-  public SpringPulsar(Address address, Usage usage, boolean tuned) throws PulsarClientException {
+  public SpringPulsar(Address address, boolean tuned) throws PulsarClientException {
     this.tuned = tuned;
-    this.usage = usage;
     client = address.configure(PulsarClient.builder().serviceUrl(address.url())).build();
   }
 
@@ -91,13 +89,6 @@ public final class SpringPulsar implements Library {
   @Override
   public int messagesToConsume(int usual) {
     return tuned ? usual : usual / 30;
-  }
-
-  @Override
-  public Sender openSender(String topic) {
-    PulsarTemplate<byte[]> template = new PulsarTemplate<>(producers(client, each -> {}));
-    return number ->
-        template.sendAsync(topic, usage.payload(number), Schema.BYTES).handle((id, e) -> e == null);
   }
 
   @Override

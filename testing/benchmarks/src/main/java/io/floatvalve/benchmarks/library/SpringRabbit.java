@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.core.BatchMessageListener;
@@ -38,16 +37,10 @@ public final class SpringRabbit implements Library {
     return spring;
   }
 
-  /** Uses correlated confirms. */
-  public static SpringRabbit forSending(Address address, Usage usage) {
-    SpringRabbit spring = new SpringRabbit(address, usage);
-    spring.connections.setPublisherConfirmType(ConfirmType.CORRELATED);
-    return spring;
-  }
-
-  /** Also uses the mandatory flag, as Floatvalve does, and a default or a tuned container. */
+  /** Uses confirms and the mandatory flag, as Floatvalve does, and a default or tuned container. */
   public static SpringRabbit forTopSpeed(Address address, boolean tuned) {
-    SpringRabbit spring = forSending(address, new Usage());
+    SpringRabbit spring = new SpringRabbit(address, new Usage());
+    spring.connections.setPublisherConfirmType(ConfirmType.CORRELATED);
     spring.connections.setPublisherReturns(true);
     spring.template.setMandatory(true);
     spring.tuned = tuned;
@@ -56,24 +49,15 @@ public final class SpringRabbit implements Library {
 
   /** Outside {@code invoke}, each unconfirmed message occupies a channel of its own. */
   @Override
-  public <T> T whileSending(Callable<T> task) {
-    return Objects.requireNonNull(
-        template.invoke(
-            operations -> {
-              try {
-                return task.call();
-              } catch (Exception e) {
-                throw new IllegalStateException("spring-rabbit could not publish", e);
-              }
-            }));
-  }
-
-  @Override
   public void publish(String queue, byte[] payload, Progress progress) {
-    whileSending(
-        () -> {
-          publishOnOneChannel(queue, payload, progress);
-          return progress;
+    template.invoke(
+        operations -> {
+          try {
+            publishOnOneChannel(queue, payload, progress);
+            return progress;
+          } catch (Exception e) {
+            throw new IllegalStateException("spring-rabbit could not publish", e);
+          }
         });
   }
 
@@ -112,15 +96,6 @@ public final class SpringRabbit implements Library {
     container.start();
     progress.awaitAllMessages();
     container.stop();
-  }
-
-  @Override
-  public Sender openSender(String queue) {
-    return number -> {
-      CorrelationData sent = new CorrelationData();
-      template.convertAndSend("", queue, usage.payload(number), sent);
-      return sent.getFuture().thenApply(CorrelationData.Confirm::ack);
-    };
   }
 
   @Override
