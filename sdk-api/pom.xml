@@ -79,4 +79,49 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <!-- PIT changes the rules of flow control in one place at a time, and writes to
+         target/pit-reports which of these changes their tests notice. -->
+    <profile>
+      <id>mutations</id>
+      <properties>
+        <!-- These are properties, so that the command line can override them. -->
+        <targetClasses>io.floatvalve.internal.flow.*</targetClasses>
+        <targetTests>io.floatvalve.internal.flow.*</targetTests>
+        <mutationThreshold>80</mutationThreshold>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <version>1.30.2</version>
+            <dependencies>
+              <dependency>
+                <groupId>org.pitest</groupId>
+                <artifactId>pitest-junit5-plugin</artifactId>
+                <version>1.2.3</version>
+              </dependency>
+            </dependencies>
+            <configuration>
+              <outputFormats>HTML,XML</outputFormats>
+              <jvmArgs>
+                <!-- PIT must know which test has run a line. -->
+                <arg>-Djunit.jupiter.execution.parallel.enabled=false</arg>
+              </jvmArgs>
+            </configuration>
+            <executions>
+              <execution>
+                <id>mutations</id>
+                <phase>test-compile</phase>
+                <goals>
+                  <goal>mutationCoverage</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>
