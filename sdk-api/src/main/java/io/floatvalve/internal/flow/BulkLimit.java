@@ -82,7 +82,10 @@ final class BulkLimit {
     applies = now - waitedNanos < lingerNanos;
   }
 
-  /** The base latency rises only if two rounds were slow, although the load was not the cause. */
+  /**
+   * The base latency rises only if two rounds were slow while the limit was at its minimum or did
+   * not apply. At a slow broker, that includes the wait behind this minimum.
+   */
   private void endRound(long now) {
     long latency = applies && (messages > MIN_MESSAGES || bytes > MIN_BYTES) ? 0 : roundLatency;
     if (Math.min(latency, unloadedLatency) > SLOW_NANOS) {

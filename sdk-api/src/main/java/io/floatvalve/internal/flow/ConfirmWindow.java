@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A burst cannot wait for the end of a period, so each confirm can also raise the window at
  * once. A broker with a quota confirms a whole burst, and then stops reading until the quota has
  * recovered, so its quick confirms overstate its rate. Where that is possible, the window begins at
- * 16 and at most triples in each round trip. Elsewhere it begins at 256, and the formula applies to
- * what the period has confirmed so far. Not thread-safe.
+ * 16 and at most triples in a round trip, or grows fivefold in one in which a period ends.
+ * Elsewhere it begins at 256, and the formula applies to what the period has confirmed so far. Not
+ * thread-safe.
  */
 public final class ConfirmWindow {
   static final long IDLE_NANOS = 500_000_000;
