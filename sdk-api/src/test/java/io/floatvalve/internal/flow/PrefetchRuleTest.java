@@ -1,197 +1,158 @@
 package io.floatvalve.internal.flow;
 
+import static io.floatvalve.internal.flow.SimulatedTime.MILLI;
+import static io.floatvalve.internal.flow.SimulatedTime.SECOND;
+import static io.floatvalve.internal.flow.SimulatedTime.START;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.floatvalve.internal.flow.PrefetchRule.Sample;
-import java.util.PriorityQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs the rule against a simulated broker that works with permits, in simulated time. */
+/** Checks how the prefetch follows the handlers, the traffic and the memory. */
 final class PrefetchRuleTest {
-  private static final long MS = 1_000_000;
-  private static final int ANY = Integer.MAX_VALUE;
+  private static final int MIB = 1 << 20;
 
-  private final PriorityQueue<Long> arrivals = new PriorityQueue<>();
-  private final PriorityQueue<Long> running = new PriorityQueue<>();
-  private int handlers = 16;
-  private PrefetchRule rule = new PrefetchRule(handlers, 1_000, 32 << 20, 0);
-  private int bytes = 100;
-  private long publishEvery;
-  private long lastArrival;
-  private int buffered;
-  private long now;
+  @ParameterizedTest(name = "{1} with {0} MiB")
+  @CsvSource({"32, 4", "3, 3", "1, 2"})
+  void newConsumer_takesFewMessages_becauseTheyMayBeSlowOrLarge(long memory, int expected) {
+    var rule = new PrefetchRule(16, 1_000, memory * MIB, START);
 
-  /** Returns the share of the time in which the handlers were busy. */
-  private double run(int seconds, int handlerMillis, int roundTripMillis) {
-    long busy = 0;
-    long steps = seconds * 10_000L;
-    for (long i = 0; i < steps; i++, now += MS / 10) {
-      for (; !arrivals.isEmpty() && arrivals.peek() <= now; arrivals.remove()) {
-        buffered++;
-      }
-      for (; !running.isEmpty() && running.peek() <= now; running.remove()) {
-        rule.handled(now, handlerMillis * MS, handlers);
-      }
-      while (running.size() < handlers && buffered > 0) {
-        rule.received(now, bytes, --buffered);
-        running.add(now + handlerMillis * MS);
-      }
-      if (running.size() < handlers) {
-        rule.starved(now, handlers - running.size(), handlers, 0);
-      }
-      if (now % (50 * MS) == 0) {
-        rule.tick(now, new Sample(0, 0, (long) buffered * bytes, false, false));
-      }
-      while (buffered + arrivals.size() < rule.wanted(ANY)) {
-        lastArrival = Math.max(now + roundTripMillis * MS, lastArrival + publishEvery);
-        arrivals.add(lastArrival);
-      }
-      busy += running.size();
+    assertThat(rule.ahead()).isEqualTo(expected);
+    assertThat(rule.reason(1_000)).contains("not known yet");
+    assertThat(rule.isTooMany(100)).isFalse();
+  }
+
+  @Test
+  void longFirstCalls_leaveTheBacklogToOtherInstances() {
+    assertThat(new SimulatedConsumer(16, 60_000).runSeconds(3).highestPrefetch()).isEqualTo(4);
+  }
+
+  @Test
+  void manyHandlers_allStartWithinAFewRoundTrips() {
+    var consumer = new SimulatedConsumer(1_000, 60_000).roundTripMillis(20);
+    consumer.runSeconds(0.2);
+
+    assertThat(consumer.runSeconds(0.1).busyShare()).isEqualTo(1);
+  }
+
+  @ParameterizedTest(name = "{1} for calls of {0} ms")
+  @CsvSource({"100, 64", "200, 24", "1000, 4", "4000, 2"})
+  void handlersThatSlowDown_getOnlyWhatTheyCanStartSoon(int callMillis, int expected) {
+    var consumer = new SimulatedConsumer(16, 1).roundTripMillis(5);
+    consumer.runSeconds(2);
+
+    // No tick follows, so the rate of arrivals is still high.
+    for (int second = 1; second <= 2; second++) {
+      consumer.rule.handled(consumer.now() + second * SECOND, callMillis * MILLI, 16);
     }
-    return busy / (double) (steps * handlers);
+
+    assertThat(consumer.prefetch()).isCloseTo(expected, withinPercentage(25));
+    assertThat(consumer.reason()).contains("follows the speed of the handlers");
+    assertThat(consumer.rule.handlerNanos()).isEqualTo((double) (callMillis * MILLI));
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "16,1,1",
-    "16,1,20",
-    "16,5,200",
-    "16,20,20",
-    "1,1,100",
-    "1,50,20",
-    "1000,100,20",
-    "200,2000,20"
-  })
-  void handlers_areKeptBusy(int count, int handlerMillis, int roundTripMillis) {
-    handlers = count;
-    rule = new PrefetchRule(count, 1_000, 32 << 20, 0);
-    run(3, handlerMillis, roundTripMillis);
-    assertThat(run(20, handlerMillis, roundTripMillis)).isGreaterThan(0.95);
+  @ParameterizedTest(name = "calls of {0} ms")
+  @CsvSource({"100, 150, 170", "4000, 2, 5", "20000, 2, 3"})
+  void messagesForMoreThanASecond_areExcess_exceptTheFirstTwo(
+      int callMillis, int kept, int tooMany) {
+    var rule = new PrefetchRule(16, 1_000, 32 * MIB, START);
+    rule.handled(START, callMillis * MILLI, 16);
+
+    assertThat(rule.isTooMany(kept)).isFalse();
+    assertThat(rule.isTooMany(tooMany)).isTrue();
   }
 
-  @Test
-  void prefetch_shrinks_whenTheBrokerComesCloser() {
-    run(3, 1, 30);
-    assertThat(rule.wanted(ANY)).isGreaterThan(450);
-    run(10, 1, 1);
-    assertThat(rule.wanted(ANY)).isLessThan(100);
-  }
+  @ParameterizedTest(name = "{2} for {0} handlers and {1} messages a second")
+  @CsvSource({"4, 50, 16", "16, 50, 32", "16, 400, 100", "16, 2000, 500"})
+  void lightTraffic_leavesFewMessagesToAnInstanceThatFreezes(
+      int handlers, int perSecond, int expected) {
+    var consumer = new SimulatedConsumer(handlers, 1).traffic(perSecond);
+    consumer.runSeconds(5);
 
-  @Test
-  void slowHandlers_getFewMessages() {
-    run(3, 1, 30);
-    run(10, 4_000, 30);
-    assertThat(rule.wanted(ANY)).isLessThan(4);
-    assertThat(rule.isTooMany(5)).isTrue();
-    assertThat(rule.isTooMany(2)).isFalse();
+    var run = consumer.runSeconds(5);
+
+    assertThat(run.lowestPrefetch()).isCloseTo(expected, withinPercentage(5));
+    assertThat(run.highestPrefetch()).isCloseTo(expected, withinPercentage(5));
+    assertThat(consumer.reason()).contains("rate at which messages arrive");
   }
 
   @Test
-  void rareMessages_doNotRaiseThePrefetch() {
-    publishEvery = 20 * MS;
-    run(30, 1, 1);
-    assertThat(rule.wanted(ANY)).isLessThan(100);
+  void backlogAfterLightTraffic_soonKeepsTheHandlersBusy() {
+    var consumer = new SimulatedConsumer(4, 20).traffic(50);
+    consumer.runSeconds(5);
+
+    consumer.backlog().callMillis(1).roundTripMillis(20);
+
+    assertThat(consumer.runSeconds(2).busyShare()).isGreaterThan(0.75);
   }
 
   @Test
-  void largeMessages_stayWithinTheMemoryLimit() {
-    bytes = 1 << 20;
-    run(3, 1, 30);
-    assertThat(rule.wanted(ANY)).isEqualTo(32);
-  }
+  void stuckHandlers_keepTwoMessages_untilTheyContinue() {
+    var consumer = new SimulatedConsumer(16, 1).roundTripMillis(30);
+    consumer.runSeconds(3);
 
-  @Test
-  void stuckHandlers_getTheirPrefetchBack() {
-    run(3, 1, 30);
-    rule.tick(now, new Sample(0, 0, 0, true, false));
-    assertThat(rule.wanted(ANY)).isEqualTo(2);
-    assertThat(run(1, 1, 30)).isGreaterThan(0.95);
-  }
+    consumer.reportStuckHandlers();
 
-  /**
-   * Lets all wanted messages arrive and wait for one key, for some round trips. Returns how many
-   * wait.
-   */
-  private int blockAll(int roundTrips) {
-    int blocked = 0;
-    for (int i = 0; i < roundTrips; i++) {
-      for (;
-          blocked < rule.wanted(ANY) && rule.mayPoll(blocked, (long) blocked * bytes);
-          blocked++) {
-        rule.received(now, bytes, 0);
-      }
-      rule.starved(now, 15, 16, blocked);
-      rule.tick(now, new Sample(blocked, (long) blocked * bytes, 0, false, false));
-    }
-    return blocked;
-  }
-
-  @ParameterizedTest
-  @CsvSource({"100,30000", "65536,512"})
-  void blockedMessages_getRoom_upToTheMemoryLimit(int size, int expected) {
-    bytes = size;
-    assertThat(blockAll(12)).isEqualTo(expected);
-    assertThat(rule.wanted(ANY)).isLessThan(expected + 20);
-  }
-
-  @Test
-  void reserve_ends_whenNothingIsBlocked() {
-    blockAll(5);
-    run(3, 1, 1);
-    assertThat(rule.wanted(ANY)).isLessThan(100);
-  }
-
-  @Test
-  void reserve_isSmaller_afterMessagesNearlyTimedOut() {
-    int blocked = blockAll(12);
-    rule.tick(now, new Sample(blocked, 0, 0, false, true));
-    assertThat(blockAll(12)).isEqualTo(blocked / 4);
-  }
-
-  @Test
-  void messagesThatComeOneByOne_needLittle_untilABacklogBegins() {
-    handlers = 4;
-    rule = new PrefetchRule(handlers, 1_000, 32 << 20, 0);
-    publishEvery = 20 * MS;
-    run(5, 20, 1);
-    assertThat(rule.ahead()).isEqualTo(16);
-
-    publishEvery = 0;
-    lastArrival = now;
-    arrivals.clear();
-
-    assertThat(run(2, 1, 20)).isGreaterThan(0.75);
+    assertThat(consumer.prefetch()).isEqualTo(2);
+    assertThat(consumer.rule.isTooMany(3)).isTrue();
+    assertThat(consumer.reason()).contains("no progress");
+    assertThat(consumer.runSeconds(1).busyShare()).isGreaterThan(0.95);
   }
 
   @Test
   void firstSlowCallAfterBeingStuck_decidesTheSpeed() {
-    run(2, 1, 1);
-    for (int i = 0; i < 100; i++) {
-      rule.handled(now, MS, handlers);
-    }
-    rule.tick(now + 300 * MS, new Sample(0, 0, 0, true, false));
+    var consumer = new SimulatedConsumer(16, 1);
+    consumer.runSeconds(2.1);
+    consumer.reportStuckHandlers();
 
-    rule.handled(now + 1_000 * MS, 1_000 * MS, handlers);
-    rule.tick(now + 1_050 * MS, new Sample(0, 0, 0, false, false));
+    consumer.rule.handled(consumer.now() + SECOND, SECOND, 16);
 
-    assertThat(rule.ahead()).isEqualTo(handlers / 4);
+    assertThat(consumer.rule.handlerNanos()).isEqualTo((double) SECOND);
   }
 
   @Test
   void handlersThatAreStillIdleAtTheTick_raiseThePrefetch() {
-    int before = 0;
-    for (long start = 0; start <= 100 * MS; start += 100 * MS) {
-      for (int i = 0; i < 200; i++) {
-        rule.received(start, bytes, 0);
-        rule.handled(start, MS / 10, handlers);
-      }
-      before = rule.ahead();
-      rule.starved(start + MS, start == 0 ? 0 : handlers, handlers, 0);
-      rule.tick(start + 100 * MS, new Sample(0, 0, 0, false, false));
-    }
+    var consumer = new SimulatedConsumer(16, 1);
+    consumer.runSeconds(3.01);
+    int before = consumer.prefetch();
 
-    assertThat(rule.ahead()).isGreaterThan(before);
+    consumer.rule.starved(consumer.now(), 16, 16, 0);
+    consumer.rule.tick(consumer.now() + 100 * MILLI, new Sample(0, 0, 0, false, false));
+
+    assertThat(consumer.prefetch()).isGreaterThan(before);
+  }
+
+  @Test
+  void rateLimit_capsThePrefetch() {
+    var consumer = new SimulatedConsumer(16, 1);
+    consumer.runSeconds(1);
+
+    assertThat(consumer.rule.wanted(10)).isEqualTo(10);
+    assertThat(consumer.rule.reason(10)).contains("rate limit");
+    assertThat(consumer.rule.reason(consumer.prefetch())).doesNotContain("rate limit");
+  }
+
+  @Test
+  void lowerMemoryLimit_appliesAtOnce() {
+    var consumer = new SimulatedConsumer(16, 1).messageBytes(MIB);
+    consumer.runSeconds(1);
+
+    consumer.rule.setMaxBytes(20 * MIB);
+
+    assertThat(consumer.prefetch()).isEqualTo(20);
+    assertThat(consumer.reason()).contains("memoryLimit");
+  }
+
+  @Test
+  void largeMessagesThatNoHandlerHasSeenYet_stopThePrefetch() {
+    var consumer = new SimulatedConsumer(16, 1);
+    consumer.runSeconds(1);
+
+    consumer.rule.tick(consumer.now(), new Sample(0, 0, 40 * MIB, false, false));
+
+    assertThat(consumer.prefetch()).isEqualTo(2);
   }
 }

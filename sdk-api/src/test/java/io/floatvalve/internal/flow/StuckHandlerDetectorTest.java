@@ -26,4 +26,21 @@ final class StuckHandlerDetectorTest {
   void pauseOfTheWholeProcess_isNoHang() {
     assertThat(detector.isStuck(10_000 * MS, true, MS)).isFalse();
   }
+
+  @Test
+  void busyHandlersThatFinishMessages_areNotStuck() {
+    for (long millis = 0; millis < 5_000; millis += 50) {
+      if (millis % 500 == 0) {
+        detector.recordProgress(millis * MS);
+      }
+      assertThat(detector.isStuck(millis * MS, true, 500.0 * MS)).isFalse();
+    }
+  }
+
+  @Test
+  void consumerWithAFreeHandler_isNotStuck() {
+    for (long millis = 0; millis < 5_000; millis += 50) {
+      assertThat(detector.isStuck(millis * MS, false, MS)).isFalse();
+    }
+  }
 }
