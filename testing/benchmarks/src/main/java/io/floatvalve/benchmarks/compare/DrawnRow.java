@@ -253,7 +253,8 @@ record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life 
       case SMALL, LIGHT, LONG_JOBS -> row;
       case LARGE -> (exceedsASmallHeap() ? row.busy() : row).bytes(100_000);
       case THREE_KEYS -> row.keys(Keys.THREE);
-      case RETRIES -> row.trouble(Trouble.RETRIES);
+      // The fixed row "failing-batches-fixed-cost" shows the price if calls are not proportional.
+      case RETRIES -> row.trouble(Trouble.RETRIES).proportionalCalls();
     };
   }
 

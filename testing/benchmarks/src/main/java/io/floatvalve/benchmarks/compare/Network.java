@@ -56,8 +56,8 @@ final class Network implements Closeable {
       at(Row.OUTAGE_START_MILLIS, () -> proxy.refuse().cut(FaultProxy.Cut.RESET));
       at(Row.OUTAGE_END_MILLIS, proxy::accept);
     } else if (row.has(Row.Trouble.STALL)) {
-      at(Row.OUTAGE_START_MILLIS, proxy::stall);
-      at(Row.OUTAGE_START_MILLIS + row.stallMillis, proxy::unstall);
+      at(row.stallFromMillis, proxy::stall);
+      at(row.stallFromMillis + row.stallMillis, proxy::unstall);
     } else if (row.has(Row.Trouble.ALARM)) {
       at(Row.OUTAGE_START_MILLIS, Executors.callable(() -> broker.setMemoryAlarm(true)));
       at(Row.OUTAGE_END_MILLIS - 500, () -> proxy.cut(FaultProxy.Cut.RESET));

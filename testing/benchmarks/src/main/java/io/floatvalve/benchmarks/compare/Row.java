@@ -58,6 +58,7 @@ final class Row {
   Consuming consuming = Consuming.NONE;
   int handlerMillis;
   int batchSize = 1;
+  boolean hasProportionalCalls;
   Duration batchWait = Duration.ofMillis(200);
   int listSize;
   boolean blocksIfQueueFull = true;
@@ -67,6 +68,7 @@ final class Row {
   boolean forwards;
   boolean hasDeadLetters;
   private final Set<Trouble> troubles = EnumSet.noneOf(Trouble.class);
+  int stallFromMillis = OUTAGE_START_MILLIS;
   int stallMillis = 3_000;
   int restarts;
   int kills;
@@ -153,6 +155,12 @@ final class Row {
     return this;
   }
 
+  /** Lets a call with half of a batch take half of the time. */
+  Row proportionalCalls() {
+    hasProportionalCalls = true;
+    return this;
+  }
+
   Row onlyFullBatches() {
     batchWait = Duration.ofHours(1);
     return this;
@@ -174,7 +182,8 @@ final class Row {
     return this;
   }
 
-  Row stall(int millis) {
+  Row stall(int fromMillis, int millis) {
+    stallFromMillis = fromMillis;
     stallMillis = millis;
     return trouble(Trouble.STALL);
   }
@@ -280,6 +289,10 @@ final class Row {
     return 1 + kills + (has(Trouble.SIGTERM) && !endsAtSigterm() ? 1 : 0);
   }
 
+  boolean hasQuorumQueues() {
+    return broker == Broker.Kind.RABBIT && !queueArguments.containsValue("classic");
+  }
+
   boolean endsAtSigterm() {
     return has(Trouble.SIGTERM) && consuming == Consuming.NONE;
   }
@@ -294,11 +307,10 @@ final class Row {
 
   /**
    * Returns how long a call with this many messages takes. Usually a small batch takes as long as a
-   * full one, so that it shows in the time. With retries, each batch fails, and Floatvalve repeats
-   * it in single calls. The plain service does not, and would have only a fraction of the work.
+   * full one, so that it shows in the time.
    */
   int callMillis(int size) {
-    return has(Trouble.RETRIES) ? handlerMillis * size / batchSize : handlerMillis;
+    return hasProportionalCalls ? handlerMillis * size / batchSize : handlerMillis;
   }
 
   boolean hasFailingKey(int number) {

@@ -51,7 +51,7 @@ final class Rows {
             .steady(2_000)
             .trouble(Trouble.LATE_CONFIRMS),
         new Row(broker, "publish/steady-far", 2_000).steady(200).roundTrip(200),
-        new Row(broker, "publish/steady-long-stall", 3_000).steady(200).stall(8_000),
+        new Row(broker, "publish/steady-long-stall", 3_000).steady(200).stall(5_000, 8_000),
         new Row(broker, "publish/first-burst-far", 1_000).publish(Publishing.ASYNC).roundTrip(250),
         new Row(broker, "publish/burst-after-quiet", 205)
             .publishAt(number -> Math.min(number, 5) * 1_000)
@@ -97,6 +97,11 @@ final class Rows {
         new Row(broker, "consume/retries", 800)
             .consume(Consuming.UNORDERED, 80)
             .trouble(Trouble.RETRIES),
+        new Row(broker, "consume/failing-batches-fixed-cost", 1_000)
+            .consume(Consuming.BATCHES, 400)
+            .batchesOf(10)
+            .trouble(Trouble.RETRIES)
+            .lasts(30),
         new Row(broker, "consume/batches-restart", 3_000)
             .consume(Consuming.BATCHES, 1_000)
             .batchesOf(50)
@@ -177,6 +182,15 @@ final class Rows {
             .kills(4, 13_000)
             .trouble(Trouble.OUTAGE_UNTIL_LAST_START)
             .lasts(60),
+        new Row(RABBIT, "consume/pull-far-restarts", 1_000)
+            .consume(Consuming.PULL, 50)
+            .batchesOf(10)
+            .proportionalCalls()
+            .trouble(Trouble.RETRIES)
+            .deadLetters()
+            .roundTrip(20)
+            .restarts(25)
+            .lasts(45),
         new Row(RABBIT, "service/forward-alarm", 1_000)
             .consume(Consuming.UNORDERED, 80)
             .forward()

@@ -23,6 +23,15 @@ final class PlainClientRuleTest {
     "rabbit/consume/retries, CPU, 9000, 3000, 0, Behind the plain client: 0",
     "pulsar/publish/all-different-keys, TIME, 9000, 3000, 0, known price: Floatvalve batches by key",
     "pulsar/publish/all-different-keys, TIME, 90000, 3000, 1, BEHIND THE PLAIN CLIENT",
+    "rabbit/consume/failing-batches-fixed-cost, TIME, 28000, 3000, 0, known price: a failed batch",
+    "rabbit/consume/failing-batches-fixed-cost, TIME, 35000, 3000, 1, BEHIND THE PLAIN CLIENT",
+    "rabbit/consume/pull-far-restarts, TIME, 50000, 10000, 0, known price: counting crashes",
+    "rabbit/consume/pull-far-restarts, TIME, 65000, 10000, 1, BEHIND THE PLAIN CLIENT",
+    "rabbit/quorum/pull/small/far/heap-1gb/kills, TIME, 25000, 10000, 0, price: counting crashes",
+    "rabbit/quorum/pull/small/far/heap-1gb/kills, TIME, 35000, 10000, 1, BEHIND THE PLAIN CLIENT",
+    "rabbit/classic/pull/small/far/heap-1gb/restarts, TIME, 25000, 10000, 1, BEHIND THE PLAIN",
+    "rabbit/quorum/pull/small/near/heap-1gb/restarts, TIME, 25000, 10000, 1, BEHIND THE PLAIN",
+    "rabbit/quorum/batches/small/far/heap-1gb/restarts, TIME, 25000, 10000, 1, BEHIND THE PLAIN",
     "pulsar/publish/all-different-keys, LOST, 1, 0, 1, BEHIND THE PLAIN CLIENT"
   })
   void row_failsIfItIsBehindThePlainClient(
