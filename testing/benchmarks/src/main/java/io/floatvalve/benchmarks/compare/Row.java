@@ -33,7 +33,7 @@ final class Row {
     RESTART,
     /** Calls fail in an instance that will restart, and hang in one that will be killed. */
     OUTAGE_UNTIL_LAST_START,
-    /** The network passes nothing on for 3 s. */
+    /** The network passes nothing on for {@link Row#stallMillis}. */
     STALL,
     /** A memory alarm, at whose end all connections are lost. */
     ALARM,
@@ -58,6 +58,7 @@ final class Row {
   Consuming consuming = Consuming.NONE;
   int handlerMillis;
   int batchSize = 1;
+  boolean hasProportionalCalls;
   Duration batchWait = Duration.ofMillis(200);
   int listSize;
   boolean blocksIfQueueFull = true;
@@ -67,6 +68,8 @@ final class Row {
   boolean forwards;
   boolean hasDeadLetters;
   private final Set<Trouble> troubles = EnumSet.noneOf(Trouble.class);
+  int stallFromMillis = OUTAGE_START_MILLIS;
+  int stallMillis = 3_000;
   int restarts;
   int kills;
   int killAfterMillis;
@@ -152,6 +155,12 @@ final class Row {
     return this;
   }
 
+  /** Lets a call with half of a batch take half of the time. */
+  Row proportionalCalls() {
+    hasProportionalCalls = true;
+    return this;
+  }
+
   Row onlyFullBatches() {
     batchWait = Duration.ofHours(1);
     return this;
@@ -171,6 +180,12 @@ final class Row {
   Row trouble(Trouble what) {
     troubles.add(what);
     return this;
+  }
+
+  Row stall(int fromMillis, int millis) {
+    stallFromMillis = fromMillis;
+    stallMillis = millis;
+    return trouble(Trouble.STALL);
   }
 
   /** Lets the service close and start again this often, each time soon after its first call. */
@@ -274,6 +289,10 @@ final class Row {
     return 1 + kills + (has(Trouble.SIGTERM) && !endsAtSigterm() ? 1 : 0);
   }
 
+  boolean hasQuorumQueues() {
+    return broker == Broker.Kind.RABBIT && !queueArguments.containsValue("classic");
+  }
+
   boolean endsAtSigterm() {
     return has(Trouble.SIGTERM) && consuming == Consuming.NONE;
   }
@@ -288,11 +307,10 @@ final class Row {
 
   /**
    * Returns how long a call with this many messages takes. Usually a small batch takes as long as a
-   * full one, so that it shows in the time. With retries, each batch fails, and Floatvalve repeats
-   * it in single calls. The plain service does not, and would have only a fraction of the work.
+   * full one, so that it shows in the time.
    */
   int callMillis(int size) {
-    return has(Trouble.RETRIES) ? handlerMillis * size / batchSize : handlerMillis;
+    return hasProportionalCalls ? handlerMillis * size / batchSize : handlerMillis;
   }
 
   boolean hasFailingKey(int number) {
