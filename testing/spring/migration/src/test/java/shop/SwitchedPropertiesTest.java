@@ -10,6 +10,8 @@ import io.floatvalve.Messaging;
 import io.floatvalve.Metric;
 import io.floatvalve.spring.FloatvalveListenerContainerFactory;
 import io.floatvalve.testkit.NeedsRabbit;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +21,7 @@ import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -89,6 +92,28 @@ final class SwitchedPropertiesTest extends SwitchFixture {
     assertThat(client.take(queue + ".rejected", 1)).containsExactly("bad");
     assertThat(calls).isEqualTo(numbers(3));
     assertThat(rollbacks).hasValue(5);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "unknown"})
+  void latencyLog_tellsAFailedConversionFromAFailedListener(String encoding, @TempDir Path folder)
+      throws Exception {
+    client.send("", queue, PlainClient.text().contentEncoding(encoding), List.of("bad"));
+    try (var service = service(true)) {
+      service
+          .with(
+              "floatvalve.latency-log.folder=" + folder, SIMPLE + "default-requeue-rejected=false")
+          .start(
+              queue,
+              body -> {
+                throw new IllegalArgumentException();
+              });
+      assertThat(client.take(queue + ".rejected", 1)).containsExactly("bad");
+    }
+
+    String log = Files.readString(folder.toFile().listFiles()[0].toPath());
+    assertThat(log).contains(".failed_calls,");
+    assertThat(log.contains(".decoding_failures,")).isEqualTo(encoding.equals("unknown"));
   }
 
   @ParameterizedTest

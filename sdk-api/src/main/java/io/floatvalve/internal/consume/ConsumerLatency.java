@@ -28,6 +28,7 @@ final class ConsumerLatency {
   private final LatencyRecorder publishedHandled;
   private final LatencyRecorder failed;
   private final LatencyRecorder outage;
+  private final LatencyRecorder undecodable;
   private final LatencyRecorder retried;
 
   private long clockDifferenceNanos;
@@ -40,6 +41,7 @@ final class ConsumerLatency {
     publishedHandled = new LatencyRecorder("published-handled", lock);
     failed = new LatencyRecorder(LatencyView.FAILED, lock);
     outage = new LatencyRecorder(LatencyView.OUTAGE, lock);
+    undecodable = new LatencyRecorder(LatencyView.UNDECODABLE, lock);
     retried = new LatencyRecorder(LatencyView.RETRIED, lock);
 
     measureClockDifference();
@@ -90,6 +92,11 @@ final class ConsumerLatency {
     }
   }
 
+  /** Must follow {@link #recordCall} if the message could not be decoded. */
+  void recordUndecodable(long nanos) {
+    undecodable.record(nanos);
+  }
+
   /** Must be called when a message has succeeded, or the consumer gives up on it. */
   void recordLastAttempt(InboundDelivery d, long now) {
     long published = d.received.publishedMillis();
@@ -120,6 +127,7 @@ final class ConsumerLatency {
             publishedHandled,
             failed,
             outage,
+            undecodable,
             retried));
   }
 }

@@ -112,6 +112,11 @@ final class DecodedDelivery<T>
   }
 
   @Override
+  public void markUndecodable() {
+    inbound.undecodable = true;
+  }
+
+  @Override
   public void settleAfter(Reply sent) {
     inbound.settleAfter(sent);
   }

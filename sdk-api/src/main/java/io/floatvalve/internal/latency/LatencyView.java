@@ -20,6 +20,9 @@ public record LatencyView(LatencySnapshot snapshot, Map<Latency.Stage, String> n
   /** The failed calls to which {@code backOffOn} applied. Only logs have this series. */
   public static final String OUTAGE = "outage_failures";
 
+  /** The failed calls whose message could not be decoded. Only logs have this series. */
+  public static final String UNDECODABLE = "decoding_failures";
+
   /** The messages in {@code END_TO_END} that were retried. Only logs have this series. */
   public static final String RETRIED = "retried_messages";
 

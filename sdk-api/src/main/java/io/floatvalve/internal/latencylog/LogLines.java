@@ -73,6 +73,7 @@ public final class LogLines {
           List.of(
               LatencyView.FAILED,
               LatencyView.OUTAGE,
+              LatencyView.UNDECODABLE,
               LatencyView.RETRIED,
               LatencyView.UNCONFIRMED,
               LatencyView.RETURNED)) {

@@ -12,6 +12,9 @@ public interface ContainerDelivery {
    */
   void reject(Rejection how, @Nullable Throwable cause);
 
+  /** Lets the latency log count the failure of this call as one of decoding. */
+  void markUndecodable();
+
   /**
    * Lets the acknowledgement or the reject wait until the broker has what the call has sent. The
    * next call starts meanwhile, also in an ordered consumer. Must be the handler's last step.

@@ -3,12 +3,15 @@ package io.floatvalve.internal.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.floatvalve.Codec;
 import io.floatvalve.Delivery;
 import io.floatvalve.Latency;
 import io.floatvalve.Latency.Stage;
 import io.floatvalve.LatencyLog;
+import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.PullConsumer;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,10 +20,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramLogReader;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ConsumerLatencyTest extends ConsumerFixture {
   private static long count(Latency latency, Stage stage) {
@@ -99,12 +105,7 @@ final class ConsumerLatencyTest extends ConsumerFixture {
       await().atMost(LIMIT).until(() -> count(consumer.latency(), Stage.END_TO_END) == 5);
     }
 
-    Map<String, Long> counts = new HashMap<>();
-    try (HistogramLogReader reader = new HistogramLogReader(folder.toFile().listFiles()[0])) {
-      while (reader.nextIntervalHistogram() instanceof Histogram each) {
-        counts.put(each.getTag(), each.getTotalCount());
-      }
-    }
+    Map<String, Long> counts = countsByTag(folder);
     assertThat(counts).containsKey("c.outage_failures");
     long calls = 10 + counts.get("c.outage_failures");
     assertThat(counts)
@@ -118,6 +119,52 @@ final class ConsumerLatencyTest extends ConsumerFixture {
                 calls,
                 "c.retried_messages",
                 5L));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void log_tellsUndecodableMessagesFromOtherFailures(boolean batches, @TempDir Path folder)
+      throws Exception {
+    AtomicInteger decoded = new AtomicInteger();
+    Codec<String> failsTwice =
+        new Codec<>() {
+          @Override
+          public Message encode(String value) {
+            throw new UnsupportedOperationException();
+          }
+
+          @Override
+          public String decode(Message message) throws IOException {
+            if (decoded.incrementAndGet() <= 2) {
+              throw new IOException("no JSON");
+            }
+            return "order";
+          }
+        };
+    var builder = messaging.consumer("orders", failsTwice).deadLetter("dead").maxAttempts(1);
+    MessageConsumer consumer =
+        batches
+            ? builder.startBatch(5, Duration.ofMillis(10), batch -> batch.forEach(Delivery::retry))
+            : builder.start(Delivery::retry);
+    try (LatencyLog log = LatencyLog.open(folder, Duration.ofHours(1))) {
+      log.add("c", consumer::latency);
+      broker.publish(5);
+      await().atMost(LIMIT).until(() -> count(consumer.latency(), Stage.HANDLER) == 5);
+    }
+
+    assertThat(countsByTag(folder))
+        .containsEntry("c.failed_calls", 5L)
+        .containsEntry("c.decoding_failures", 2L);
+  }
+
+  private static Map<String, Long> countsByTag(Path folder) throws IOException {
+    Map<String, Long> counts = new HashMap<>();
+    try (HistogramLogReader reader = new HistogramLogReader(folder.toFile().listFiles()[0])) {
+      while (reader.nextIntervalHistogram() instanceof Histogram each) {
+        counts.put(each.getTag(), each.getTotalCount());
+      }
+    }
+    return counts;
   }
 
   @Test

@@ -87,6 +87,9 @@ final class ListenerCall implements InvocationHandler {
   /** Leaves the message to the broker, unless {@link #end} has a reason to repeat it. */
   void reject(Rejection how, Throwable failure) {
     if (outage == null) {
+      if (ListenerFailures.isOfConversion(failure)) {
+        control.markUndecodable();
+      }
       control.reject(how, ListenerFailures.unwrap(failure));
     }
   }

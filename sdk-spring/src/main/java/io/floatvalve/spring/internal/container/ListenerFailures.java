@@ -43,6 +43,11 @@ final class ListenerFailures {
     return is("MessageRejectedWhileStoppingException", failure);
   }
 
+  /** Spring AMQP and Spring Messaging each have an exception of this name. */
+  static boolean isOfConversion(Throwable failure) {
+    return unwrap(failure).getClass().getSimpleName().equals("MessageConversionException");
+  }
+
   static boolean stopsContainer(Throwable failure) {
     return failure instanceof Error || is("FatalListenerExecutionException", failure);
   }
