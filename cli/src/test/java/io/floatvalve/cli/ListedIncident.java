@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 record ListedIncident(long start, String length, String where, String measured, String cause) {
   private static final Pattern LINES =
       Pattern.compile(
-          "(?m)^\\d+\\. (\\S+) (\\S+) UTC, for (.*?): (.*)\\R measured: (.*)\\R cause: (.*)");
+          "(?m)^\\d+\\. (\\S+) (\\S+) UTC, for (.*?): (.*)\\R cause: (.*)\\R measured: (.*)");
 
   static List<ListedIncident> in(String output) {
     return LINES
@@ -20,8 +20,8 @@ record ListedIncident(long start, String length, String where, String measured, 
                     Instant.parse(each.group(1) + "T" + each.group(2) + "Z").getEpochSecond(),
                     each.group(3),
                     each.group(4),
-                    each.group(5),
-                    each.group(6)))
+                    each.group(6),
+                    each.group(5)))
         .toList();
   }
 }

@@ -128,10 +128,11 @@ final class RecordedRunsTest {
     Properties truth = truth(run);
     String tag =
         truth.getProperty("cause").equals("broker") ? "orders.publish" : "billing.end_to_end";
-    String row = logs.output("--tag=" + tag, run.resolve("10s").toString()).lines().toList().get(1);
-    List<String> cells = List.of(row.strip().split(" "));
+    Path csv = logs.folder().resolve("numbers.csv");
+    logs.output("--tag=" + tag, "--csv=" + csv, run.resolve("10s").toString());
+    List<String> cells = List.of(Files.readAllLines(csv).get(1).split(","));
 
-    Map.of(".p99", 2, ".max", 4)
+    Map.of(".p99", 9, ".max", 11)
         .forEach(
             (figure, column) -> {
               double expected = Double.parseDouble(truth.getProperty(tag + figure));

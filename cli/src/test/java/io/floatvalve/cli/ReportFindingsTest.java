@@ -43,7 +43,7 @@ final class ReportFindingsTest {
             "finding: " + code + " of billing for 57 s in a",
             "What to try for incident 1: " + advice);
     assertThat(logs.page())
-        .contains("Findings: " + code)
+        .contains("Findings</summary><ul><li>" + code)
         .containsPattern("<li>" + code + " of billing<svg[^>]*><path d=\"M253 .5H300\"");
   }
 

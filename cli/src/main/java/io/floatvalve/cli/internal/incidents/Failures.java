@@ -1,6 +1,5 @@
 package io.floatvalve.cli.internal.incidents;
 
-import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.incidents.Incident.Kind;
 import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.SeriesName.Subset;
@@ -12,6 +11,7 @@ import io.floatvalve.cli.internal.series.Totals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Finds the times in which calls failed, or messages were not confirmed. A few bad messages are
@@ -37,8 +37,17 @@ record Failures(Timelines logs, Instances instances, SeriesName work) {
   }
 
   List<Incident> find() {
-    Timeline failed = logs.timeline(work.failures());
-    Timeline grave = work.isOfPublisher() ? failed : outage();
+    if (work.isOfPublisher()) {
+      return timesWithMany(failed(), failed()).map(this::ofPublisher).toList();
+    }
+    return Stream.concat(
+            timesWithMany(failed(), outage()).map(this::ofHandler),
+            timesWithMany(undecodable(), Timeline.EMPTY)
+                .map(time -> new Incident(Kind.UNDECODABLE, work, time, "").in(affected(time))))
+        .toList();
+  }
+
+  private Stream<Span> timesWithMany(Timeline failed, Timeline grave) {
     double usual = usualShare(failed);
     double limit =
         minShare(work) + (usual < MAX_USUAL_SHARE && !work.isOfPublisher() ? 2 * usual : 0);
@@ -50,9 +59,7 @@ record Failures(Timelines logs, Instances instances, SeriesName work) {
         .filter(
             time ->
                 Math.round(failed.count(time)) >= MIN_FAILED_CALLS
-                    || Math.round(grave.count(time)) >= MIN_GRAVE_FAILURES)
-        .map(time -> work.isOfPublisher() ? ofPublisher(time) : ofHandler(time))
-        .toList();
+                    || Math.round(grave.count(time)) >= MIN_GRAVE_FAILURES);
   }
 
   /** Returns outages whose few calls can be lost among those that caught up afterwards. */
@@ -69,6 +76,17 @@ record Failures(Timelines logs, Instances instances, SeriesName work) {
         .filter(time -> Math.round(outage.count(time)) >= MIN_BEHIND_A_STALL)
         .map(this::ofHandler)
         .toList();
+  }
+
+  /** A message that cannot be decoded is logged as a failed call, but never reaches the handler. */
+  private Timeline failed() {
+    return logs.timeline(work.failures()).without(undecodable());
+  }
+
+  private Timeline undecodable() {
+    return work.isOfPublisher()
+        ? Timeline.EMPTY
+        : logs.timeline(work.with(Subset.DECODING_FAILURES));
   }
 
   private Timeline outage() {
@@ -123,24 +141,43 @@ record Failures(Timelines logs, Instances instances, SeriesName work) {
 
   /**
    * Counts the failures of a whole incident, whose signs can each come from one instance or one
-   * part of its time. The first and last ones of an outage share their interval with healthy calls,
-   * so they lie outside the incident.
+   * part of its time.
    */
   Incident withCount(Incident incident) {
-    Span time = incident.span();
-    if (!backedOff(time)) {
-      return incident.measuring(List.of(share(work.failures(), time) + " calls failed"));
+    Incident named =
+        incident.kind() == Kind.FAILURES && backedOff(incident.span())
+            ? incident.causedBy(FindingMeaning.BACKING_OFF.cause, FindingMeaning.BACKING_OFF.advice)
+            : incident;
+    return named.measuring(List.of(count(named).describe(List.of(named))));
+  }
+
+  FailureCount count(Incident incident) {
+    if (incident.cause().equals(FindingMeaning.BACKING_OFF.cause)) {
+      return count(Subset.OUTAGE_FAILURES, wholeOutage(incident.span()));
     }
-    if (usualShare(outage()) == 0) {
-      time =
-          timesOf(outage(), any -> true).stream()
-              .filter(time::overlaps)
-              .reduce(time, Span::including);
-    }
-    return incident.measuring(
-        List.of(
-            Html.count(Math.round(outage().count(time)))
-                + " calls reported an outage (backOffOn), so the consumer backed off"));
+    return switch (incident.kind()) {
+      case RETURNED -> count(Subset.RETURNED_MESSAGES, incident.span());
+      case UNDECODABLE -> count(Subset.DECODING_FAILURES, incident.span());
+      default -> count(Subset.FAILED_CALLS, incident.span());
+    };
+  }
+
+  private FailureCount count(Subset way, Span time) {
+    Timeline failed = way == Subset.FAILED_CALLS ? failed() : logs.timeline(work.with(way));
+    return new FailureCount(
+        way, Math.round(failed.count(time)), Math.round(logs.attempts(work, time)));
+  }
+
+  /**
+   * The first and last failures of an outage share their interval with healthy calls, so they lie
+   * outside the incident.
+   */
+  private Span wholeOutage(Span time) {
+    return usualShare(outage()) == 0
+        ? timesOf(outage(), any -> true).stream()
+            .filter(time::overlaps)
+            .reduce(time, Span::including)
+        : time;
   }
 
   private Incident ofHandler(Span time) {
@@ -148,34 +185,20 @@ record Failures(Timelines logs, Instances instances, SeriesName work) {
   }
 
   private boolean backedOff(Span time) {
-    return 2 * outage().count(time) >= logs.timeline(work.failures()).count(time);
+    return 2 * outage().count(time) >= failed().count(time);
   }
 
   private Incident ofPublisher(Span time) {
     SeriesName returned = work.with(Subset.RETURNED_MESSAGES);
     Totals failed = logs.timeline(work.failures()).totals(time);
     if (2 * logs.timeline(returned).count(time) >= failed.count()) {
-      return new Incident(
-              Kind.RETURNED, returned, time, share(returned, time) + " messages were returned")
-          .in(affected(time));
+      return withCount(new Incident(Kind.RETURNED, returned, time, "").in(affected(time)));
     }
-    String measured =
-        Html.count(Math.round(failed.count()))
-            + " messages of "
-            + work.source()
-            + " were not confirmed";
-    return new Incident(
-            Kind.UNKNOWN, work.failures(), new Step(time, failed.max()).wholeWait(), measured)
+    return new Incident(Kind.UNKNOWN, work.failures(), new Step(time, failed.max()).wholeWait(), "")
+        .withUnconfirmed(Math.round(failed.count()))
         .advising(
             "Look in the application's log for the outcomes of the unconfirmed messages, which say why.")
         .in(affected(time));
-  }
-
-  private String share(SeriesName failed, Span time) {
-    long count = Math.round(logs.timeline(failed).count(time));
-    return Html.count(count)
-        + " of "
-        + Html.count(Math.max(count, Math.round(logs.attempts(work, time))));
   }
 
   private List<String> affected(Span time) {

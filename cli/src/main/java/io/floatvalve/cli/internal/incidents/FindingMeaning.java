@@ -42,7 +42,10 @@ public enum FindingMeaning {
       Effect.STOPS,
       "the consumer paused itself after repeated consumer timeouts",
       "Make the handler faster or raise the broker's consumer timeout. Then call resume(), or restart."),
-  BACKING_OFF(Effect.DELAYS, Incident.Kind.FAILURES.cause, Incident.Kind.FAILURES.advice),
+  BACKING_OFF(
+      Effect.DELAYS,
+      Incident.Kind.FAILURES.cause + " because of an outage",
+      Incident.Kind.FAILURES.advice),
   WAITING_FOR_RETRY(
       Effect.DELAYS,
       "messages waited for the retry of a failed message",

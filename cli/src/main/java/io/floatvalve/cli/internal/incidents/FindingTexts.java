@@ -4,11 +4,15 @@ import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.incidents.Findings.Occurrence;
 import io.floatvalve.cli.internal.series.Finding;
 import io.floatvalve.cli.internal.series.Recording;
+import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.Span;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -22,7 +26,7 @@ record FindingTexts(Recording run, Findings findings) {
 
   List<String> of(Incident incident) {
     return limited(
-        Findings.grouped(findings.of(incident), incident.span()).stream()
+        byCode(findings.of(incident), incident.span()).stream()
             .map(
                 times ->
                     label(times)
@@ -41,18 +45,20 @@ record FindingTexts(Recording run, Findings findings) {
     addNote(
         notes,
         "Findings that last the whole log: ",
-        Findings.grouped(findings.permanent(), run.span()).stream()
+        byCode(findings.permanent(), run.span()).stream()
             .map(times -> label(times) + where(times, run.span())));
     addNote(
         notes,
         "Findings that belong to no incident: ",
-        Findings.grouped(others, run.span()).stream()
+        byCode(others, run.span()).stream()
             .map(
                 times ->
                     label(times)
                         + " for "
                         + length(times, run.span())
-                        + (times.size() > 1 ? " in all" : "")));
+                        + (times.size() > Findings.grouped(times, run.span()).size()
+                            ? " in all"
+                            : "")));
     if (!run.findings().isComplete()) {
       notes.add(
           "The logs have so many findings that the shortest were left out. To see them, pass fewer files.");
@@ -62,14 +68,15 @@ record FindingTexts(Recording run, Findings findings) {
 
   /** If there are too many, those of the incidents are preferred. */
   List<Summary.Band> bands(List<Incident> incidents) {
-    List<List<Occurrence>> all =
-        new ArrayList<>(Findings.grouped(findings.during(run.span()), run.span()));
+    List<List<Occurrence>> all = new ArrayList<>(byCode(findings.during(run.span()), run.span()));
     Set<Finding> ofIncidents =
         incidents.stream()
             .flatMap(each -> findings.of(each).stream())
             .map(Occurrence::finding)
             .collect(Collectors.toSet());
-    all.sort(Comparator.comparing(times -> !ofIncidents.contains(times.get(0).finding())));
+    all.sort(
+        Comparator.comparing(
+            times -> times.stream().map(Occurrence::finding).noneMatch(ofIncidents::contains)));
     return all.stream()
         .limit(MAX_BANDS)
         .map(
@@ -97,15 +104,50 @@ record FindingTexts(Recording run, Findings findings) {
             .toList();
   }
 
+  /** Returns a list for each code. The one that has the most of this time is first. */
+  private static Collection<List<Occurrence>> byCode(List<Occurrence> all, Span time) {
+    return Findings.grouped(all, time).stream()
+        .flatMap(List::stream)
+        .collect(
+            Collectors.groupingBy(
+                each -> each.finding().code(), LinkedHashMap::new, Collectors.toList()))
+        .values();
+  }
+
   private static String label(List<Occurrence> times) {
-    return times.get(0).finding().label();
+    List<String> consumers = owners(times, false);
+    List<String> publishers = owners(times, true);
+    StringJoiner label = new StringJoiner(" and of ", times.get(0).finding().code() + " of ", "");
+    if (!consumers.isEmpty()) {
+      label.add(Notes.list(consumers));
+    }
+    if (!publishers.isEmpty()) {
+      label.add(
+          (publishers.size() > 1 ? "the publishers " : "the publisher ") + Notes.list(publishers));
+    }
+    return label.toString();
+  }
+
+  private static List<String> owners(List<Occurrence> times, boolean publishers) {
+    return times.stream()
+        .map(each -> each.finding().owner())
+        .filter(owner -> owner.isOfPublisher() == publishers)
+        .map(SeriesName::source)
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   private static String length(List<Occurrence> times, Span within) {
-    return Durations.ofSeconds(Findings.seconds(times, within));
+    List<List<Occurrence>> byOwner = Findings.grouped(times, within);
+    return (byOwner.size() > 1 ? "up to " : "")
+        + Durations.ofSeconds(Findings.seconds(byOwner.get(0), within));
   }
 
   private String where(List<Occurrence> times, Span within) {
-    return " in " + Notes.list(findings.instancesOf(times, within));
+    List<String> names = findings.instancesOf(times, within);
+    return names.size() > 1 && names.containsAll(findings.instancesWithTheOwners(times, within))
+        ? " in all instances"
+        : " in " + Notes.list(names);
   }
 }

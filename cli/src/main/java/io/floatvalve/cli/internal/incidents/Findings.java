@@ -5,6 +5,7 @@ import io.floatvalve.cli.internal.series.FindingPeriods;
 import io.floatvalve.cli.internal.series.FindingPeriods.Period;
 import io.floatvalve.cli.internal.series.LogHistory;
 import io.floatvalve.cli.internal.series.Recording;
+import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.Span;
 import io.floatvalve.cli.internal.series.Timeline;
 import java.util.ArrayList;
@@ -164,6 +165,16 @@ final class Findings {
         .map(part -> instances.nameOf(part.log()))
         .distinct()
         .sorted()
+        .toList();
+  }
+
+  /** Returns the instances that could have had these findings in this time. */
+  List<String> instancesWithTheOwners(List<Occurrence> times, Span within) {
+    List<SeriesName> owners = times.stream().map(each -> each.finding.owner()).distinct().toList();
+    return run.logs().stream()
+        .filter(log -> log.lifetime().overlaps(within))
+        .filter(log -> owners.contains(Finding.MESSAGING) || owners.stream().anyMatch(log::has))
+        .map(instances::nameOf)
         .toList();
   }
 

@@ -2,7 +2,6 @@ package io.floatvalve.cli.internal.incidents;
 
 import io.floatvalve.cli.internal.series.Finding;
 import io.floatvalve.cli.internal.series.SeriesName;
-import io.floatvalve.cli.internal.series.SeriesName.Subset;
 import io.floatvalve.cli.internal.series.Span;
 import io.floatvalve.cli.internal.series.Timeline.Step;
 import java.util.List;
@@ -15,6 +14,7 @@ import java.util.stream.Stream;
  *     best
  * @param instances empty unless the logs show that only these were affected
  * @param waitMillis the longest wait of a message, or 0 if none has waited unusually long
+ * @param unconfirmed the number of published messages that were not confirmed
  * @param cause that of the kind, unless findings show what the latencies do not
  */
 record Incident(
@@ -24,6 +24,7 @@ record Incident(
     Span span,
     List<String> measured,
     double waitMillis,
+    long unconfirmed,
     String cause,
     String advice) {
   /** Each kind can look like those after it. For example, calls that time out are also slow. */
@@ -40,6 +41,9 @@ record Incident(
     FAILURES(
         "the handler failed",
         "Look for the handler's exceptions in the application's log, and at what it calls, such as a database."),
+    UNDECODABLE(
+        "messages could not be decoded",
+        "Look for the reason in the dead letters or the application's log. Then correct the publisher, or the consumer's codec or class, and replay the dead letters."),
     HANDLER(
         "the handler became slower",
         "Look at what the handler waits for, such as a database or another service. If it must be that slow, raise concurrency."),
@@ -59,6 +63,15 @@ record Incident(
       this.advice = advice;
     }
 
+    boolean hasFailedCalls() {
+      return this == FAILURES || this == UNDECODABLE;
+    }
+
+    /** Decoding fails at once, so a backlog at the same time has a cause of its own. */
+    boolean canDelayOthers() {
+      return this != UNDECODABLE;
+    }
+
     /** Returns whether such trouble also reaches other publishers and consumers. */
     boolean affectsAll() {
       return this == BROKER || this == PAUSE || this == RESTART;
@@ -73,6 +86,7 @@ record Incident(
         span,
         measured.isEmpty() ? List.of() : List.of(measured),
         0,
+        0,
         kind.cause,
         kind.advice);
   }
@@ -86,7 +100,8 @@ record Incident(
   }
 
   Incident in(List<String> affected) {
-    return new Incident(kind, series, affected, span, measured, waitMillis, cause, advice);
+    return new Incident(
+        kind, series, affected, span, measured, waitMillis, unconfirmed, cause, advice);
   }
 
   Incident advising(String text) {
@@ -94,15 +109,21 @@ record Incident(
   }
 
   Incident causedBy(String newCause, String newAdvice) {
-    return new Incident(kind, series, instances, span, measured, waitMillis, newCause, newAdvice);
+    return new Incident(
+        kind, series, instances, span, measured, waitMillis, unconfirmed, newCause, newAdvice);
   }
 
   Incident measuring(List<String> texts) {
-    return new Incident(kind, series, instances, span, texts, waitMillis, cause, advice);
+    return new Incident(
+        kind, series, instances, span, texts, waitMillis, unconfirmed, cause, advice);
   }
 
   Incident alsoMeasuring(String text) {
     return measuring(union(measured, List.of(text)));
+  }
+
+  Incident withUnconfirmed(long count) {
+    return new Incident(kind, series, instances, span, measured, waitMillis, count, cause, advice);
   }
 
   Incident withWait(SeriesName stage, double millis) {
@@ -113,6 +134,7 @@ record Incident(
         span,
         measured,
         Math.max(waitMillis, millis),
+        unconfirmed,
         cause,
         advice);
   }
@@ -126,16 +148,14 @@ record Incident(
             : this;
     boolean onlySome =
         !instances.isEmpty() && (!same || !other.instances.isEmpty() || !other.owner().isWork());
-    boolean isNews =
-        measured.isEmpty()
-            || (other.owner().is(Subset.UNCONFIRMED_MESSAGES) && !series.contains(other.owner()));
     return new Incident(
         kind,
         union(series, other.series),
         onlySome ? union(instances, other.instances) : List.of(),
         same ? span.including(other.span) : span,
-        isNews ? union(measured, other.measured) : main.measured,
+        main.measured.isEmpty() ? union(measured, other.measured) : main.measured,
         Math.max(waitMillis, other.waitMillis),
+        unconfirmed + other.unconfirmed,
         cause,
         advice);
   }

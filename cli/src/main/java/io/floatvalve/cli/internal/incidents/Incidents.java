@@ -188,7 +188,7 @@ final class Incidents {
         .addTo(joinSigns(fromFindings)).stream()
             .map(
                 each ->
-                    each.kind() == Kind.FAILURES
+                    each.kind().hasFailedCalls()
                         ? new Failures(run::timeline, instances, each.owner()).withCount(each)
                         : each)
             .map(fromFindings::explain)
@@ -229,6 +229,7 @@ final class Incidents {
     }
     boolean mayFollow =
         (sign.kind() == Kind.UNKNOWN || sign.kind() == Kind.TRAFFIC)
+            && known.kind().canDelayOthers()
             && sign.waitMillis() < 4e3 * known.span().seconds()
             && !new Stall(sign.owner(), sign.span(), sign.waitMillis()).interrupts(known, run);
     return (known.kind().affectsAll() || known.owner().hasSameOwner(sign.owner()))

@@ -20,8 +20,12 @@ final class Notes {
   private Notes() {}
 
   static String list(List<String> names) {
-    return String.join(", ", names.subList(0, Math.min(MAX_NAMES, names.size())))
-        + (names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "");
+    return list(names, MAX_NAMES);
+  }
+
+  static String list(List<String> names, int limit) {
+    return String.join(", ", names.subList(0, Math.min(limit, names.size())))
+        + (names.size() > limit ? " and " + (names.size() - limit) + " more" : "");
   }
 
   /** Returns whether most messages of a consumer have no time for their way from the publisher. */

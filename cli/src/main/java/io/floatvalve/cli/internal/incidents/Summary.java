@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 /** The texts at the top of a latency report, which the terminal also prints. */
 public final class Summary {
   private static final int MAX_ROWS = 50;
+  private static final int MAX_NAMES_IN_A_ROW = 20;
 
   /** An incident. {@code instances} is empty unless only some were affected. */
   public record Row(
@@ -28,7 +29,12 @@ public final class Summary {
       String instances,
       String measured,
       String cause,
-      List<String> findings) {}
+      List<String> findings) {
+    /** Returns the cause in words that need no label before them. */
+    public String heading() {
+      return cause.equals(Kind.UNKNOWN.cause) ? "the logs do not show the cause" : cause;
+    }
+  }
 
   /** The times of a finding. */
   public record Band(String label, List<Span> times) {}
@@ -49,7 +55,8 @@ public final class Summary {
     Incidents found = new Incidents(run, all);
     Findings findings = new Findings(run, all);
     findingTexts = new FindingTexts(run, findings);
-    incidents = found.list(findings);
+    List<Incident> separate = found.list(findings);
+    incidents = new SharedIncidents(run, all).join(separate);
     listed =
         incidents.stream()
             .sorted(Comparator.comparingDouble((Incident each) -> each.span().seconds()).reversed())
@@ -59,7 +66,7 @@ public final class Summary {
     if (listed.size() < incidents.size()) {
       notes.add("Only the " + MAX_ROWS + " longest incidents are listed.");
     }
-    Incidents.worksIn(run).forEach(work -> compare(all.during(work, run.span())));
+    Incidents.worksIn(run).forEach(work -> compare(all.during(work, run.span()), separate));
     Stream.of(
             Notes.failures(run),
             Notes.unmeasured(run),
@@ -75,7 +82,7 @@ public final class Summary {
     return new Summary(run);
   }
 
-  private void compare(List<Instances.Row> rows) {
+  private void compare(List<Instances.Row> rows, List<Incident> separate) {
     if (rows.size() > 1) {
       List<Instances.Row> odd = Instances.odd(rows);
       instances.add(
@@ -83,7 +90,7 @@ public final class Summary {
               .map(
                   row -> {
                     long named =
-                        incidents.stream()
+                        separate.stream()
                             .filter(
                                 each ->
                                     each.owner().hasSameOwner(row.work())
@@ -116,7 +123,7 @@ public final class Summary {
             ? "1 incident in " + time + ". It"
             : Html.count(incidents.size()) + " incidents in " + time + ". The longest")
         + " affected "
-        + names(longest)
+        + Notes.list(names(longest))
         + " for "
         + Durations.ofSeconds(longest.span().seconds())
         + (longest.cause().equals(Kind.UNKNOWN.cause) ? "." : ": " + longest.cause() + ".");
@@ -147,7 +154,7 @@ public final class Summary {
                     each.span(),
                     each.span().describeStart(),
                     Durations.ofSeconds(each.span().seconds()),
-                    names(each),
+                    Notes.list(names(each), MAX_NAMES_IN_A_ROW),
                     Notes.list(each.instances()),
                     measured(each),
                     each.cause(),
@@ -159,16 +166,19 @@ public final class Summary {
     return findingTexts.bands(listed);
   }
 
-  private static String names(Incident incident) {
-    return Notes.list(
-        incident.series().stream()
-            .map(name -> name.equals(SeriesName.PLANNED) ? "the load test" : name.source())
-            .distinct()
-            .toList());
+  private static List<String> names(Incident incident) {
+    return incident.series().stream()
+        .map(name -> name.equals(SeriesName.PLANNED) ? "the load test" : name.source())
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   private String measured(Incident incident) {
     List<String> parts = new ArrayList<>(incident.measured());
+    if (incident.unconfirmed() > 0) {
+      parts.add(unconfirmed(incident));
+    }
     double retries = retryMillis(incident);
     if (incident.waitMillis() > 0) {
       parts.add(
@@ -184,10 +194,24 @@ public final class Summary {
     return String.join("; ", parts);
   }
 
+  private static String unconfirmed(Incident incident) {
+    List<String> publishers =
+        incident.series().stream()
+            .filter(name -> name.is(Subset.UNCONFIRMED_MESSAGES))
+            .map(SeriesName::source)
+            .sorted()
+            .toList();
+    return "%s messages of %s were not confirmed"
+        .formatted(Html.count(incident.unconfirmed()), Notes.list(publishers));
+  }
+
   private double retryMillis(Incident incident) {
-    return incident.kind() != Kind.FAILURES
+    return !incident.kind().hasFailedCalls()
         ? 0
-        : run.timeline(incident.owner().with(Subset.RETRIED_MESSAGES)).steps().stream()
+        : incident.series().stream()
+            .map(name -> name.with(Subset.RETRIED_MESSAGES))
+            .distinct()
+            .flatMap(name -> run.timeline(name).steps().stream())
             .filter(step -> step.wholeWait().overlaps(incident.span()))
             .mapToDouble(Step::maxMillis)
             .max()
@@ -228,6 +252,7 @@ public final class Summary {
     List<String> lines = new ArrayList<>(List.of(verdict()));
     int number = 0;
     for (Row row : rows()) {
+      lines.add("");
       lines.add(
           "%d. %s, for %s: %s%s"
               .formatted(
@@ -236,9 +261,12 @@ public final class Summary {
                   row.length,
                   row.names,
                   row.instances.isEmpty() ? "" : ", in " + row.instances));
-      lines.add("   measured: " + row.measured);
       lines.add("   cause: " + row.cause);
+      lines.add("   measured: " + row.measured);
       row.findings.forEach(finding -> lines.add("   finding: " + finding));
+    }
+    if (!listed.isEmpty() && !notes().isEmpty()) {
+      lines.add("");
     }
     lines.addAll(notes());
     return lines;

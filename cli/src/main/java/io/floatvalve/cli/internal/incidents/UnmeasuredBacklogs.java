@@ -74,7 +74,8 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
     SeriesName owner = time.finding().owner();
     for (int i = 0; i < all.size(); i++) {
       Incident known = all.get(i);
-      if (!known.span().widenedBy(Incidents.SAME_TROUBLE_SECONDS).overlaps(found.span())
+      if (!known.kind().canDelayOthers()
+          || !known.span().widenedBy(Incidents.SAME_TROUBLE_SECONDS).overlaps(found.span())
           || new FindingCause(run, instances, findings).showsEarlierCause(found, known)) {
         continue;
       }

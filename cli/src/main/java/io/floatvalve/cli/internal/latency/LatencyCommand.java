@@ -239,7 +239,9 @@ public final class LatencyCommand implements Callable<Integer> {
             Html.millis(latency.millisAt(100))));
     result.notes().forEach(note -> print("  " + note));
     if (!result.keptUp()) {
-      Summary.of(result.recording()).lines().forEach(line -> print("  " + line));
+      Summary.of(result.recording()).lines().stream()
+          .filter(line -> !line.isEmpty())
+          .forEach(line -> print("  " + line));
     }
   }
 

@@ -32,7 +32,8 @@ record RatesPage(List<LatencyResult> results) {
     LatencyResult result = firstThatFellBehind().orElse(results.get(results.size() - 1));
     page.summary(
         "At " + Html.count(result.rate()) + "/s: " + result.verdict() + ". ",
-        Summary.of(result.recording()));
+        Summary.of(result.recording()),
+        "");
   }
 
   private Optional<LatencyResult> firstThatFellBehind() {

@@ -22,7 +22,7 @@ public final class Chart {
 
   private record Readout(double reach, String heading) {}
 
-  private record Band(double from, double to, String label) {}
+  private record Band(double from, double to) {}
 
   private final String title;
   private final String xUnit;
@@ -55,9 +55,9 @@ public final class Chart {
     marks.put(x, label);
   }
 
-  /** Shades a part of the horizontal axis. Bands must be added from left to right. */
-  void band(double from, double to, String label) {
-    bands.add(new Band(from, to, label));
+  /** Shades and numbers a part of the horizontal axis. Bands must be added from left to right. */
+  void band(double from, double to) {
+    bands.add(new Band(from, to));
   }
 
   /** Shows a heading, and each line's nearest value within {@code reach}, under the pointer. */
@@ -131,7 +131,7 @@ public final class Chart {
     }
     return html
         + (wholeWidth
-            ? "</ul>\n<div class=\"plot whole\">" + new Drawing("widest", 1090, 260).svg()
+            ? "</ul>\n<div class=\"plot whole\">" + new Drawing("widest", 1090, 220).svg()
             : "</ul>\n<div class=\"plot\">")
         + new Drawing("wide", 520, 260).svg()
         + new Drawing("narrow", 340, 230).svg()
@@ -208,7 +208,9 @@ public final class Chart {
     }
 
     private String svg() {
-      drawBands();
+      IncidentBands incidents = new IncidentBands(TOP, bottom);
+      bands.forEach(band -> incidents.add(x(band.from), Math.min(right, x(band.to))));
+      svg.append(incidents.shadesSvg());
       drawGrid();
       marks.forEach(
           (at, label) -> {
@@ -216,23 +218,7 @@ public final class Chart {
             text("middle bad", x(at), 14, label);
           });
       lines.forEach(this::drawLine);
-      return svg + "</svg>\n";
-    }
-
-    private void drawBands() {
-      double labelled = 0;
-      for (Band band : bands) {
-        double left = x(band.from);
-        double width = Math.max(2, Math.min(right, x(band.to)) - left);
-        svg.append(
-            Html.format(
-                "<rect class=\"band\" x=\"%.1f\" y=\"%.0f\" width=\"%.1f\" height=\"%.0f\"/>",
-                left, TOP, width, bottom - TOP));
-        if (left + width / 2 - labelled >= 16) {
-          labelled = left + width / 2;
-          text("middle bad", labelled, TOP - 3, band.label);
-        }
-      }
+      return svg + incidents.labelsSvg() + "</svg>\n";
     }
 
     private void drawLine(Line line) {
@@ -266,7 +252,7 @@ public final class Chart {
               });
       rule("axis", LEFT, bottom, right, bottom);
       text("middle", (LEFT + right) / 2, bottom + 34, xUnit);
-      text("start", 0, 12, yUnit);
+      text("start", 0, 10, yUnit);
     }
 
     private void rule(String style, double x1, double y1, double x2, double y2) {

@@ -140,10 +140,7 @@ public record Charts(Recording run, Recording baseline, List<Summary.Row> incide
                 title, timeUnit().name().toLowerCase(Locale.ROOT), unit, Scale.LINEAR, scale);
     chart.include(x(run, run.span().start()));
     chart.include(x(run, run.span().end()));
-    for (int i = 0; i < incidents.size(); i++) {
-      Span span = incidents.get(i).span();
-      chart.band(x(run, span.start()), x(run, span.end()), Integer.toString(i + 1));
-    }
+    incidents.forEach(each -> chart.band(x(run, each.span().start()), x(run, each.span().end())));
     return chart;
   }
 

@@ -19,14 +19,16 @@ final class FindingBands {
     if (bands.isEmpty()) {
       return "";
     }
-    StringBuilder html = new StringBuilder("<ul class=\"findings\" aria-label=\"Findings\">\n");
+    StringBuilder html =
+        new StringBuilder(
+            "<details><summary>Findings over time</summary><ul class=\"findings\" aria-label=\"Findings\">\n");
     for (Summary.Band band : bands) {
       html.append(
           Html.format(
               "<li>%s<svg viewBox=\"0 0 %d 1\" preserveAspectRatio=\"none\" aria-hidden=\"true\"><path d=\"%s\"/></svg></li>\n",
               band.label(), PARTS, path(band.times(), share)));
     }
-    return html + "</ul>";
+    return html + "</ul></details>";
   }
 
   private static String path(List<Span> times, DoubleUnaryOperator share) {

@@ -34,13 +34,15 @@ public final class Page {
   }
 
   /**
-   * Adds what a reader should see first: the verdict after a prefix, the incidents, and the notes.
+   * Adds what a reader should see first: the verdict after a prefix, a chart (which may be empty),
+   * the incidents, and the notes.
    */
-  public void summary(String prefix, Summary summary) {
+  public void summary(String prefix, Summary summary, String chartHtml) {
     html.append(
         Html.format(
-            "<section class=\"summary\">\n<p><b>%s%s</b></p>\n", prefix, summary.verdict()));
-    html.append(SummaryTables.incidents(summary.rows()));
+            "<section class=\"summary%s\">\n<p><b>%s%s</b></p>\n",
+            summary.rows().isEmpty() ? "" : " troubled", prefix, summary.verdict()));
+    html.append(chartHtml).append(SummaryTables.incidents(summary.rows()));
     summary.notes().forEach(text -> paragraph("soft", text));
     html.append("</section>\n");
   }

@@ -6,8 +6,9 @@ import io.floatvalve.cli.internal.incidents.Instances;
 import io.floatvalve.cli.internal.incidents.Summary;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Collectors;
 
-/** Writes the tables of the incidents and of the instances. A table without rows is left out. */
+/** Writes the list of the incidents and the table of the instances. An empty one is left out. */
 public final class SummaryTables {
   private static final int MAX_INSTANCES = 12;
 
@@ -17,29 +18,32 @@ public final class SummaryTables {
     if (rows.isEmpty()) {
       return "";
     }
-    StringBuilder html =
-        new StringBuilder(
-            "<table class=\"incidents\"><tr><th><th>when<th>how long<th>where<th>measured<th>cause</tr>\n");
+    StringBuilder html = new StringBuilder("<ol class=\"incidents\">\n");
     int number = 0;
     for (Summary.Row row : rows) {
       html.append(
           Html.format(
-              "<tr><td class=\"bad\">%d<td>%s<td>%s<td>%s<b>%s</b><td>%s<td>%s</tr>\n",
+              "<li><span class=\"badge\">%d</span><div><h3>%s</h3>%s<b>%s</b><small>%s, for %s</small></div><div>%s",
               ++number,
+              row.heading(),
+              row.names(),
+              row.instances().isEmpty() ? "" : " in " + row.instances(),
               row.when(),
               row.length(),
-              row.names(),
-              row.instances(),
-              row.measured().replaceAll("(?<=\\d) ", "\u00a0"),
-              row.cause()));
-      if (!row.findings().isEmpty()) {
-        html.append(
-            Html.format(
-                "<tr class=\"found\"><td><td colspan=\"5\">Findings: %s</tr>\n",
-                String.join("; ", row.findings())));
-      }
+              row.measured().replaceAll("(?<=\\d) ", "\u00a0")));
+      html.append(folded(row.findings())).append("</div></li>\n");
     }
-    return html + "</table>\n";
+    return html + "</ol>\n";
+  }
+
+  private static String folded(List<String> findings) {
+    return findings.isEmpty()
+        ? ""
+        : findings.stream()
+            .map(each -> Html.format("<li>%s</li>", each))
+            .collect(
+                Collectors.joining(
+                    "", "<details><summary>Findings</summary><ul>", "</ul></details>"));
   }
 
   public static String instances(List<List<Summary.Compared>> groups) {

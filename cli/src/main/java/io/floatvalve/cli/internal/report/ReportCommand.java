@@ -1,5 +1,6 @@
 package io.floatvalve.cli.internal.report;
 
+import io.floatvalve.Latency.Stage;
 import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.common.Progress;
@@ -18,7 +19,6 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +34,8 @@ import picocli.CommandLine.Spec;
     name = "report",
     description = "Writes one HTML page with charts of HdrHistogram interval logs.")
 public final class ReportCommand implements Callable<Integer> {
+  private static final String ROW = "%14s %10s %10s %10s %10s  %s%n";
+
   @Spec private CommandSpec command = CommandSpec.create();
 
   @Parameters(
@@ -80,7 +82,7 @@ public final class ReportCommand implements Callable<Integer> {
   @Option(
       names = "--tag",
       paramLabel = "REGEX",
-      description = "Uses only the tags that contain a match.")
+      description = "Uses only the tags that contain a match, and prints each of them.")
   private Pattern tags = Pattern.compile("");
 
   @Option(
@@ -112,14 +114,18 @@ public final class ReportCommand implements Callable<Integer> {
     Summary summary = Summary.of(run);
 
     Page page = new Page(title);
-    page.paragraph("soft", describe(logs, run) + " · values read as " + unit.word());
+    page.paragraph("soft", describe(run));
     if (!baselineFiles.isEmpty()) {
-      page.paragraph("soft", "Baseline: " + describe(baselineLogs, baseline));
+      page.paragraph("soft", "Baseline: " + baselineLogs.names() + " · " + describe(baseline));
     }
     warnings.forEach(warning -> page.paragraph("bad", warning));
     new ReportPage(run, baseline, summary).addTo(page);
     page.write(
-        out, "Each percentile comes from a sum of histograms. No percentiles were averaged.");
+        out,
+        logs.names()
+            + " · values read as "
+            + unit.word()
+            + ". Each percentile comes from a sum of histograms. No percentiles were averaged.");
     writeCsv(run, baseline);
     printSummary(run, summary.lines(), command.commandLine().getOut());
     return 0;
@@ -155,11 +161,9 @@ public final class ReportCommand implements Callable<Integer> {
     }
   }
 
-  private static String describe(LogFiles logs, Recording recording) {
+  private static String describe(Recording recording) {
     Span span = recording.span();
-    return logs.names()
-        + " · "
-        + Durations.ofSeconds(span.seconds())
+    return Durations.ofSeconds(span.seconds())
         + (span.hasDates() ? " from " + Html.date(span.start()) : "");
   }
 
@@ -173,22 +177,31 @@ public final class ReportCommand implements Callable<Integer> {
   }
 
   private void printSummary(Recording run, List<String> summary, PrintWriter terminal) {
-    terminal.printf(
-        "%14s %10s %10s %10s %10s  %s%n",
-        "messages", "p50 ms", "p99 ms", "p99.9 ms", "max ms", "stage");
-    for (SeriesName name : run.names()) {
+    summary.forEach(sentence -> terminal.println(Terminal.safe(sentence)));
+    terminal.println();
+    terminal.printf(ROW, "messages", "p50", "p99", "p99.9", "max", "stage");
+    for (SeriesName name : printedStages(run)) {
       Series series = run.get(name);
       terminal.printf(
-          Locale.ROOT,
-          "%,14d %10.3f %10.3f %10.3f %10.3f  %s%n",
-          series.count(),
-          series.millisAt(50),
-          series.millisAt(99),
-          series.millisAt(99.9),
-          series.millisAt(100),
+          ROW,
+          Html.count(series.count()),
+          Durations.ofMillis(series.millisAt(50)),
+          Durations.ofMillis(series.millisAt(99)),
+          Durations.ofMillis(series.millisAt(99.9)),
+          Durations.ofMillis(series.millisAt(100)),
           Terminal.safe(name.label()));
     }
-    summary.forEach(sentence -> terminal.println(Terminal.safe(sentence)));
     terminal.println("The results are in " + Terminal.safe(out.toString()));
+  }
+
+  /** Leaves out the parts of a whole latency, which would push the verdict off the screen. */
+  private List<SeriesName> printedStages(Recording run) {
+    boolean areChosen = command.commandLine().getParseResult().hasMatchedOption("--tag");
+    return run.names().stream().filter(name -> areChosen || !isPart(name, run)).toList();
+  }
+
+  private static boolean isPart(SeriesName name, Recording run) {
+    SeriesName whole = name.with(name.isOfPublisher() ? Stage.PUBLISH : Stage.END_TO_END);
+    return !name.stage().isEmpty() && !name.equals(whole) && run.has(whole);
   }
 }

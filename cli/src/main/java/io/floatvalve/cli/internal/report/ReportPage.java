@@ -23,9 +23,8 @@ import java.util.stream.Collectors;
  */
 record ReportPage(Recording run, Recording baseline, Summary summary) {
   void addTo(Page page) {
-    page.summary("", summary);
     Charts charts = new Charts(run, baseline, summary.rows());
-    page.addHtml(charts.rates(summary.bands()));
+    page.summary("", summary, charts.rates(summary.bands()));
     page.addHtml(SummaryTables.instances(summary.instances()));
     Set<SeriesName> names = new TreeSet<>(run.names());
     names.addAll(baseline.names());

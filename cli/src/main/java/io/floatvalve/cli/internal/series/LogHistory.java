@@ -65,6 +65,7 @@ public final class LogHistory {
         || name.is(Stage.PUBLISH)
         || name.is(Subset.FAILED_CALLS)
         || name.is(Subset.OUTAGE_FAILURES)
+        || name.is(Subset.DECODING_FAILURES)
         || name.is(Subset.UNCONFIRMED_MESSAGES)
         || name.is(Subset.RETURNED_MESSAGES)) {
       timelines

@@ -12,6 +12,7 @@ public record SeriesName(String source, String stage) implements Comparable<Seri
   public enum Subset {
     FAILED_CALLS,
     OUTAGE_FAILURES,
+    DECODING_FAILURES,
     RETRIED_MESSAGES,
     UNCONFIRMED_MESSAGES,
     RETURNED_MESSAGES
@@ -30,6 +31,7 @@ public record SeriesName(String source, String stage) implements Comparable<Seri
           "retried_messages",
           "failed_calls",
           "outage_failures",
+          "decoding_failures",
           "unconfirmed_messages",
           "returned_messages");
 

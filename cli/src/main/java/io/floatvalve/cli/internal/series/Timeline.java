@@ -88,6 +88,24 @@ public final class Timeline {
     span = all;
   }
 
+  /** Returns the counts that remain without a subset. The maxima are still those of the whole. */
+  public Timeline without(Timeline subset) {
+    if (subset == EMPTY || this == EMPTY) {
+      return this;
+    }
+    Timeline rest = new Timeline(false, capacity);
+    rest.span = span;
+    rest.width = width;
+    for (long step = first(span); step <= last(span); step++) {
+      Totals all = get(step);
+      double share = 1 - subset.count(spanOf(step)) / all.count();
+      if (share > 1e-4) { // less is a rounding error
+        rest.add(step, all.times(share));
+      }
+    }
+    return rest;
+  }
+
   public Span span() {
     return span;
   }

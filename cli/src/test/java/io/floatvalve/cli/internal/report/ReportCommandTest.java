@@ -52,8 +52,11 @@ final class ReportCommandTest {
     // The last columns are the totals: count, p50, p90, p99, p99.9, p99.99 and the maximum.
     String[] total = lines.get(lines.size() - 1).split(",", -1);
 
-    assertThat(summary(report(log)))
-        .contains(String.join(" ", "100,000", total[6], total[8], total[9], total[11], "a"));
+    Path csv = folder.resolve("numbers.csv");
+    report(log, "--csv=" + csv);
+
+    assertThat(Files.readAllLines(csv).get(1))
+        .endsWith(String.join(",", ",100000", total[6], total[7], total[8], total[9], total[11]));
   }
 
   @Test
@@ -64,7 +67,7 @@ final class ReportCommandTest {
             file("b.hlog", line("a", 0, 100, 5)),
             "--unit=ms");
 
-    assertThat(summary(run)).contains("1,000 1.000 1.000 100.000 100.000 a");
+    assertThat(summary(run)).contains("1,000 1.00 ms 1.00 ms 100 ms 100 ms a");
   }
 
   @Test
@@ -108,7 +111,7 @@ final class ReportCommandTest {
     new HistogramLogWriter(bytes).outputIntervalHistogram(0, 1, values);
 
     assertThat(summary(report(file("a.hlog", bytes.toString(StandardCharsets.UTF_8)), "--unit=ms")))
-        .contains("0.250 untagged");
+        .contains("0.250 ms untagged");
   }
 
   @ParameterizedTest
@@ -119,7 +122,7 @@ final class ReportCommandTest {
         Files.writeString(
             folder.resolve("a.hlog"), text.replace("\n", "\r\n"), Charset.forName(charset));
 
-    assertThat(summary(report(log.toString(), "--unit=ms"))).contains(" 7 1.000");
+    assertThat(summary(report(log.toString(), "--unit=ms"))).contains(" 7 1.00 ms");
   }
 
   @Test
@@ -128,7 +131,7 @@ final class ReportCommandTest {
     for (int length = 1; length < line.replaceAll("=*\\s+$", "").length(); length++) {
       Run run = report(file("a.hlog", line + line.substring(0, length)), "--unit=ms");
 
-      assertThat(summary(run)).contains(" 7 1.000");
+      assertThat(summary(run)).contains(" 7 1.00 ms");
       assertThat(run.err()).contains("a.hlog, line 2: the last line is cut");
     }
   }
