@@ -4,12 +4,12 @@ import io.floatvalve.MessageConsumer;
 import io.floatvalve.MessageHandler;
 import io.floatvalve.Publisher;
 
-/** A broker with one queue, on which the demo can cause faults. */
+/** A broker on which the demo can cause faults. */
 interface DemoBroker extends AutoCloseable {
   /** Returns the name and address of the broker, to be printed. */
   String description();
 
-  /** Opens a publisher to the queue. {@link #cutConnection} cuts its connection. */
+  /** Opens a publisher to the queue of part 1. {@link #cutConnection} cuts its connection. */
   Publisher<String> openPublisher();
 
   MessageConsumer startConsumer(MessageHandler<String> handler);
@@ -25,7 +25,16 @@ interface DemoBroker extends AutoCloseable {
 
   void cutConnection();
 
-  /** Deletes the queue. Stops the broker if the demo has started it. */
+  /** Returns the address for connections without faults. */
+  String uri();
+
+  /** Creates a queue or topic that lasts as long as the demo, and returns its full name. */
+  String createQueue(String name);
+
+  /** Opens a publisher whose connection has no faults. */
+  Publisher<String> publisherTo(String queue);
+
+  /** Deletes the queues. Stops the broker if the demo has started it. */
   @Override
   void close();
 }

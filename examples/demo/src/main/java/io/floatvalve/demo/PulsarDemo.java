@@ -57,6 +57,21 @@ final class PulsarDemo implements DemoBroker {
   }
 
   @Override
+  public String uri() {
+    return node.serviceUrl();
+  }
+
+  @Override
+  public String createQueue(String name) {
+    return TOPIC + "-" + name; // the first consumer creates it
+  }
+
+  @Override
+  public Publisher<String> publisherTo(String queue) {
+    return consuming.publisher(queue, Codec.text()).open();
+  }
+
+  @Override
   public void close() {
     publishing.close();
     consuming.close();

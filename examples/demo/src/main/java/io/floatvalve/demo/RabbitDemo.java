@@ -11,7 +11,9 @@ import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
 import java.net.URI;
+import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** The demo on RabbitMQ. */
 final class RabbitDemo implements DemoBroker {
@@ -19,6 +21,7 @@ final class RabbitDemo implements DemoBroker {
   private static final String EXCHANGE = "amq.direct";
 
   private final String queue = "floatvalve-demo-" + UUID.randomUUID();
+  private final List<String> allQueues = new CopyOnWriteArrayList<>(List.of(queue));
   private final RabbitNode node;
   private final FaultProxy network;
   private final RabbitMessaging publishing;
@@ -36,7 +39,7 @@ final class RabbitDemo implements DemoBroker {
             .argument("x-overflow", "reject-publish")
             .argument("x-expires", 60_000)); // deletes the queue if this process is killed
     if (node.origin() == RabbitNode.Origin.EXTERNAL) {
-      Runtime.getRuntime().addShutdownHook(new Thread(this::deleteQueue));
+      Runtime.getRuntime().addShutdownHook(new Thread(this::deleteQueues));
     }
   }
 
@@ -91,6 +94,24 @@ final class RabbitDemo implements DemoBroker {
   }
 
   @Override
+  public String uri() {
+    return node.uri();
+  }
+
+  @Override
+  public String createQueue(String name) {
+    String fullName = queue + "-" + name;
+    allQueues.add(fullName);
+    consuming.declare(RabbitQueue.classic(fullName).argument("x-expires", 300_000));
+    return fullName;
+  }
+
+  @Override
+  public Publisher<String> publisherTo(String queue) {
+    return consuming.publisher(queue, Codec.text()).open();
+  }
+
+  @Override
   public void close() {
     publishing.close();
     consuming.close();
@@ -98,16 +119,18 @@ final class RabbitDemo implements DemoBroker {
     node.close();
   }
 
-  private void deleteQueue() {
+  private void deleteQueues() {
     var factory = new ConnectionFactory();
     try {
       factory.setUri(node.uri());
       try (var connection = factory.newConnection();
           var channel = connection.createChannel()) {
-        channel.queueDelete(queue);
+        for (String each : allQueues) {
+          channel.queueDelete(each);
+        }
       }
     } catch (Exception e) {
-      System.err.println("The queue " + queue + " could not be deleted: " + e);
+      System.err.println("The queues " + allQueues + " could not be deleted: " + e);
     }
   }
 }
