@@ -89,6 +89,25 @@ final class SeveralConsumersTest {
     assertThat(logs.page()).contains("&lt;q7&gt;").doesNotContain("<q");
   }
 
+  /** The same faults, for one listener whose pool waits 30 s, so that only 3 calls fail. */
+  @Test
+  void callsThatWaitForAConnection_belongToTheOutage() {
+    assertThat(ListedIncident.in(logs.output("src/test/waiting-pool")))
+        .extracting(ListedIncident::cause)
+        .containsExactly(SLOWER, OUTAGE);
+  }
+
+  @Test
+  void slowCallsThatOutlastAnOutage_stayApart() throws IOException {
+    List<ListedIncident> incidents =
+        incidents(
+            i ->
+                calls("a", i, i / 3 == 10, "outage_failures")
+                    + (i >= 33 && i <= 50 ? series("a.handler", i, 25_000, 16) : ""));
+
+    assertThat(incidents).extracting(ListedIncident::cause).containsExactly(OUTAGE, SLOWER);
+  }
+
   @Test
   void failedCalls_areSummed() throws IOException {
     assertThat(incidents(i -> repeat(2, n -> calls("q" + n, i, i / 6 == 5))))

@@ -1,6 +1,5 @@
 package io.floatvalve.demo;
 
-
 import io.floatvalve.Latency;
 import io.floatvalve.Latency.Stage;
 import io.floatvalve.PublishOutcome.Kind;

@@ -148,7 +148,7 @@ record Failures(Timelines logs, Instances instances, SeriesName work) {
         incident.kind() == Kind.FAILURES && backedOff(incident.span())
             ? incident.causedBy(FindingMeaning.BACKING_OFF.cause, FindingMeaning.BACKING_OFF.advice)
             : incident;
-    return named.measuring(List.of(count(named).describe(List.of(named))));
+    return named.measuring(List.of(count(named).describe(1)));
   }
 
   FailureCount count(Incident incident) {

@@ -1,24 +1,37 @@
 package io.floatvalve.cli.internal.incidents;
 
+import io.floatvalve.cli.internal.incidents.Incident.Kind;
 import io.floatvalve.cli.internal.series.Recording;
+import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.Span;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiPredicate;
 
 /**
  * Joins the incidents of several consumers or publishers that have the same cause, at the same time
  * and in the same instances. Eight consumers whose database has one bad minute give one incident.
  */
 record SharedIncidents(Recording run, Instances instances) {
+  /** How long HikariCP lets a call wait for a connection by default. */
+  private static final double POOL_TIMEOUT_SECONDS = 30;
+
   /** Takes and returns incidents in the order of time. */
   List<Incident> join(List<Incident> separate) {
+    return join(
+        join(separate, SharedIncidents::isSameTrouble),
+        (first, next) -> waitedFor(first, next) || waitedFor(next, first));
+  }
+
+  private List<Incident> join(
+      List<Incident> separate, BiPredicate<Incident, Incident> belongTogether) {
     List<List<Incident>> groups = new ArrayList<>();
     for (Incident next : separate) {
       groups.stream()
-          .filter(group -> isSameTrouble(group.get(0), next))
+          .filter(group -> belongTogether.test(group.get(0), next))
           .findFirst()
           .ifPresentOrElse(
               group -> group.add(next), () -> groups.add(new ArrayList<>(List.of(next))));
@@ -27,12 +40,32 @@ record SharedIncidents(Recording run, Instances instances) {
   }
 
   private static boolean isSameTrouble(Incident first, Incident next) {
-    double shorter = Math.min(first.span().seconds(), next.span().seconds());
-    double longer = Math.max(first.span().seconds(), next.span().seconds());
-    return first.span().sharedSeconds(next.span()) >= Math.max(shorter / 2, longer / 3)
+    return coincide(first, next)
+        && first.covers(next.span())
+        && next.covers(first.span())
         && first.cause().equals(next.cause())
-        && first.advice().equals(next.advice())
-        && Set.copyOf(first.instances()).equals(Set.copyOf(next.instances()));
+        && first.advice().equals(next.advice());
+  }
+
+  /** In an outage, some calls wait for a connection and then succeed, so they look slow. */
+  private static boolean waitedFor(Incident one, Incident outage) {
+    return one.kind() == Kind.HANDLER
+        && outage.kind() == Kind.FAILURES
+        && outage.cause().equals(FindingMeaning.BACKING_OFF.cause)
+        && coincide(one, outage)
+        && !Collections.disjoint(owners(one), owners(outage))
+        && one.span().start() >= outage.span().start() - Incidents.SAME_TROUBLE_SECONDS
+        && one.span().end() <= outage.span().end() + POOL_TIMEOUT_SECONDS;
+  }
+
+  private static boolean coincide(Incident a, Incident b) {
+    double shorter = Math.min(a.span().seconds(), b.span().seconds());
+    return a.span().sharedSeconds(b.span()) >= shorter / 2
+        && Set.copyOf(a.instances()).equals(Set.copyOf(b.instances()));
+  }
+
+  private static List<SeriesName> owners(Incident incident) {
+    return incident.series().stream().map(Incidents::workOf).distinct().toList();
   }
 
   private Incident sum(List<Incident> parts) {
@@ -41,25 +74,26 @@ record SharedIncidents(Recording run, Instances instances) {
     }
     Incident worst = Collections.max(parts, Comparator.comparingDouble(Incident::waitMillis));
     Incident clearest = Collections.min(parts, Comparator.comparing(Incident::kind));
-    return new Incident(
-        clearest.kind(),
-        parts.stream().flatMap(each -> each.series().stream()).distinct().toList(),
-        worst.instances(),
-        parts.stream().map(Incident::span).reduce(Span.NEVER, Span::including),
-        FailureCount.isKnownFor(clearest) ? counts(parts) : example(worst),
-        worst.waitMillis(),
-        parts.stream().mapToLong(Incident::unconfirmed).sum(),
-        worst.cause(),
-        worst.advice());
+    Incident all =
+        new Incident(
+            clearest.kind(),
+            parts.stream().flatMap(each -> each.series().stream()).distinct().toList(),
+            clearest.instances(),
+            parts.stream().map(Incident::span).reduce(Span.NEVER, Span::including),
+            example(worst),
+            worst.waitMillis(),
+            parts.stream().mapToLong(Incident::unconfirmed).sum(),
+            clearest.cause(),
+            clearest.advice());
+    return FailureCount.isKnownFor(all) ? all.measuring(List.of(count(all))) : all;
   }
 
-  private List<String> counts(List<Incident> parts) {
-    return parts.stream()
-        .map(each -> new Failures(run::timeline, instances, each.owner()).count(each))
+  private String count(Incident all) {
+    return owners(all).stream()
+        .map(owner -> new Failures(run::timeline, instances, owner).count(all))
         .reduce(FailureCount::plus)
-        .stream()
-        .map(sum -> sum.describe(parts))
-        .toList();
+        .orElseThrow()
+        .describe(owners(all).size());
   }
 
   /** The durations of different handlers have no meaningful sum. */
