@@ -258,9 +258,9 @@ class RetryPoliciesTest {
       String queue = queue("user", "classic", 0);
       for (int start = 0; start < 5; start++) {
         fixture.publish(queue, 10 * start, 10 * start + 10);
-        try (var unused = failOnce(narrow.consumer(queue, Codec.text()), SHORT)) {
-          awaitRetried(10 * start + 10);
-        }
+        MessageConsumer consumer = failOnce(narrow.consumer(queue, Codec.text()), SHORT);
+        awaitRetried(10 * start + 10);
+        consumer.close();
       }
       assertThat(fixture.ready(queue + ".retry")).isZero();
     }
