@@ -156,8 +156,8 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
         receivedBytes += letter.body().length;
         return letter;
       }
-      // Only a message with a priority can come again before the older ones.
-      if (letter == null || !letter.hasPriority()) {
+      // A moved message does not mark the end, because those with a lower priority come after it.
+      if (letter == null) {
         remaining = 0;
       }
     }

@@ -54,10 +54,6 @@ final class StoredDeadLetter {
     return Integer.toUnsignedLong(stored.getMessageCount());
   }
 
-  boolean hasPriority() {
-    return message.priority() > 0;
-  }
-
   boolean wasMovedBy(String reader) {
     return reader.equals(text(StoredHeaders.MOVED_BY));
   }
