@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class Message {
   private static final Map<String, Object> NO_HEADERS = Map.of();
   private static final int MAX_DEPTH = 32;
+  private static final int NO_PRIORITY = -1;
 
   private final byte[] payload;
   private final Properties properties;
@@ -168,9 +169,21 @@ public final class Message {
     return properties.timestamp;
   }
 
-  /** RabbitMQ: returns the priority, 0 to 255. Default: 0. */
+  /**
+   * RabbitMQ: returns the priority, 0 to 255, or 0 if the message {@linkplain #hasPriority has
+   * none}.
+   */
   public int priority() {
-    return properties.priority;
+    return hasPriority() ? properties.priority : 0;
+  }
+
+  /**
+   * RabbitMQ: returns whether a priority is set, which can be 0.
+   *
+   * @since 0.5.0
+   */
+  public boolean hasPriority() {
+    return properties.priority != NO_PRIORITY;
   }
 
   /** RabbitMQ: returns how long the message may wait in a queue, or null if there is no limit. */
@@ -225,7 +238,7 @@ public final class Message {
     private @Nullable String correlationId;
     private @Nullable String replyTo;
     private @Nullable Instant timestamp;
-    private int priority;
+    private int priority = NO_PRIORITY;
     private @Nullable Duration expiration;
     private @Nullable Duration deliverAfter;
     private boolean persistent = true;
@@ -327,7 +340,10 @@ public final class Message {
       return this;
     }
 
-    /** RabbitMQ: sets the priority, 0 to 255. Default: 0. */
+    /**
+     * RabbitMQ: sets the priority, 0 to 255. By default, a message has none. That counts as 4 in a
+     * quorum queue of RabbitMQ 4.3 or later, and otherwise as 0.
+     */
     public Builder priority(int priority) {
       if (priority < 0 || priority > 255) {
         throw new IllegalArgumentException("priority must be from 0 to 255, was " + priority);

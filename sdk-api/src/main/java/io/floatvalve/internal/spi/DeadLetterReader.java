@@ -106,6 +106,9 @@ public interface DeadLetterReader extends AutoCloseable {
     letter.headers().keySet().stream()
         .filter(removed.negate())
         .forEach(name -> copy.header(name, Objects.requireNonNull(letter.headers().get(name))));
+    if (letter.hasPriority()) {
+      copy.priority(letter.priority());
+    }
     return copy.key(letter.key())
         .routingKey(letter.routingKey())
         .contentType(letter.contentType())
@@ -116,7 +119,6 @@ public interface DeadLetterReader extends AutoCloseable {
         .correlationId(letter.correlationId())
         .replyTo(letter.replyTo())
         .timestamp(letter.timestamp())
-        .priority(letter.priority())
         .expiration(letter.expiration())
         .persistent(letter.persistent())
         .build();

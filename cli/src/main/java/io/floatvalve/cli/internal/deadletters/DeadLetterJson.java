@@ -61,7 +61,7 @@ final class DeadLetterJson {
     json.putText("replyTo", message.replyTo());
     json.putText("timestamp", message.timestamp());
     json.putText("expiration", message.expiration());
-    if (message.priority() != 0) {
+    if (message.hasPriority()) {
       json.fields.put("priority", message.priority());
     }
     if (!message.persistent()) {
@@ -152,7 +152,12 @@ final class DeadLetterJson {
 
   private Message removeMessage() {
     Map<?, ?> headers = remove("headers", Map.class, "an object");
-    return removePayload()
+    Message.Builder message = removePayload();
+    Integer priority = remove("priority", Integer.class, "a whole number");
+    if (priority != null) {
+      message.priority(priority);
+    }
+    return message
         .headers(headers == null ? Map.of() : DeadLetterHeaders.fromJson(headers))
         .messageId(removeText("messageId"))
         .key(removeText("key"))
@@ -165,7 +170,6 @@ final class DeadLetterJson {
         .replyTo(removeText("replyTo"))
         .timestamp(removeParsed("timestamp", Instant::parse))
         .expiration(removeParsed("expiration", Duration::parse))
-        .priority(removeNumber("priority"))
         .persistent(removeFlag("persistent", true))
         .build();
   }
@@ -190,10 +194,6 @@ final class DeadLetterJson {
 
   private @Nullable String removeText(String name) {
     return remove(name, String.class, "a string");
-  }
-
-  private int removeNumber(String name) {
-    return Objects.requireNonNullElse(remove(name, Integer.class, "a whole number"), 0);
   }
 
   private boolean removeFlag(String name, boolean missing) {

@@ -35,6 +35,7 @@ final class DeadLetterJsonTest {
     return Stream.of(
         Message.of(new byte[0]),
         Message.tombstone("key"),
+        Message.builder(new byte[0]).priority(0).build(),
         Message.of(new byte[] {-1, 0, 1}),
         Message.of(zipped),
         Message.of(Arrays.copyOf(zipped, zipped.length + 3)),

@@ -118,7 +118,7 @@ public final class MessageMapper {
     addPropertyUnlessNull(b, MESSAGE_ID, message.messageId());
     addPropertyUnlessNull(b, CORRELATION_ID, message.correlationId());
     addPropertyUnlessNull(b, REPLY_TO, message.replyTo());
-    if (message.priority() != 0) {
+    if (message.hasPriority()) {
       b.property(PRIORITY, Integer.toString(message.priority()));
     }
     Instant timestamp = message.timestamp();
@@ -169,7 +169,7 @@ public final class MessageMapper {
       b.timestamp(Instant.ofEpochMilli(message.getEventTime()));
     }
     int priority = number(properties.get(PRIORITY));
-    if (priority <= 255) {
+    if (priority <= 255 && properties.containsKey(PRIORITY)) {
       b.priority(priority);
     }
     String expiration = properties.get(EXPIRATION);

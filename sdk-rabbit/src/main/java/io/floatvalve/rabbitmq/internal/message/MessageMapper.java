@@ -60,7 +60,7 @@ public final class MessageMapper {
         message.contentEncoding(),
         headers(message, sendId),
         message.persistent() ? PERSISTENT : TRANSIENT,
-        message.priority() == 0 ? null : (Integer) message.priority(),
+        message.hasPriority() ? (Integer) message.priority() : null,
         message.correlationId(),
         message.replyTo(),
         ttl == null ? null : Long.toString(ceilMillis(ttl)),

@@ -38,10 +38,15 @@ public final class PublishChannel implements PublishLink {
    * before `basicPublish` returns.
    */
   private record CachedValues(
-      @Nullable String contentType, int priority, boolean persistent, boolean mandatory) {
+      @Nullable String contentType,
+      boolean hasPriority,
+      int priority,
+      boolean persistent,
+      boolean mandatory) {
     boolean matches(Message message, boolean sentAsMandatory) {
       return message.persistent() == persistent
           && sentAsMandatory == mandatory
+          && message.hasPriority() == hasPriority
           && message.priority() == priority
           && Objects.equals(message.contentType(), contentType);
     }
@@ -67,7 +72,7 @@ public final class PublishChannel implements PublishLink {
   private long sentUpTo; // a position of `out` that is not behind the end of the last message
   private final byte[] sendId = new byte[2 * Long.BYTES];
   // No message has a priority of -1, so the first message replaces these values.
-  private CachedValues cachedValues = new CachedValues(null, -1, false, false);
+  private CachedValues cachedValues = new CachedValues(null, false, -1, false, false);
   private BasicProperties cachedProperties = new BasicProperties();
 
   PublishChannel(
@@ -155,7 +160,11 @@ public final class PublishChannel implements PublishLink {
     if (!cachedValues.matches(message, mandatory)) {
       cachedValues =
           new CachedValues(
-              message.contentType(), message.priority(), message.persistent(), mandatory);
+              message.contentType(),
+              message.hasPriority(),
+              message.priority(),
+              message.persistent(),
+              mandatory);
       cachedProperties = MessageMapper.toAmqp(message, mandatory ? sendId : null);
     }
     return cachedProperties;

@@ -54,6 +54,7 @@ final class RetryChannel implements AckSender.Subscription {
   private final Channel channel;
   private final String queue;
   private final QueueType type;
+  private final int defaultPriority;
   private final Subscriber subscriber;
   private final ConnectionTimer timer;
   private final Listener listener;
@@ -76,6 +77,7 @@ final class RetryChannel implements AckSender.Subscription {
       throws IOException {
     this.queue = queue;
     this.type = type;
+    this.defaultPriority = type == QueueType.QUORUM && connection.version().isAtLeast(4, 3) ? 4 : 0;
     this.listener = listener;
     this.timer = connection.timer();
     this.channel = connection.newChannel();
@@ -85,6 +87,11 @@ final class RetryChannel implements AckSender.Subscription {
     // Without a default consumer, RabbitMQ's client throws for an unknown consumer tag.
     channel.setDefaultConsumer(new Deliveries());
     connection.addShutdownListener(channel, signal -> listener.closedByBroker(this, signal));
+  }
+
+  /** Returns the priority that the queue gives a message without one. */
+  int defaultPriority() {
+    return defaultPriority;
   }
 
   /** Starts a consumer. Waits for the broker. */

@@ -58,7 +58,7 @@ public final class RetryMessage extends ReceivedMessage {
 
   int priority() {
     Integer priority = properties().getPriority();
-    return priority == null ? 0 : priority;
+    return priority == null ? channel.defaultPriority() : priority;
   }
 
   @Override

@@ -149,4 +149,28 @@ interface ReplayContract {
     assertThat(steps.indexOf("replayed")).isLessThan(steps.lastIndexOf("read"));
     assertThat(dead.forEach(each -> {})).isZero();
   }
+
+  @Test
+  default void replay_keepsPriorityZeroApartFromNone(Fixture f) throws Exception {
+    MessageConsumer failing = f.consumer().ordered().start(each -> each.deadLetter("bad"));
+    try (var publisher = f.broker.publisher(f.destination)) {
+      publisher.publish(TestMessages.message("a", 0));
+      publisher.publish(TestMessages.message("a", 1).toBuilder().priority(0).build());
+    }
+    f.awaitDeadLettered(2);
+    f.closeAndAssertAllAcknowledged(failing);
+
+    f.messaging()
+        .deadLetters(f.deadLetterDestination())
+        .subscription(BrokerUnderTest.SUBSCRIPTION)
+        .replay();
+
+    try (var consumer = f.consumer().ordered().pull()) {
+      for (boolean expected : List.of(false, true)) {
+        Delivery<String> again = Waits.poll(consumer);
+        assertThat(again.message().hasPriority()).isEqualTo(expected);
+        again.ack();
+      }
+    }
+  }
 }
