@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Counts dead letters by reason and origin. Reasons that differ only in numbers or IDs form one
- * group.
+ * Counts dead letters by reason and origin. Reasons that differ only in numbers, IDs or the rows of
+ * a database form one group.
  */
 final class DeadLetterSummary {
   private static final int MAX_GROUPS = 1_000;
@@ -29,7 +29,7 @@ final class DeadLetterSummary {
   }
 
   void add(DeadLetter letter) {
-    String reason = DeadLetterText.reason(letter);
+    String reason = DeadLetterText.title(letter);
     String pattern = DeadLetterText.pattern(letter);
     List<String> key = List.of(pattern, DeadLetterText.origin(letter));
     if (groups.size() == MAX_GROUPS && !groups.containsKey(key)) {

@@ -36,9 +36,17 @@ final class DeadLetterText {
     return shown(letter.reason());
   }
 
-  /** Returns the reason with {@code #} in place of numbers and UUIDs. */
+  /**
+   * Returns the reason with {@code #} in place of numbers and UUIDs, and without {@link
+   * QuotedRows}.
+   */
   static String pattern(DeadLetter letter) {
-    return shown(withoutNumbers(letter.reason()));
+    return shown(withoutNumbers(QuotedRows.removeFrom(letter.reason()).orElse(letter.reason())));
+  }
+
+  /** Returns the name of a group whose reasons all equal that of this letter. */
+  static String title(DeadLetter letter) {
+    return QuotedRows.removeFrom(letter.reason()).isPresent() ? pattern(letter) : reason(letter);
   }
 
   private static String withoutNumbers(String reason) {
@@ -65,9 +73,10 @@ final class DeadLetterText {
     return reason + " (from " + origin + ")";
   }
 
+  /** Also accepts the patterns that version 0.4.0 has printed, which contain the rows. */
   static boolean hasReason(DeadLetter letter, String text) {
     return letter.reason().contains(text)
-        || Stream.of(reason(letter), pattern(letter))
+        || Stream.of(reason(letter), pattern(letter), shown(withoutNumbers(letter.reason())))
             .anyMatch(
                 shown ->
                     (letter.reason().isEmpty() ? shown.equals(text) : shown.contains(text))

@@ -10,7 +10,10 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
@@ -92,5 +95,70 @@ final class DeadLetterTextTest {
 
     assertThat(DeadLetterText.line(letter)).endsWith("\torder 7 7 7 7\\u001b");
     assertThat(DeadLetterText.hasPayload(letter, "order 7")).isTrue();
+  }
+
+  /**
+   * The file has real reasons from PostgreSQL 15 and MariaDB 10.11, plain and wrapped by Spring or
+   * Hibernate. Each line begins with the driver and the violated rule.
+   */
+  @Test
+  void databaseErrors_formOneGroupForEachRule_whichItsLineSelects() throws IOException {
+    Map<String, List<DeadLetter>> byRule = new LinkedHashMap<>();
+    try (var file = DeadLetterTextTest.class.getResourceAsStream("database-errors.tsv")) {
+      for (String line : new String(file.readAllBytes(), UTF_8).lines().toList()) {
+        String[] fields = line.replace("\\n", "\n").split("\t", 2);
+        byRule.computeIfAbsent(fields[0], rule -> new ArrayList<>()).addAll(failed(fields[1]));
+      }
+    }
+    List<DeadLetter> all = byRule.values().stream().flatMap(List::stream).toList();
+
+    assertThat(groups(all))
+        .hasSize(byRule.size())
+        .noneMatch(line -> line.matches(".*(Ada|Brien|Zo).*"));
+    for (List<DeadLetter> group : byRule.values()) {
+      String line = groups(group).get(0).replaceFirst("\\d+ +", "");
+      assertThat(selected(all, line)).isEqualTo(group);
+      assertThat(selected(all, line.replace(" (from orders)", ""))).isEqualTo(group);
+    }
+  }
+
+  @Test
+  void patternsOfTheLastRelease_selectNoMoreAndNoLess() {
+    List<DeadLetter> all =
+        failed(
+            "Duplicate entry '7' for key 'k'",
+            "Duplicate entry 'Ada' for key 'k'",
+            "ERROR: null\n  Detail: Failing row contains (1, Ada).",
+            "ERROR: null\n  Detail: Failing row contains (2, Bob).");
+
+    assertThat(selected(all, "Duplicate entry '#' for key 'k' (from orders)"))
+        .containsExactly(all.get(0));
+    assertThat(selected(all, "ERROR: null\\n  Detail: Failing row contains (#, Ada)."))
+        .containsExactly(all.get(2));
+  }
+
+  @Test
+  void causesInLaterLines_stayApart() {
+    assertThat(
+            groups(
+                failed(
+                    "invalid:\n  Name: empty",
+                    "invalid:\n  Age: negative",
+                    "SQL [insert\n  into a]; ERROR: deadlock",
+                    "SQL [insert\n  into a]; ERROR: disk full")))
+        .hasSize(4);
+  }
+
+  @Test
+  void statementOfAFailedBatch_isLeftOut() {
+    assertThat(
+            groups(
+                failed(
+                    "Batch entry 0 insert into a values ('Ada') was aborted: ERROR: null\n  Detail: Ada")))
+        .containsExactly("1  Batch entry * was aborted: ERROR: null * (from orders)");
+  }
+
+  private static List<DeadLetter> selected(List<DeadLetter> all, String reason) {
+    return all.stream().filter(each -> DeadLetterText.hasReason(each, reason)).toList();
   }
 }
