@@ -360,4 +360,42 @@ final class PatternConsumerTest {
     }
     assertThat(handled).contains(eu + ":1:1");
   }
+
+  @Test
+  void patternWithoutAMatch_isReportedOnce() throws Exception {
+    send(node, eu, 0, 1);
+    try (CapturedLog log = CapturedLog.start()) {
+      consumer().start(this::record);
+      messaging
+          .consumer(Pattern.compile(prefix + "orders-{0,}"), Codec.text())
+          .subscription("t")
+          .configureConsumer(c -> c.autoUpdatePartitionsInterval(1, TimeUnit.SECONDS))
+          .start(this::record);
+      eventually()
+          .untilAsserted(
+              () ->
+                  assertThat(messaging.explain())
+                      .containsOnlyOnce("none matches the pattern")
+                      .containsOnlyOnce("none since the start"));
+
+      send(node, prefix + "orders", 0, 1);
+
+      eventually().until(() -> !messaging.explain().contains("none matches"));
+      assertThat(log.text())
+          .containsOnlyOnce("no topic of the namespace " + namespace + " ")
+          .doesNotContain("{0,}' contains a comma");
+    }
+  }
+
+  @Test
+  void listInOneName_isReportedOnce() {
+    try (CapturedLog log = CapturedLog.start()) {
+      messaging.consumer(eu + ",b").subscription("s").start(delivery -> {});
+      messaging.consumer(List.of(eu, us), Codec.text()).subscription("s").start(delivery -> {});
+
+      assertThat(log.text())
+          .containsOnlyOnce(eu + ",b' contains a comma")
+          .doesNotContain(us + "' contains a comma");
+    }
+  }
 }

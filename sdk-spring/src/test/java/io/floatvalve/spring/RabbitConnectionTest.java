@@ -7,6 +7,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.Codec;
 import io.floatvalve.MessagingException;
 import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.testkit.CapturedLog;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.TestAuthority;
@@ -132,5 +133,22 @@ final class RabbitConnectionTest {
         .withPropertyValues(
             "spring.rabbitmq.port=" + broker.port(), "spring.rabbitmq.ssl.enabled=true", property)
         .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining(problem));
+  }
+
+  static final class TwoQueues {
+    @FloatvalveListener("scans,faxes")
+    void handle(String text) {}
+  }
+
+  @Test
+  void listenerWithAListOfQueues_isReportedOnce(RabbitNode broker) {
+    try (CapturedLog log = CapturedLog.start()) {
+      application
+          .withPropertyValues("floatvalve.uri=" + broker.uri())
+          .withBean(TwoQueues.class)
+          .run(
+              context ->
+                  assertThat(log.text()).containsOnlyOnce("queue 'scans,faxes' contains a comma"));
+    }
   }
 }

@@ -12,6 +12,7 @@ import io.floatvalve.MessageConsumer;
 import io.floatvalve.MessageHandler;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.RateLimit;
+import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.memory.MemoryLimit;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerEndpoint;
@@ -328,6 +329,7 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
   }
 
   private ConsumerSettings settings(int calls, int batchSize, Duration batchWait) {
+    warnOfListInOneName();
     checkCombination();
     int attempts = maxAttempts == 0 ? DEFAULT_ATTEMPTS : maxAttempts;
     return new ConsumerSettings(
@@ -352,6 +354,21 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
         consumers.timeouts,
         nativeSettings(),
         container);
+  }
+
+  /**
+   * Brokers allow commas in names, and Pulsar even creates such a topic, which then stays empty.
+   */
+  private void warnOfListInOneName() {
+    for (Address each : addresses) {
+      // In brackets and braces, a comma is part of a pattern.
+      if (container == null && each.name().replaceAll("\\[.*?]|\\{.*?}", "").contains(",")) {
+        consumers.warnOnce(
+            "The name of "
+                + Printable.text(each.toString())
+                + " contains a comma, but is read as one name. If you mean several, start a consumer or listener for each");
+      }
+    }
   }
 
   /** Spring's container reports its own settings. */

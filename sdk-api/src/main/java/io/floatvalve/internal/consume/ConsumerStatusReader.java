@@ -93,8 +93,11 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
   Explanation explain() {
     ConsumerChannel channel = engine.channel();
     Observation observation = ConsumerEngine.observe(channel);
-    return Explanation.of(
-        snapshot(System.nanoTime(), channel, observation, /* asksBroker= */ true));
+    Explanation explanation =
+        Explanation.of(snapshot(System.nanoTime(), channel, observation, /* asksBroker= */ true));
+    return addresses().isEmpty()
+        ? explanation.withFact("topics", "none matches the pattern, which is a regular expression")
+        : explanation;
   }
 
   @Override

@@ -24,9 +24,10 @@ final class Facts {
             "processed",
             TextFormat.rate(
                     ConsumerRules.perSecond(s.recently(ConsumerStatus::settled), recent.length()))
-                + " per second, the last "
-                + TextFormat.time(s.since().settled())
-                + " ago"));
+                + " per second, "
+                + (status.settled() == 0
+                    ? "none since the start"
+                    : "the last " + TextFormat.time(s.since().settled()) + " ago")));
     if (recent.handling().count() > 0) {
       facts.add(new Fact("handling time", TextFormat.time(recent.handling().p50()) + " (median)"));
     }

@@ -98,9 +98,9 @@ final class HandlerRules {
                     + s.status().allWaiting()
                     + ", at the broker: "
                     + backlog(s),
-                "the last message was processed "
-                    + time(s.since().settled())
-                    + " ago"
+                (s.status().settled() == 0
+                        ? "no message has been processed yet"
+                        : "the last message was processed " + time(s.since().settled()) + " ago")
                     + (overdue.thread().isEmpty() ? "" : "; thread: " + overdue.thread())
                     + (overdue.key().isEmpty()
                         ? ""

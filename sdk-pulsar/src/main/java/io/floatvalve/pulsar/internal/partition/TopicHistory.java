@@ -19,12 +19,15 @@ public final class TopicHistory {
   private boolean started;
   private final Set<Warning> logged = EnumSet.noneOf(Warning.class);
 
-  synchronized void recordTopics(List<String> topics) {
-    if (!started) {
+  /** Returns whether these are the consumer's first topics. */
+  synchronized boolean recordTopics(List<String> topics) {
+    boolean first = !started;
+    if (first) {
       started = true;
       original.addAll(topics);
     }
     original.retainAll(Set.copyOf(topics));
+    return first;
   }
 
   synchronized void recordMissing(String topic) {
