@@ -98,7 +98,11 @@ public interface Messaging extends AutoCloseable {
    */
   Health health();
 
-  /** Describes in plain text the state of each publisher and consumer, and its problems. */
+  /**
+   * Describes in plain text the state of each publisher and consumer, and its problems. While
+   * handlers are slow, it takes the stacks of up to eight of them for each consumer, and says where
+   * most of them wait. For frequent checks, use {@link #health}.
+   */
   String explain();
 
   /**

@@ -294,7 +294,9 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   @Override
   public final String explain() {
     statistics.recordUse();
-    StringBuilder text = new StringBuilder(Explanation.text(broker.describe(), explanations()));
+    List<Explanation> all = new ArrayList<>(publishers.explain());
+    all.addAll(consumers.explainWithStacks());
+    StringBuilder text = new StringBuilder(Explanation.text(broker.describe(), all));
     for (Health.Finding each : ownFindings()) {
       text.append(Printable.text(each.source()))
           .append(":\n  PROBLEM: ")

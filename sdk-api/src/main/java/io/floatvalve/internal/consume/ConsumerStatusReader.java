@@ -8,6 +8,7 @@ import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
 import io.floatvalve.internal.health.ConsumerSnapshot.Overdue;
 import io.floatvalve.internal.health.ConsumerStatus;
 import io.floatvalve.internal.health.Explanation;
+import io.floatvalve.internal.health.HandlerStack;
 import io.floatvalve.internal.health.Peaks;
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.health.Throttle;
@@ -19,6 +20,7 @@ import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.Observation;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -98,6 +100,29 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
     return addresses().isEmpty()
         ? explanation.withFact("topics", "none matches the pattern, which is a regular expression")
         : explanation;
+  }
+
+  /** Taking a stack can pause the whole JVM, so this holds no lock and never runs periodically. */
+  Explanation explainWithStacks() {
+    Explanation explanation = explain();
+    if (!explanation.hasSlowHandlers()) {
+      return explanation;
+    }
+    Duration overdue = overdueLimit(recentLatencies());
+    Duration timeout = settings.handlerTimeout();
+    Duration limit = timeout != null && timeout.compareTo(overdue) < 0 ? timeout : overdue;
+    List<HandlerStack> samples = new ArrayList<>();
+    for (Thread each :
+        engine.locked(() -> engine.slowHandlers.threadsToSample(System.nanoTime(), limit))) {
+      HandlerStack.of(each.getStackTrace(), each.getState() == Thread.State.RUNNABLE)
+          .ifPresent(samples::add);
+    }
+    return explanation.withStacks(samples);
+  }
+
+  private Duration overdueLimit(LatencySnapshot all) {
+    return ConsumerSnapshot.overdueLimit(
+        Timing.of(all, "started-handled"), settings.timeouts().handlerWarning());
   }
 
   @Override
@@ -184,7 +209,7 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
       @Nullable Observation observation,
       boolean asksBroker) {
     LatencySnapshot all = recentLatencies();
-    Timing allHandling = Timing.of(all, "started-handled");
+    Duration overdueLimit = overdueLimit(all);
     ConsumerEngine.Receiver receiver = engine.receiver();
     boolean pulls = receiver == null || engine.isPullConsumer();
     var limits =
@@ -206,10 +231,7 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
       throttle = engine.statistics.rates().throttle(now);
       peaks = engine.statistics.rates().peaks(now);
       failing = engine.statistics.failing(now);
-      overdue =
-          engine.slowHandlers.overdue(
-              now,
-              ConsumerSnapshot.overdueLimit(allHandling, settings.timeouts().handlerWarning()));
+      overdue = engine.slowHandlers.overdue(now, overdueLimit);
     } finally {
       engine.lock.unlock();
     }

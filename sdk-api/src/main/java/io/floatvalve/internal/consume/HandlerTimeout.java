@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HandlerTimeout {
   private static final String ADVICE =
-      "a thread dump shows what it waits for. Set a timeout there, such as the socket timeout of a"
+      "explain() shows where it waits. Set a timeout there, such as the socket timeout of a"
           + " JDBC driver. Until it ends, it keeps its thread. In an ordered consumer, later"
           + " messages with its key wait for it";
 

@@ -3,9 +3,12 @@ package io.floatvalve.internal.consume;
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.health.ConsumerSnapshot.Overdue;
 import io.floatvalve.internal.health.TextFormat;
+import io.floatvalve.internal.util.ThreadNames;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Finds messages that have been in a handler for too long, so that an operator learns which message
@@ -18,6 +21,8 @@ import java.util.List;
  * Guarded by the engine's lock.
  */
 final class SlowHandlers {
+
+  private static final int MAX_SAMPLES = 8;
 
   private final UnsettledDeliveries unsettled;
   private final long warningNanos;
@@ -73,7 +78,21 @@ final class SlowHandlers {
         oldest.received.describe(),
         oldest.key() == null ? "" : oldest.key().name(),
         Duration.ofNanos(now - oldest.startedNanos()),
-        thread == null ? "" : thread.getName());
+        thread == null ? "" : ThreadNames.of(thread));
+  }
+
+  /** Returns a few threads whose calls have lasted for the limit, or else of any running calls. */
+  Set<Thread> threadsToSample(long now, Duration limit) {
+    Set<Thread> threads = new LinkedHashSet<>(); // the messages of a batch share one
+    for (InboundDelivery d = unsettled.oldest();
+        d != null && threads.size() < MAX_SAMPLES;
+        d = d.next()) {
+      Thread thread = d.thread();
+      if (thread != null && now - d.startedNanos() >= limit.toNanos()) {
+        threads.add(thread);
+      }
+    }
+    return threads.isEmpty() && !limit.isZero() ? threadsToSample(now, Duration.ZERO) : threads;
   }
 
   private long warningStep(long age) {
@@ -87,6 +106,8 @@ final class SlowHandlers {
         + TextFormat.time(Duration.ofNanos(age))
         + (thread == null
             ? "; its CompletionStage is not complete"
-            : "; a thread dump shows what thread " + thread.getName() + " waits for");
+            : ", in thread "
+                + ThreadNames.of(thread)
+                + "; explain() shows where slow handlers wait");
   }
 }

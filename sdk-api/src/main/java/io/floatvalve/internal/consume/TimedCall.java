@@ -2,6 +2,7 @@ package io.floatvalve.internal.consume;
 
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.spi.Ordering;
+import io.floatvalve.internal.util.ThreadNames;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -161,6 +162,6 @@ final class TimedCall {
     return part.get(0).describe()
         + (thread == null
             ? ", whose CompletionStage is not complete"
-            : ", in thread " + thread.getName());
+            : ", in thread " + ThreadNames.of(thread));
   }
 }

@@ -2,16 +2,23 @@ package io.floatvalve.internal.health;
 
 import io.floatvalve.Health;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A problem of a publisher or consumer. Its texts contain no payloads and no secrets.
  *
  * @param code the name that alerts use, such as {@code handler-slow}; it never changes
  * @param what the problem with its most important numbers
- * @param evidence further measurements; at least one line
+ * @param evidence further measurements; at least one line. An indented line continues the one
+ *     before it
  * @param remedy how to solve the problem
  */
 public record Finding(String code, String what, List<String> evidence, String remedy) {
+  Finding withEvidence(List<String> more) {
+    return new Finding(
+        code, what, Stream.concat(evidence.stream(), more.stream()).toList(), remedy);
+  }
+
   /** Converts this finding to the public type. {@code source} names the publisher or consumer. */
   Health.Finding toHealth(String source) {
     return new Health.Finding(
