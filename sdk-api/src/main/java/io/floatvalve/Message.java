@@ -1,5 +1,6 @@
 package io.floatvalve;
 
+import io.floatvalve.internal.util.TimeText;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
@@ -360,7 +361,7 @@ public final class Message {
       if (expiration != null
           && (expiration.isNegative() || expiration.compareTo(Duration.ofDays(49)) > 0)) {
         throw new IllegalArgumentException(
-            "expiration must be from 0 to 49 days, was " + expiration);
+            "expiration must be from 0 to 49 days, was " + TimeText.of(expiration));
       }
       this.expiration = expiration;
       return this;

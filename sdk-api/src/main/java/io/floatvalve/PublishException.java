@@ -1,5 +1,6 @@
 package io.floatvalve;
 
+import io.floatvalve.internal.util.OutcomeText;
 import java.util.List;
 import java.util.Objects;
 
@@ -17,7 +18,12 @@ public final class PublishException extends MessagingException {
 
   private static String describe(List<PublishOutcome.Unconfirmed> unconfirmed) {
     PublishOutcome.Unconfirmed first = unconfirmed.get(0);
-    String why = first.kind() + " (" + first.reason() + "): " + first.detail();
+    String why =
+        OutcomeText.of(first.kind())
+            + " ("
+            + OutcomeText.of(first.reason())
+            + "): "
+            + first.detail();
     return unconfirmed.size() == 1
         ? "message not confirmed: " + why
         : unconfirmed.size() + " messages not confirmed, the first: " + why;

@@ -9,6 +9,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MessageTest {
 
@@ -54,7 +56,7 @@ class MessageTest {
     assertThatThrownBy(() -> builder.priority(256))
         .hasMessage("priority must be from 0 to 255, was 256");
     assertThatThrownBy(() -> builder.expiration(Duration.ofDays(50)))
-        .hasMessage("expiration must be from 0 to 49 days, was PT1200H");
+        .hasMessage("expiration must be from 0 to 49 days, was 50 days");
     assertThatThrownBy(() -> builder.header("", 1)).hasMessage("header name must not be empty");
   }
 
@@ -90,5 +92,19 @@ class MessageTest {
             .build();
 
     assertThat(message.toString()).doesNotContain(secret).contains("6 bytes");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "PT-0.0015S, -1.5 ms",
+    "PT-90S, -90 s",
+    "PT-10M, -10 min",
+    "P49DT1H, 1177 h",
+    "P49DT0.001S, 4233600.001 s",
+    "PT9223372036854775807S, 9223372036854775807 s"
+  })
+  void timeOutOfRange_isWrittenWithoutRounding(Duration time, String words) {
+    assertThatThrownBy(() -> Message.builder(new byte[0]).expiration(time))
+        .hasMessageEndingWith("was " + words);
   }
 }

@@ -83,7 +83,7 @@ final class AsyncTest {
     var free = messaging.publisher(queue, Codec.text()).open();
 
     assertThatThrownBy(chain(out, free, "1")::join).hasCauseInstanceOf(PublishException.class);
-    assertThatThrownBy(chain(free, out, "2")::join).hasMessageContaining("NACKED");
+    assertThatThrownBy(chain(free, out, "2")::join).hasMessageContaining("nacked (refused)");
     assertThat(chain(free, free, "3").join()).isInstanceOf(PublishOutcome.Confirmed.class);
   }
 

@@ -51,7 +51,7 @@ final class RecipesTest {
       assertThat(next(messaging, "orders.de").getBody()).asString(UTF_8).contains("\"de\"");
       assertThat(next(messaging, "orders.fr").getBody()).asString(UTF_8).contains("\"fr\"");
       assertThatThrownBy(() -> new Checkout(orders).place(new Order("3", "xx")))
-          .hasMessageContaining("RETURNED");
+          .hasMessageContaining("returned (no route)");
     }
   }
 

@@ -3,6 +3,7 @@ package io.floatvalve.internal;
 import io.floatvalve.Event;
 import io.floatvalve.Interceptor;
 import io.floatvalve.internal.spi.Timeouts;
+import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -37,7 +38,8 @@ public record MessagingSettings(
 
   public MessagingSettings withCloseTimeout(Duration timeout) {
     if (Objects.requireNonNull(timeout, "closeTimeout").isNegative()) {
-      throw new IllegalArgumentException("closeTimeout must not be negative, was " + timeout);
+      throw new IllegalArgumentException(
+          "closeTimeout must not be negative, was " + TimeText.of(timeout));
     }
     return new MessagingSettings(interceptors, listeners, timeout, timeouts);
   }

@@ -1,6 +1,7 @@
 package io.floatvalve.internal;
 
 import io.floatvalve.internal.consume.Consumers;
+import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.publish.Publishers;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.RequesterShutdown;
@@ -154,7 +155,10 @@ final class Shutdown {
         consumers.giveUpHandlers();
         Duration step = Duration.ofNanos(MIN_STEP_NANOS);
         boolean unused = publishers.closeWithin(step, () -> consumers.closeWithin(step));
-        LOG.warn("The connections to {} are still closing after {}", broker.describe(), timeout);
+        LOG.warn(
+            "The connections to {} are still closing after {}",
+            broker.describe(),
+            TextFormat.time(timeout));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

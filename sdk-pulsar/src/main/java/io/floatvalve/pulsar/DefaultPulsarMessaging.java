@@ -49,6 +49,11 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
     return name;
   }
 
+  /** A log line begins with the name, which by default is the address. */
+  private String brokerInEvents() {
+    return name.equals(broker.describe()) ? "the broker" : broker.describe();
+  }
+
   private void reportUnreachable() {
     addProblem(
         new Health.Finding(
@@ -59,13 +64,13 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
     report(
         Event.Type.CONNECTION_LOST,
         name,
-        broker.describe() + " cannot be reached. Floatvalve keeps trying.",
+        brokerInEvents() + " cannot be reached. Floatvalve keeps trying.",
         null);
   }
 
   private void reportReachable() {
     removeProblem("not-connected", name);
-    report(Event.Type.CONNECTED, name, "Connected to " + broker.describe(), null);
+    report(Event.Type.CONNECTED, name, brokerInEvents() + " is reachable", null);
   }
 
   private void reportRefusedDeclaration(String what, BrokerException failure) {

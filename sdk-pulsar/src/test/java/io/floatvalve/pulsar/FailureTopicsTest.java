@@ -342,8 +342,8 @@ final class FailureTopicsTest {
               .retryDelays(Duration.ofHours(1))
               .deadLetter(dead)
               .pull();
-      BrokerFixture.awaitFinding(admin, "harmful-policy", retries, "TTL of 600 s");
-      BrokerFixture.awaitFinding(admin, "harmful-policy", dead, "TTL of 600 s");
+      BrokerFixture.awaitFinding(admin, "harmful-policy", retries, "TTL of 10 min");
+      BrokerFixture.awaitFinding(admin, "harmful-policy", dead, "TTL of 10 min");
       BrokerFixture.awaitFinding(admin, "harmful-policy", dead, "5 min");
       BrokerFixture.awaitFinding(admin, "harmful-policy", retries, "eviction");
       BrokerFixture.awaitFinding(admin, "harmful-policy", dead, "eviction");

@@ -96,7 +96,9 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
 
   private void reportConnected() {
     removeProblem(NOT_CONNECTED, name);
-    report(Event.Type.CONNECTED, name, "Connected to " + broker.describe(), null);
+    // The name has the address already, but not the version, or which of several nodes it is.
+    String node = broker.describe().replace(" at " + settings.hosts(), "");
+    report(Event.Type.CONNECTED, name, "connected to " + node, null);
   }
 
   private final class DeclarationReporter implements Declarations.Listener {

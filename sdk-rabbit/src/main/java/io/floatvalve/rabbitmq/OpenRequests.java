@@ -1,6 +1,7 @@
 package io.floatvalve.rabbitmq;
 
 import io.floatvalve.Message;
+import io.floatvalve.internal.util.TimeText;
 import io.floatvalve.rabbitmq.RequestException.Reason;
 import io.floatvalve.rabbitmq.internal.request.ReplyQueue;
 import java.time.Duration;
@@ -97,10 +98,13 @@ final class OpenRequests implements ReplyQueue.Requests {
     } else if (Thread.currentThread().isInterrupted()) {
       problem = "the thread was interrupted";
     } else if (replyQueue == null) {
-      problem = "no reply queue within " + timeout + ": " + whyNoQueue;
+      problem = "no reply queue within " + TimeText.of(timeout) + ": " + whyNoQueue;
     } else if (open.size() >= limit) {
       problem =
-          "maxOpenRequests (" + limit + ") was reached, and no request ended within " + timeout;
+          "maxOpenRequests ("
+              + limit
+              + ") was reached, and no request ended within "
+              + TimeText.of(timeout);
     } else {
       return replyQueue;
     }
@@ -191,7 +195,7 @@ final class OpenRequests implements ReplyQueue.Requests {
   RequestException failure(@Nullable Throwable cause) {
     return cause instanceof RequestException known
         ? known
-        : failure(Reason.TIMEOUT, "no reply within " + timeout, null);
+        : failure(Reason.TIMEOUT, "no reply within " + TimeText.of(timeout), null);
   }
 
   RequestException failure(Reason reason, String detail, @Nullable Throwable cause) {

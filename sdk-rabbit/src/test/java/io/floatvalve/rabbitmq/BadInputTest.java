@@ -245,7 +245,7 @@ class BadInputTest {
         .hasMessage("maxInFlight must be from 1 to 1048576, was 0");
     assertThatThrownBy(() -> builder.timeout(Duration.ZERO))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("timeout must be from PT0.001S to PT24H, was PT0S");
+        .hasMessage("timeout must be from 1 ms to 24 h, was 0 ms");
     assertThatThrownBy(() -> messaging.publisher("")).hasMessage("queue name must not be empty");
   }
 

@@ -75,7 +75,7 @@ class ConnectionFaultsTest {
               .connectionFactory(factory -> factory.setConnectionTimeout(1_000));
 
       assertThatThrownBy(() -> connectOnce(settings))
-          .hasMessageContaining("the TLS handshake took more than 1000 ms");
+          .hasMessageContaining("the TLS handshake took more than 1 s");
     }
   }
 

@@ -388,7 +388,7 @@ class PublisherIncidentsTest {
                             Unknown.class,
                             u -> {
                               assertThat(u.reason()).isEqualTo(Reason.TIMEOUT);
-                              assertThat(u.detail()).contains("no confirm within PT3S");
+                              assertThat(u.detail()).contains("no confirm within 3 s");
                             });
                     return Duration.ofNanos(System.nanoTime() - start);
                   }));

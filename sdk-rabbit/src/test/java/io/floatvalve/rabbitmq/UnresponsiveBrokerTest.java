@@ -185,7 +185,7 @@ class UnresponsiveBrokerTest {
                             BrokerException.class,
                             e -> assertThat(e.kind()).isEqualTo(Kind.UNREACHABLE))
                         .hasMessageContaining("cannot publish to queue 'q' of RabbitMQ")
-                        .hasMessageContaining("no answer within PT0.5S")))
+                        .hasMessageContaining("no answer within 500 ms")))
         .isLessThan(Duration.ofSeconds(9));
     node.resume();
 

@@ -45,7 +45,7 @@ final class LatencyLogStarterTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"max-size=1KB, was 1024", "interval=2h, was PT2H", "max-sice=1GB, max-sice"})
+  @CsvSource({"max-size=1KB, was 1024", "interval=2h, was 2 h", "max-sice=1GB, max-sice"})
   void wrongProperty_stopsTheStart(String property, String text) {
     application
         .withPropertyValues(PREFIX + "folder=" + folder, PREFIX + property)

@@ -13,6 +13,7 @@ import io.floatvalve.internal.consume.ConsumerTestControl;
 import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.TopicPattern;
+import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -125,6 +126,6 @@ class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging {
 
   private IllegalStateException stillBusy() {
     return new IllegalStateException(
-        "consumers are still busy after " + timeout.toSeconds() + " s\n" + explain());
+        "consumers are still busy after " + TimeText.of(timeout) + "\n" + explain());
   }
 }

@@ -87,7 +87,7 @@ abstract class RabbitContract {
   void defaultExchange_routesToDeclaredQueuesOnly() {
     assertThat(publish("", queue)).isEqualTo(Kind.CONFIRMED);
     assertThatThrownBy(() -> messaging.publisher(queue + ".typo", Codec.text()).open().publish("a"))
-        .hasMessageContainingAll("RETURNED", "NO_ROUTE", queue + ".typo");
+        .hasMessageContainingAll("returned (no route)", "NO_ROUTE", queue + ".typo");
     assertReady(queue, 1);
   }
 

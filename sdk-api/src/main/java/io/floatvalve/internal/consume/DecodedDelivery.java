@@ -7,6 +7,7 @@ import io.floatvalve.internal.spi.ContainerDelivery;
 import io.floatvalve.internal.spi.Rejection;
 import io.floatvalve.internal.spi.ReplyingDelivery;
 import io.floatvalve.internal.spi.TracedDelivery;
+import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +85,7 @@ final class DecodedDelivery<T>
   public boolean retryAfter(Duration delay) {
     if (Objects.requireNonNull(delay, "delay").isNegative()
         || delay.compareTo(Duration.ofDays(1)) > 0) {
-      throw new IllegalArgumentException("delay must be from 0 to 1 day, was " + delay);
+      throw new IllegalArgumentException("delay must be from 0 to 24 h, was " + TimeText.of(delay));
     }
     return inbound.decide(FailureDecision.retry(delay)) || inbound.hadNoEffect("retryAfter");
   }

@@ -1,8 +1,8 @@
 package io.floatvalve.internal.consume;
 
-import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.util.ThreadNames;
+import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -106,7 +106,7 @@ final class TimedCall {
    */
   boolean expire(boolean mayRetryBeside) {
     TimeoutException timeout =
-        new TimeoutException("the handler did not end within " + TextFormat.time(limit));
+        new TimeoutException("the handler did not end within " + TimeText.of(limit));
     FailureDecision failure =
         settler.settings().exceptions().apply(FailureDecision.failed(timeout));
     boolean ordered = settler.settings().ordering() != Ordering.NONE;

@@ -1,36 +1,34 @@
 package io.floatvalve.internal.health;
 
+import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.Locale;
 
 /** Formats durations, sizes and rates for log lines and health findings. */
 public final class TextFormat {
-  private static final double NANOS_PER_MILLI = 1e6;
-  private static final double NANOS_PER_SECOND = 1e9;
+  private static final long MILLI = 1_000_000;
+  private static final long SECOND = 1_000 * MILLI;
   private static final long KIB = 1 << 10;
   private static final long MIB = 1 << 20;
 
   private TextFormat() {}
 
-  /** Formats a duration with at most three digits: 0.08 ms, 12 ms, 3.2 s, 5 min. */
+  /** Rounds a measured duration to at most three digits: 0.08 ms, 12 ms, 3.2 s, 5 min. */
   public static String time(Duration time) {
-    double nanos = time.toNanos();
-    if (nanos < NANOS_PER_MILLI) {
-      return String.format(Locale.ROOT, "%.2f ms", nanos / NANOS_PER_MILLI);
+    long step = roundingStep(time.toNanos());
+    return TimeText.of(
+        Duration.ofNanos(step).multipliedBy(Math.round((double) time.toNanos() / step)));
+  }
+
+  private static long roundingStep(long nanos) {
+    if (nanos < MILLI) {
+      return MILLI / 100;
+    } else if (nanos < SECOND) {
+      return nanos < 10 * MILLI ? MILLI / 10 : MILLI;
+    } else if (nanos < 120 * SECOND) {
+      return nanos < 10 * SECOND ? SECOND / 10 : SECOND;
     }
-    if (nanos < NANOS_PER_SECOND) {
-      return String.format(
-          Locale.ROOT,
-          nanos < 10 * NANOS_PER_MILLI ? "%.1f ms" : "%.0f ms",
-          nanos / NANOS_PER_MILLI);
-    }
-    double seconds = nanos / NANOS_PER_SECOND;
-    if (seconds < 120) {
-      return String.format(Locale.ROOT, seconds < 10 ? "%.1f s" : "%.0f s", seconds);
-    }
-    return seconds < 7200
-        ? String.format(Locale.ROOT, "%.0f min", seconds / 60)
-        : String.format(Locale.ROOT, "%.0f h", seconds / 3600);
+    return nanos < 7_200 * SECOND ? 60 * SECOND : 3_600 * SECOND;
   }
 
   /** Formats a number with its noun: 1 message, 2 messages. */

@@ -3,6 +3,7 @@ package io.floatvalve.internal.publish;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
+import io.floatvalve.internal.util.TimeText;
 
 /**
  * Explains why a publisher's messages are delayed: there is no connection, the broker blocks it, a
@@ -59,7 +60,7 @@ final class DelayCause {
   /** Says why a message is not sent shortly before its timeout expires. */
   String describeLateness() {
     return "the broker is too slow to confirm it within the timeout of "
-        + engine.settings().timeout()
+        + TimeText.of(engine.settings().timeout())
         + "; "
         + describe();
   }
@@ -68,7 +69,7 @@ final class DelayCause {
   NotSent outcomeOfFailFast(Message message) {
     String detail =
         "rejected by failFast, because the broker has answered nothing for at least "
-            + engine.settings().timeout()
+            + TimeText.of(engine.settings().timeout())
             + "; "
             + describe();
     return new NotSent(message, reason(), detail);
@@ -77,6 +78,8 @@ final class DelayCause {
   /** Returns the outcome of a message that was not sent before its timeout expired. */
   NotSent outcomeAfterTimeout(Message message) {
     return new NotSent(
-        message, reason(), "waited for " + engine.settings().timeout() + "; " + describe());
+        message,
+        reason(),
+        "waited for " + TimeText.of(engine.settings().timeout()) + "; " + describe());
   }
 }

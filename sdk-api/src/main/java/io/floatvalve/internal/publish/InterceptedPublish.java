@@ -5,6 +5,7 @@ import io.floatvalve.MessagingException;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Unknown;
+import io.floatvalve.internal.util.TimeText;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -90,7 +91,8 @@ final class InterceptedPublish implements Function<Message, CompletableFuture<Pu
 
   /** A confirm is not reported as the outcome, because the interceptor may have more to send. */
   private PublishOutcome outcomeAfterTimeout() {
-    String detail = "the interceptor returned no outcome within " + engine.settings().timeout();
+    String detail =
+        "the interceptor returned no outcome within " + TimeText.of(engine.settings().timeout());
     Message message = original;
     if (message == null) {
       PendingPublish pending = Objects.requireNonNull(first);

@@ -5,9 +5,11 @@ import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Unconfirmed;
 import io.floatvalve.internal.health.TextFormat;
+import io.floatvalve.internal.util.OutcomeText;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,8 +87,13 @@ final class OutcomeCounter {
     long total = unreported.values().stream().mapToLong(Long::longValue).sum();
     String text =
         TextFormat.count(total, "message")
-            + " not confirmed: "
-            + unreported
+            + " not confirmed "
+            + unreported.entrySet().stream()
+                .map(
+                    each ->
+                        OutcomeText.of(each.getKey())
+                            + (unreported.size() == 1 ? "" : ": " + each.getValue()))
+                .collect(Collectors.joining(", ", "(", ")"))
             + (failedFast == 0 ? "" : ", of which failFast rejected " + failedFast)
             + ". The last reason: "
             + latest.detail();

@@ -1,5 +1,7 @@
 package io.floatvalve.internal.publish;
 
+import io.floatvalve.internal.util.TimeText;
+
 /**
  * Enforces the publish timeout, so that every message gets an outcome even if the broker never
  * responds. An expired message that is still in the send queue becomes {@code NotSent}. One that
@@ -50,7 +52,7 @@ final class PublishTimeouts {
     if (channel != null) {
       String detail =
           "no confirm within "
-              + settings.timeout()
+              + TimeText.of(settings.timeout())
               + (engine.state().sends() && !channel.outage().isActive()
                   ? ""
                   : "; " + delayCause.describe());

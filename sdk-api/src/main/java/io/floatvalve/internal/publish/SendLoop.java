@@ -4,6 +4,7 @@ import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.internal.rate.RateLimits;
+import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -233,7 +234,8 @@ final class SendLoop {
 
   private void rejectAsRateLimited(PendingPublish first) {
     String detail =
-        "a rate limit would delay the message beyond its timeout of " + engine.settings().timeout();
+        "a rate limit would delay the message beyond its timeout of "
+            + TimeText.of(engine.settings().timeout());
     reject(first, Reason.RATE_LIMITED, detail);
   }
 

@@ -9,6 +9,7 @@ import io.floatvalve.internal.memory.PublisherMemory;
 import io.floatvalve.internal.publish.AdmissionRule.Caller;
 import io.floatvalve.internal.publish.AdmissionRule.Decision;
 import io.floatvalve.internal.rate.RateLimits;
+import io.floatvalve.internal.util.TimeText;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,7 +83,7 @@ final class SendQueueAdmission implements AdmissionRule.Load {
           "the payload has "
               + pending.bytes
               + " bytes, more than the rate limit allows within the timeout of "
-              + settings.timeout()
+              + TimeText.of(settings.timeout())
               + ". Raise the limit or the timeout";
       return new NotSent(message, Reason.TOO_LARGE, detail);
     }

@@ -28,7 +28,8 @@ public final class Bounds {
   public static Duration within(String name, Duration value, Duration min, Duration max) {
     Objects.requireNonNull(value, name);
     if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
-      throw new IllegalArgumentException(outside(name, value, min, max));
+      throw new IllegalArgumentException(
+          outside(name, TimeText.of(value), TimeText.of(min), TimeText.of(max)));
     }
     return value;
   }

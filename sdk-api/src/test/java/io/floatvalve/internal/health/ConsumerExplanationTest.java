@@ -43,7 +43,7 @@ final class ConsumerExplanationTest {
     ConsumerSnapshotBuilder builder = new ConsumerSnapshotBuilder();
     builder.overdue = overdue(1, "customer-9", "");
 
-    assertThat(builder.explain().text()).contains("message 5:17", "customer-9", "4.0 s");
+    assertThat(builder.explain().text()).contains("message 5:17", "customer-9", "4 s");
   }
 
   @Test

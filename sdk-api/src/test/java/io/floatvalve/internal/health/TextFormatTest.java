@@ -11,14 +11,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class TextFormatTest {
   @ParameterizedTest
   @CsvSource({
-    "PT0S, 0.00 ms",
+    "PT0S, 0 ms",
     "PT0.00008S, 0.08 ms",
-    "PT0.0005S, 0.50 ms",
-    "PT0.001S, 1.0 ms",
+    "PT0.0005S, 0.5 ms",
+    "PT0.001S, 1 ms",
     "PT0.0099S, 9.9 ms",
     "PT0.01S, 10 ms",
     "PT0.999S, 999 ms",
-    "PT1S, 1.0 s",
+    "PT0.9996S, 1 s",
+    "PT1S, 1 s",
     "PT9.9S, 9.9 s",
     "PT10S, 10 s",
     "PT119S, 119 s",
@@ -26,7 +27,7 @@ final class TextFormatTest {
     "PT90M, 90 min",
     "PT1H59M, 119 min",
     "PT2H, 2 h",
-    "PT48H, 48 h",
+    "PT48H, 2 days",
   })
   void durations_haveAtMostThreeDigits(Duration time, String words) {
     assertThat(TextFormat.time(time)).isEqualTo(words);

@@ -170,7 +170,7 @@ final class CodecPublisherTest {
 
     assertThatThrownBy(() -> builder.timeout(Duration.ZERO))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("timeout must be from PT0.001S to PT24H, was PT0S");
+        .hasMessage("timeout must be from 1 ms to 24 h, was 0 ms");
     assertThatThrownBy(() -> builder.maxInFlight(0)).hasMessageContaining("maxInFlight");
     assertThatThrownBy(() -> builder.memoryLimit(0)).hasMessageContaining("memoryLimit");
   }
@@ -256,7 +256,7 @@ final class CodecPublisherTest {
     assertThat(large).isDone();
     NotSent refused = (NotSent) large.join();
     assertThat(refused.reason()).isEqualTo(Reason.TOO_LARGE);
-    assertThat(refused.detail()).contains("500000", "rate limit", "PT30S");
+    assertThat(refused.detail()).contains("500000", "rate limit", "30 s");
     publisher.publish(new byte[1]);
     assertThat(broker.nextChannel().messages).hasSize(1);
   }

@@ -609,7 +609,7 @@ class PublisherEngineTest {
     List<Event> reports =
         events.stream().filter(event -> event.type() == Event.Type.NOT_CONFIRMED).toList();
     assertThat(reports).hasSizeBetween(1, 2);
-    assertThat(reports.get(0).text()).contains("REFUSED", "the queue is full");
+    assertThat(reports.get(0).text()).contains("not confirmed (refused)", "the queue is full");
   }
 
   @Test

@@ -84,7 +84,7 @@ final class RateLimitedPublisherTest {
     NotSent late = (NotSent) outcome(futures.get(2));
 
     assertThat(late.reason()).isEqualTo(Reason.RATE_LIMITED);
-    assertThat(late.detail()).contains("PT0.3S").contains("rate limit");
+    assertThat(late.detail()).contains("300 ms").contains("rate limit");
     assertThat(late.isRetryable()).isTrue();
   }
 

@@ -93,7 +93,7 @@ final class FailFastTest {
             NotSent.class,
             outcome -> {
               assertThat(outcome.reason()).isEqualTo(Reason.NO_CONNECTION);
-              assertThat(outcome.detail()).contains("failFast", "PT2S", "no connection");
+              assertThat(outcome.detail()).contains("failFast", "at least 2 s", "no connection");
             });
     assertThatThrownBy(() -> sender.publisher.publish(new byte[1]))
         .hasMessageContaining("failFast");
@@ -212,7 +212,7 @@ final class FailFastTest {
     }
 
     senders.forEach(this::assertNoneFailedFast);
-    assertThat(log).anyMatch(line -> line.contains("RATE_LIMITED"));
+    assertThat(log).anyMatch(line -> line.contains("rate limited"));
   }
 
   @Test

@@ -57,7 +57,7 @@ public final class ClientCloser {
           .getMethod("shutdownGracefully", long.class, long.class, TimeUnit.class)
           .invoke(threads.invoke(client), IDLE_MILLIS, LONGEST_MILLIS, TimeUnit.MILLISECONDS);
     } catch (ReflectiveOperationException | RuntimeException e) {
-      LOG.debug("this version of Pulsar's client needs 2 seconds to close", e);
+      LOG.debug("this version of Pulsar's client needs 2 s to close", e);
     }
   }
 

@@ -2,6 +2,7 @@ package io.floatvalve.pulsar.internal.client;
 
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -160,7 +161,7 @@ public final class Failures {
     }
     if (e instanceof TimeoutException) {
       return new BrokerException(
-          Kind.UNREACHABLE, prefix + "no answer within " + timeout.toMillis() + " ms", e);
+          Kind.UNREACHABLE, prefix + "no answer within " + TimeText.of(timeout), e);
     }
     Throwable cause = cause(e);
     if (cause instanceof BrokerException known) {

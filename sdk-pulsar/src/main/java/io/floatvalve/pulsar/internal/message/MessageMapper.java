@@ -2,6 +2,7 @@ package io.floatvalve.pulsar.internal.message;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.util.MessageAttachment;
+import io.floatvalve.internal.util.TimeText;
 import io.floatvalve.internal.util.Unicode;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
@@ -69,7 +70,7 @@ public final class MessageMapper {
     }
     Duration delay = message.deliverAfter();
     if (delay != null && delay.compareTo(MAX_DELAY) > 0) {
-      return "deliverAfter is " + delay + ", the maximum is " + MAX_DELAY;
+      return "deliverAfter is " + TimeText.of(delay) + ", the maximum is " + TimeText.of(MAX_DELAY);
     }
     Instant timestamp = message.timestamp();
     if (timestamp != null

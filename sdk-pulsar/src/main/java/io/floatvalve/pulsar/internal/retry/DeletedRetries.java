@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar.internal.retry;
 
 import io.floatvalve.Health;
+import io.floatvalve.internal.util.TimeText;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.partition.PartitionConsumer;
 import java.time.Duration;
@@ -74,8 +75,7 @@ final class DeletedRetries {
   private void report(String topic, Duration age) {
     String problem =
         "the broker has deleted retries before they were due, within "
-            + (age.toSeconds() + 1)
-            + " s";
+            + TimeText.of(Duration.ofSeconds(age.toSeconds() + 1));
     String advice =
         "unless somebody has cleared the backlog, set the message TTL of this topic to 0 and check"
             + " its backlog quota";

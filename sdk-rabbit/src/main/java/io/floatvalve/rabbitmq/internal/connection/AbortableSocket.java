@@ -2,6 +2,7 @@ package io.floatvalve.rabbitmq.internal.connection;
 
 import com.rabbitmq.client.SocketConfigurator;
 import io.floatvalve.internal.util.SocketDeadline;
+import io.floatvalve.internal.util.TimeText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -84,7 +85,7 @@ public final class AbortableSocket extends Socket {
       } catch (IOException e) {
         throw deadline.isOver()
             ? new SocketTimeoutException(
-                "the TLS handshake took more than " + timeoutMillis + " ms")
+                "the TLS handshake took more than " + TimeText.of(Duration.ofMillis(timeoutMillis)))
             : e;
       }
     }

@@ -5,6 +5,7 @@ import com.rabbitmq.client.DefaultSaslConfig;
 import com.rabbitmq.client.PossibleAuthenticationFailureException;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.util.TimeText;
 import io.floatvalve.internal.util.TlsProbe;
 import java.io.IOException;
 import java.time.Duration;
@@ -94,7 +95,9 @@ public final class SharedConnection {
       return running.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
       throw new BrokerException(
-          Kind.UNREACHABLE, "no connection to " + address() + " within " + timeout, null);
+          Kind.UNREACHABLE,
+          "no connection to " + address() + " within " + TimeText.of(timeout),
+          null);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new BrokerException(

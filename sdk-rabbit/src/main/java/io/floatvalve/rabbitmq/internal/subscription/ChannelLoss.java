@@ -1,8 +1,10 @@
 package io.floatvalve.rabbitmq.internal.subscription;
 
 import com.rabbitmq.client.ShutdownSignalException;
+import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,8 +71,8 @@ public record ChannelLoss(boolean connection, String detail, Cause cause) {
   }
 
   private static String describe(ReceivedMessage oldest) {
-    long seconds = ageNanos(oldest) / 1_000_000_000;
-    return "; oldest unacknowledged message (" + seconds + " s): " + oldest.describe();
+    String age = TextFormat.time(Duration.ofNanos(ageNanos(oldest)));
+    return "; oldest unacknowledged message (" + age + "): " + oldest.describe();
   }
 
   private static long ageNanos(ReceivedMessage message) {

@@ -2,6 +2,7 @@ package io.floatvalve.rabbitmq.internal.topology;
 
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.util.TimeText;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
@@ -73,7 +74,7 @@ public abstract class ChannelOpener<L> {
     } catch (ExecutionException e) {
       failure = exceptionFor(Objects.requireNonNullElse(e.getCause(), e));
     } catch (TimeoutException e) {
-      failure = exception(Kind.UNREACHABLE, "no answer within " + timeout, null);
+      failure = exception(Kind.UNREACHABLE, "no answer within " + TimeText.of(timeout), null);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       failure = exception(Kind.UNREACHABLE, "interrupted while waiting", e);
