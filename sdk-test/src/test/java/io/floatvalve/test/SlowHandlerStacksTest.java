@@ -4,10 +4,13 @@ import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -118,5 +121,46 @@ final class SlowHandlerStacksTest {
         .start(this::hang);
 
     awaitSample("1 of 1 sampled handler waits");
+  }
+
+  @Test
+  void callsThatWereAlwaysLong_areSampled() {
+    publish(100, "order");
+    messaging
+        .consumer("orders")
+        .concurrency(1)
+        .start(delivery -> end.copy().completeOnTimeout("late", 2, TimeUnit.SECONDS).join());
+
+    eventually()
+        .untilAsserted(
+            () ->
+                assertThat(messaging.explain())
+                    .contains("raise concurrency", "waits in CompletableFuture.join"));
+  }
+
+  private final class Billing implements Consumer<Object> {
+    @Override
+    public void accept(Object work) {
+      hang(work);
+    }
+  }
+
+  @Test
+  @SuppressWarnings("unchecked") // a proxy has only the raw type
+  void proxyOfAnInterface_isSkipped() {
+    publish(100, "order");
+    var proxy =
+        (Consumer<Object>)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Consumer.class},
+                (self, method, arguments) -> method.invoke(new Billing(), arguments));
+    messaging.consumer("orders").start(proxy::accept);
+
+    eventually()
+        .untilAsserted(
+            () ->
+                assertThat(messaging.explain())
+                    .contains("in the handler " + Billing.class.getName() + ".accept("));
   }
 }

@@ -8,6 +8,7 @@ import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
 import io.floatvalve.internal.health.ConsumerSnapshot.Overdue;
 import io.floatvalve.internal.health.ConsumerStatus;
 import io.floatvalve.internal.health.Explanation;
+import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.health.HandlerStack;
 import io.floatvalve.internal.health.Peaks;
 import io.floatvalve.internal.health.TextFormat;
@@ -23,6 +24,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +40,8 @@ import org.jspecify.annotations.Nullable;
 final class ConsumerStatusReader implements ConsumerMetricsSource {
   /** No health rule needs longer to notice a problem. */
   private static final Duration IDLE = Duration.ofSeconds(10);
+
+  private static final Duration LONG_CALL = Duration.ofSeconds(1);
 
   private final ConsumerEngine engine;
   private final ConsumerSettings settings;
@@ -105,19 +110,32 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
   /** Taking a stack can pause the whole JVM, so this holds no lock and never runs periodically. */
   Explanation explainWithStacks() {
     Explanation explanation = explain();
-    if (!explanation.hasSlowHandlers()) {
-      return explanation;
-    }
+    Optional<Finding> slow = explanation.find("handler-slow", "handler-not-ending");
+    // Calls that were slow from the start, or that end in a timeout, lead to these findings.
+    return slow.or(() -> explanation.find("handlers-busy", "handlers-failing", "backing-off"))
+        .map(
+            finding ->
+                explanation.withEvidence(
+                    finding, sampleStacks(slow.isPresent() ? Duration.ZERO : LONG_CALL)))
+        .orElse(explanation);
+  }
+
+  /** Samples the overdue calls, or else those that have lasted for the given time. */
+  private List<String> sampleStacks(Duration atLeast) {
     Duration overdue = overdueLimit(recentLatencies());
     Duration timeout = settings.handlerTimeout();
-    Duration limit = timeout != null && timeout.compareTo(overdue) < 0 ? timeout : overdue;
+    Set<Thread> stuck =
+        threadsOfCalls(timeout != null && timeout.compareTo(overdue) < 0 ? timeout : overdue);
     List<HandlerStack> samples = new ArrayList<>();
-    for (Thread each :
-        engine.locked(() -> engine.slowHandlers.threadsToSample(System.nanoTime(), limit))) {
+    for (Thread each : stuck.isEmpty() ? threadsOfCalls(atLeast) : stuck) {
       HandlerStack.of(each.getStackTrace(), each.getState() == Thread.State.RUNNABLE)
           .ifPresent(samples::add);
     }
-    return explanation.withStacks(samples);
+    return HandlerStack.summarize(samples);
+  }
+
+  private Set<Thread> threadsOfCalls(Duration atLeast) {
+    return engine.locked(() -> engine.slowHandlers.threadsToSample(System.nanoTime(), atLeast));
   }
 
   private Duration overdueLimit(LatencySnapshot all) {

@@ -81,7 +81,7 @@ final class SlowHandlers {
         thread == null ? "" : ThreadNames.of(thread));
   }
 
-  /** Returns a few threads whose calls have lasted for the limit, or else of any running calls. */
+  /** Returns a few threads whose calls have lasted for the limit. */
   Set<Thread> threadsToSample(long now, Duration limit) {
     Set<Thread> threads = new LinkedHashSet<>(); // the messages of a batch share one
     for (InboundDelivery d = unsettled.oldest();
@@ -92,7 +92,7 @@ final class SlowHandlers {
         threads.add(thread);
       }
     }
-    return threads.isEmpty() && !limit.isZero() ? threadsToSample(now, Duration.ZERO) : threads;
+    return threads;
   }
 
   private long warningStep(long age) {

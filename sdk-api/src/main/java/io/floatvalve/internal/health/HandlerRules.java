@@ -163,8 +163,8 @@ final class HandlerRules {
             s.waitsForCallbacks()
                 ? "the handlers wait for slow callbacks of publishAsync. Run that work with"
                     + " thenAcceptAsync and an executor of your own"
-                : "raise concurrency if handlers mostly wait for I/O; add consumers if they mostly use"
-                    + " the CPU"));
+                : "raise concurrency if handlers mostly wait for I/O, but keep it below the size of"
+                    + " their connection pool; add consumers if they mostly use the CPU"));
   }
 
   /** Returns whether messages wait because the handlers are busy. */

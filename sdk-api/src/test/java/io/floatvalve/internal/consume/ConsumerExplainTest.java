@@ -300,9 +300,7 @@ final class ConsumerExplainTest extends ConsumerFixture {
   @Test
   void firstMessageAfterAQuietTime_isNoStall() {
     consumer().executor(task -> {}).name("quiet").start(delivery -> {});
-    await()
-        .atMost(LIMIT)
-        .until(() -> messaging.explain().matches("(?s).*the last [3-9]\\S* s ago.*"));
+    await().atMost(LIMIT).until(() -> messaging.explain().matches("(?s).*open for [3-9]\\S* s.*"));
 
     broker.publish(1);
     await().atMost(LIMIT).until(() -> metric("waiting") == 1);
