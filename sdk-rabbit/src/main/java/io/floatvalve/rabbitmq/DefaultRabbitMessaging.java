@@ -90,7 +90,7 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
     report(
         refused ? Event.Type.REFUSED_BY_BROKER : Event.Type.CONNECTION_LOST,
         name,
-        problem + ". Floatvalve keeps trying.",
+        problem.replace(" to " + name + ":", ":") + ". Floatvalve keeps trying.",
         refused ? failure : null);
   }
 
