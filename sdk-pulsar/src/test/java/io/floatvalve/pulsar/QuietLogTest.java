@@ -36,6 +36,15 @@ final class QuietLogTest {
         .filteredOn(line -> line.contains(" INFO ") && line.contains(topic + "-dead"))
         .isNotEmpty()
         .allSatisfy(line -> assertThat(line).hasSizeLessThan(600));
+    assertThat(lines)
+        .as("the operators' page names this logger")
+        .filteredOn(
+            line -> line.matches(".* INFO .*-dead.*(Subscrib(ing|ed) to topic|Closed consumer).*"))
+        .isNotEmpty()
+        .allMatch(line -> line.contains("org.apache.pulsar.client.impl.ConsumerImpl"));
+    assertThat(printed)
+        .contains("the broker is reachable")
+        .doesNotContainPattern("Pulsar at .*Pulsar at ");
   }
 
   /** Runs in a separate process. The arguments are the broker's address and a topic. */
