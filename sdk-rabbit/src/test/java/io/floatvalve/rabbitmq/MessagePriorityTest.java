@@ -68,11 +68,10 @@ final class MessagePriorityTest {
   void deadLettersWithAndWithoutPriority_areAllListedAndReplayed(int without) throws Exception {
     String queue = f.queue("quorum", Map.of("x-delivery-limit", 1));
     String origin = f.queue("classic");
-    f.publish(queue, 0, without);
-    for (int i = without; i < 80; i++) {
+    for (int i = 0; i < 80; i++) {
       f.publish(
           queue,
-          new BasicProperties.Builder().priority(0).build(),
+          new BasicProperties.Builder().priority(i < without ? null : 0).build(),
           Integer.toString(i).getBytes(UTF_8));
     }
     DeadLetters dead = f.messaging.deadLetters(queue).anyQueue().defaultOrigin(origin);
