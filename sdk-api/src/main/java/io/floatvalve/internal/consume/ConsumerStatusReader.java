@@ -113,6 +113,7 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
     Optional<Finding> slow = explanation.find("handler-slow", "handler-not-ending");
     // Calls that were slow from the start, or that end in a timeout, lead to these findings.
     return slow.or(() -> explanation.find("handlers-busy", "handlers-failing", "backing-off"))
+        .or(explanation::causeOfStall)
         .map(
             finding ->
                 explanation.withEvidence(
