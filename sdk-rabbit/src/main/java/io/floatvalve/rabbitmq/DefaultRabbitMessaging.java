@@ -90,13 +90,15 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
     report(
         refused ? Event.Type.REFUSED_BY_BROKER : Event.Type.CONNECTION_LOST,
         name,
-        problem + ". Floatvalve keeps trying.",
+        problem.replace(" to " + name + ":", ":") + ". Floatvalve keeps trying.",
         refused ? failure : null);
   }
 
   private void reportConnected() {
     removeProblem(NOT_CONNECTED, name);
-    report(Event.Type.CONNECTED, name, "Connected to " + broker.describe(), null);
+    // The name has the address already, but not the version, or which of several nodes it is.
+    String node = broker.describe().replace(" at " + settings.hosts(), "");
+    report(Event.Type.CONNECTED, name, "connected to " + node, null);
   }
 
   private final class DeclarationReporter implements Declarations.Listener {

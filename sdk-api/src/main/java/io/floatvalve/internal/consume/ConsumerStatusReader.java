@@ -8,6 +8,8 @@ import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
 import io.floatvalve.internal.health.ConsumerSnapshot.Overdue;
 import io.floatvalve.internal.health.ConsumerStatus;
 import io.floatvalve.internal.health.Explanation;
+import io.floatvalve.internal.health.Finding;
+import io.floatvalve.internal.health.HandlerStack;
 import io.floatvalve.internal.health.Peaks;
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.health.Throttle;
@@ -19,8 +21,11 @@ import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.Observation;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +40,8 @@ import org.jspecify.annotations.Nullable;
 final class ConsumerStatusReader implements ConsumerMetricsSource {
   /** No health rule needs longer to notice a problem. */
   private static final Duration IDLE = Duration.ofSeconds(10);
+
+  private static final Duration LONG_CALL = Duration.ofSeconds(1);
 
   private final ConsumerEngine engine;
   private final ConsumerSettings settings;
@@ -93,8 +100,48 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
   Explanation explain() {
     ConsumerChannel channel = engine.channel();
     Observation observation = ConsumerEngine.observe(channel);
-    return Explanation.of(
-        snapshot(System.nanoTime(), channel, observation, /* asksBroker= */ true));
+    Explanation explanation =
+        Explanation.of(snapshot(System.nanoTime(), channel, observation, /* asksBroker= */ true));
+    return addresses().isEmpty()
+        ? explanation.withFact("topics", "none matches the pattern, which is a regular expression")
+        : explanation;
+  }
+
+  /** Taking a stack can pause the whole JVM, so this holds no lock and never runs periodically. */
+  Explanation explainWithStacks() {
+    Explanation explanation = explain();
+    Optional<Finding> slow = explanation.find("handler-slow", "handler-not-ending");
+    // Calls that were slow from the start, or that end in a timeout, lead to these findings.
+    return slow.or(() -> explanation.find("handlers-busy", "handlers-failing", "backing-off"))
+        .or(explanation::causeOfStall)
+        .map(
+            finding ->
+                explanation.withEvidence(
+                    finding, sampleStacks(slow.isPresent() ? Duration.ZERO : LONG_CALL)))
+        .orElse(explanation);
+  }
+
+  /** Samples the overdue calls, or else those that have lasted for the given time. */
+  private List<String> sampleStacks(Duration atLeast) {
+    Duration overdue = overdueLimit(recentLatencies());
+    Duration timeout = settings.handlerTimeout();
+    Set<Thread> stuck =
+        threadsOfCalls(timeout != null && timeout.compareTo(overdue) < 0 ? timeout : overdue);
+    List<HandlerStack> samples = new ArrayList<>();
+    for (Thread each : stuck.isEmpty() ? threadsOfCalls(atLeast) : stuck) {
+      HandlerStack.of(each.getStackTrace(), each.getState() == Thread.State.RUNNABLE)
+          .ifPresent(samples::add);
+    }
+    return HandlerStack.summarize(samples);
+  }
+
+  private Set<Thread> threadsOfCalls(Duration atLeast) {
+    return engine.locked(() -> engine.slowHandlers.threadsToSample(System.nanoTime(), atLeast));
+  }
+
+  private Duration overdueLimit(LatencySnapshot all) {
+    return ConsumerSnapshot.overdueLimit(
+        Timing.of(all, "started-handled"), settings.timeouts().handlerWarning());
   }
 
   @Override
@@ -181,7 +228,7 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
       @Nullable Observation observation,
       boolean asksBroker) {
     LatencySnapshot all = recentLatencies();
-    Timing allHandling = Timing.of(all, "started-handled");
+    Duration overdueLimit = overdueLimit(all);
     ConsumerEngine.Receiver receiver = engine.receiver();
     boolean pulls = receiver == null || engine.isPullConsumer();
     var limits =
@@ -203,10 +250,7 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
       throttle = engine.statistics.rates().throttle(now);
       peaks = engine.statistics.rates().peaks(now);
       failing = engine.statistics.failing(now);
-      overdue =
-          engine.slowHandlers.overdue(
-              now,
-              ConsumerSnapshot.overdueLimit(allHandling, settings.timeouts().handlerWarning()));
+      overdue = engine.slowHandlers.overdue(now, overdueLimit);
     } finally {
       engine.lock.unlock();
     }

@@ -98,15 +98,15 @@ final class HandlerRules {
                     + s.status().allWaiting()
                     + ", at the broker: "
                     + backlog(s),
-                "the last message was processed "
-                    + time(s.since().settled())
-                    + " ago"
+                (s.status().settled() == 0
+                        ? "no message has been processed yet"
+                        : "the last message was processed " + time(s.since().settled()) + " ago")
                     + (overdue.thread().isEmpty() ? "" : "; thread: " + overdue.thread())
                     + (overdue.key().isEmpty()
                         ? ""
                         : "; messages with the key '" + overdue.key() + "' wait behind it")),
-            "take a thread dump to see what the handler waits for: a database, a lock, another"
-                + " service"));
+            "check the database, lock or service that the handlers wait for. explain() shows where"
+                + " they wait"));
   }
 
   /** A consumer prefetches little for slow handlers, so most of its backlog is at the broker. */
@@ -163,8 +163,8 @@ final class HandlerRules {
             s.waitsForCallbacks()
                 ? "the handlers wait for slow callbacks of publishAsync. Run that work with"
                     + " thenAcceptAsync and an executor of your own"
-                : "raise concurrency if handlers mostly wait for I/O; add consumers if they mostly use"
-                    + " the CPU"));
+                : "raise concurrency if handlers mostly wait for I/O, but keep it below the size of"
+                    + " their connection pool; add consumers if they mostly use the CPU"));
   }
 
   /** Returns whether messages wait because the handlers are busy. */
