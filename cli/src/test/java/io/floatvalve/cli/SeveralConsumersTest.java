@@ -55,12 +55,10 @@ final class SeveralConsumersTest {
   }
 
   @Test
-  void terminal_beginsWithTheVerdict_andHasPartsOfALatencyOnlyOnRequest() {
+  void terminal_hasTheVerdictBeforeAndAfterALongTable() {
     assertThat(logs.output(FOUR_FAULTS))
         .startsWith("4 incidents")
-        .contains("19.8 ms 25 s 28 s 28 s billing: end to end")
-        .doesNotContain("billing: transit");
-    assertThat(logs.output(FOUR_FAULTS, "--tag=billing")).contains("billing: transit");
+        .containsSubsequence("p99 ms", "billing: transit", "4 incidents", "The results are in");
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.floatvalve.cli.internal.report;
 
-import io.floatvalve.Latency.Stage;
 import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.common.Progress;
@@ -19,6 +18,7 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
     name = "report",
     description = "Writes one HTML page with charts of HdrHistogram interval logs.")
 public final class ReportCommand implements Callable<Integer> {
-  private static final String ROW = "%14s %10s %10s %10s %10s  %s%n";
+  private static final int SHORT_TABLE = 10;
 
   @Spec private CommandSpec command = CommandSpec.create();
 
@@ -82,7 +82,7 @@ public final class ReportCommand implements Callable<Integer> {
   @Option(
       names = "--tag",
       paramLabel = "REGEX",
-      description = "Uses only the tags that contain a match, and prints each of them.")
+      description = "Uses only the tags that contain a match.")
   private Pattern tags = Pattern.compile("");
 
   @Option(
@@ -127,7 +127,7 @@ public final class ReportCommand implements Callable<Integer> {
             + unit.word()
             + ". Each percentile comes from a sum of histograms. No percentiles were averaged.");
     writeCsv(run, baseline);
-    printSummary(run, summary.lines(), command.commandLine().getOut());
+    printSummary(run, summary, command.commandLine().getOut());
     return 0;
   }
 
@@ -176,32 +176,33 @@ public final class ReportCommand implements Callable<Integer> {
     }
   }
 
-  private void printSummary(Recording run, List<String> summary, PrintWriter terminal) {
-    summary.forEach(sentence -> terminal.println(Terminal.safe(sentence)));
+  private void printSummary(Recording run, Summary summary, PrintWriter terminal) {
+    summary.lines().forEach(sentence -> terminal.println(Terminal.safe(sentence)));
     terminal.println();
-    terminal.printf(ROW, "messages", "p50", "p99", "p99.9", "max", "stage");
-    for (SeriesName name : printedStages(run)) {
-      Series series = run.get(name);
-      terminal.printf(
-          ROW,
-          Html.count(series.count()),
-          Durations.ofMillis(series.millisAt(50)),
-          Durations.ofMillis(series.millisAt(99)),
-          Durations.ofMillis(series.millisAt(99.9)),
-          Durations.ofMillis(series.millisAt(100)),
-          Terminal.safe(name.label()));
+    printStages(run, terminal);
+    terminal.println();
+    if (run.names().size() > SHORT_TABLE) {
+      terminal.println(Terminal.safe(summary.verdict())); // the first line has left the screen
     }
     terminal.println("The results are in " + Terminal.safe(out.toString()));
   }
 
-  /** Leaves out the parts of a whole latency, which would push the verdict off the screen. */
-  private List<SeriesName> printedStages(Recording run) {
-    boolean areChosen = command.commandLine().getParseResult().hasMatchedOption("--tag");
-    return run.names().stream().filter(name -> areChosen || !isPart(name, run)).toList();
-  }
-
-  private static boolean isPart(SeriesName name, Recording run) {
-    SeriesName whole = name.with(name.isOfPublisher() ? Stage.PUBLISH : Stage.END_TO_END);
-    return !name.stage().isEmpty() && !name.equals(whole) && run.has(whole);
+  /** Scripts read these rows, so their columns and units stay the same. */
+  private static void printStages(Recording run, PrintWriter terminal) {
+    terminal.printf(
+        "%14s %10s %10s %10s %10s  %s%n",
+        "messages", "p50 ms", "p99 ms", "p99.9 ms", "max ms", "stage");
+    for (SeriesName name : run.names()) {
+      Series series = run.get(name);
+      terminal.printf(
+          Locale.ROOT,
+          "%,14d %10.3f %10.3f %10.3f %10.3f  %s%n",
+          series.count(),
+          series.millisAt(50),
+          series.millisAt(99),
+          series.millisAt(99.9),
+          series.millisAt(100),
+          Terminal.safe(name.label()));
+    }
   }
 }

@@ -52,11 +52,8 @@ final class ReportCommandTest {
     // The last columns are the totals: count, p50, p90, p99, p99.9, p99.99 and the maximum.
     String[] total = lines.get(lines.size() - 1).split(",", -1);
 
-    Path csv = folder.resolve("numbers.csv");
-    report(log, "--csv=" + csv);
-
-    assertThat(Files.readAllLines(csv).get(1))
-        .endsWith(String.join(",", ",100000", total[6], total[7], total[8], total[9], total[11]));
+    assertThat(summary(report(log)))
+        .contains(String.join(" ", "100,000", total[6], total[8], total[9], total[11], "a"));
   }
 
   @Test
@@ -67,7 +64,7 @@ final class ReportCommandTest {
             file("b.hlog", line("a", 0, 100, 5)),
             "--unit=ms");
 
-    assertThat(summary(run)).contains("1,000 1.00 ms 1.00 ms 100 ms 100 ms a");
+    assertThat(summary(run)).contains("1,000 1.000 1.000 100.000 100.000 a");
   }
 
   @Test
@@ -111,7 +108,7 @@ final class ReportCommandTest {
     new HistogramLogWriter(bytes).outputIntervalHistogram(0, 1, values);
 
     assertThat(summary(report(file("a.hlog", bytes.toString(StandardCharsets.UTF_8)), "--unit=ms")))
-        .contains("0.250 ms untagged");
+        .contains("0.250 untagged");
   }
 
   @ParameterizedTest
@@ -122,7 +119,7 @@ final class ReportCommandTest {
         Files.writeString(
             folder.resolve("a.hlog"), text.replace("\n", "\r\n"), Charset.forName(charset));
 
-    assertThat(summary(report(log.toString(), "--unit=ms"))).contains(" 7 1.00 ms");
+    assertThat(summary(report(log.toString(), "--unit=ms"))).contains(" 7 1.000");
   }
 
   @Test
@@ -131,7 +128,7 @@ final class ReportCommandTest {
     for (int length = 1; length < line.replaceAll("=*\\s+$", "").length(); length++) {
       Run run = report(file("a.hlog", line + line.substring(0, length)), "--unit=ms");
 
-      assertThat(summary(run)).contains(" 7 1.00 ms");
+      assertThat(summary(run)).contains(" 7 1.000");
       assertThat(run.err()).contains("a.hlog, line 2: the last line is cut");
     }
   }

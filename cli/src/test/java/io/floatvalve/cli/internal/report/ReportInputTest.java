@@ -49,7 +49,7 @@ final class ReportInputTest {
     logs.file("today.hlog", line(TAG, START + 172_800, 10, 1, 300) + "Tag=a.han");
     logs.file("notes.txt", "no log");
 
-    assertThat(logs.output(folder.toString())).contains(" 321 1.00 ms");
+    assertThat(logs.output(folder.toString())).contains(" 321 1.000");
   }
 
   @Test
@@ -64,7 +64,7 @@ final class ReportInputTest {
     Files.createSymbolicLink(folder.resolve("latest.hlog"), log);
 
     assertThat(logs.output(log.toString(), relative.toString(), folder.toString()))
-        .contains(" 7 1.00 ms");
+        .contains(" 7 1.000");
   }
 
   @Test
@@ -83,7 +83,7 @@ final class ReportInputTest {
     Path log = Files.write(folder.resolve("log"), gzip(line(TAG, START, 1, 1, 7)));
     Files.write(log, gzip(line(TAG, START + 1, 1, 1, 10)), StandardOpenOption.APPEND);
 
-    assertThat(logs.output(log.toString())).contains(" 17 1.00 ms");
+    assertThat(logs.output(log.toString())).contains(" 17 1.000");
   }
 
   @Test
@@ -91,7 +91,7 @@ final class ReportInputTest {
     byte[] whole = gzip(line(TAG, START, 1, 1, 7) + line(TAG, START + 1, 1, 900, 123_456));
     Path log = Files.write(folder.resolve("a.gz"), Arrays.copyOf(whole, whole.length - 18));
 
-    assertThat(logs.output(log.toString())).contains(" 7 1.00 ms");
+    assertThat(logs.output(log.toString())).contains(" 7 1.000");
     assertThat(logs.page()).contains("the compressed data is cut");
   }
 
@@ -134,7 +134,7 @@ final class ReportInputTest {
         "#[StartTime: " + START + ".750 (seconds since epoch)]\n" + line(TAG, 0.5, 2.5, 1, 7);
 
     assertThat(logs.output(logs.file("a.hlog", text.replaceAll("(\\d)\\.(\\d)", "$1,$2"))))
-        .contains(" 7 1.00 ms");
+        .contains(" 7 1.000");
     assertThat(logs.page()).contains("2.5 s from 2023-11-14 22:00:01 UTC");
   }
 
@@ -148,7 +148,7 @@ final class ReportInputTest {
 
     assertThat(logs.report(logs.file("a.hlog", text)).err())
         .contains("end times in place of lengths");
-    assertThat(logs.page()).containsPattern("soft\">60 s[ <]");
+    assertThat(logs.page()).contains("· 60 s ");
   }
 
   @Test
@@ -160,7 +160,7 @@ final class ReportInputTest {
             + line(TAG, 30.005, 35, 1, 1);
 
     assertThat(logs.report(logs.file("a.hlog", text)).err()).isEmpty();
-    assertThat(logs.page()).containsPattern("soft\">65 s[ <]");
+    assertThat(logs.page()).contains("· 65 s ");
   }
 
   @Test
@@ -200,9 +200,9 @@ final class ReportInputTest {
     String log = logs.file("a.hlog", fourMinutes(START));
 
     assertThat(logs.output(log, "--from", from, "--to", to, "--compare", log))
-        .contains(" 110 1.00 ms");
+        .contains(" 110 1.000");
     assertThat(logs.page())
-        .contains(">2 min from 2023-11-14 22:01:00 UTC", "Baseline: a.hlog · 4 min");
+        .contains("· 2 min from 2023-11-14 22:01:00 UTC", "Baseline: a.hlog · 4 min");
   }
 
   @Test
@@ -211,8 +211,8 @@ final class ReportInputTest {
     String log =
         logs.file("a.hlog", line(TAG, now - 7200, 1, 1, 1) + line(TAG, now - 60, 1, 1, 20));
 
-    assertThat(logs.output(log, "--from=1h")).contains(" 20 1.00 ms");
-    assertThat(logs.output(log, "--from=1d", "--to=30m")).contains(" 1 1.00 ms");
+    assertThat(logs.output(log, "--from=1h")).contains(" 20 1.000");
+    assertThat(logs.output(log, "--from=1d", "--to=30m")).contains(" 1 1.000");
   }
 
   @Test
