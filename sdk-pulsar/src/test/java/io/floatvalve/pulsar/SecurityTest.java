@@ -37,7 +37,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -67,7 +66,6 @@ final class SecurityTest {
   private static String rootToken;
   private static TlsProxy good;
   private static TlsProxy other;
-  private static TlsProxy advertised;
   private static PulsarNode node;
 
   @BeforeAll
@@ -78,17 +76,14 @@ final class SecurityTest {
     trusted = folder.resolve("client-authority.pem");
     good = tlsProxy(TRUSTED_AUTHORITY.issue("localhost"));
     other = tlsProxy(TRUSTED_AUTHORITY.issue("elsewhere.test"));
-    advertised = tlsProxy(TRUSTED_AUTHORITY.issue("elsewhere.test"));
     node =
-        PulsarNode.startWithTls(
-            TRUSTED_AUTHORITY, List.of(good, other, advertised), PulsarTokens.settings());
+        PulsarNode.startWithTls(TRUSTED_AUTHORITY, List.of(good, other), PulsarTokens.settings());
   }
 
   @AfterAll
   static void stopBroker() {
     good.close();
     other.close();
-    advertised.close();
     node.close();
   }
 
@@ -207,16 +202,26 @@ final class SecurityTest {
     }
   }
 
-  /** Floatvalve probes only the service URL, so here Pulsar's client must check the name itself. */
+  /**
+   * Floatvalve's probe ends at the first good address, so Pulsar's client must check the second.
+   */
   @Test
-  void brokerThatALookupNames_getsNoData_ifItsCertificateIsForAnotherHost() {
-    try (PulsarMessaging messaging = tls(good, client -> client.listenerName("tls2")).connect()) {
-      var unused = CompletableFuture.runAsync(() -> messaging.publisher(topic("secured")).open());
+  void secondAddress_getsNoData_ifItsCertificateIsForAnotherHost() {
+    try (TlsProxy second = tlsProxy(TRUSTED_AUTHORITY.issue("elsewhere.test"))) {
+      Access first = tls(good, client -> client.listenerName("tls0"));
+      Access both =
+          settingsWithRootToken(first.url() + ",localhost:" + second.port(), first.client());
 
+      // The client chooses its first address at random.
       eventually()
-          .until(() -> advertised.endedConnections() + advertised.clientsThatSentData() > 0);
+          .until(
+              () -> {
+                assertAccepted(both);
+                return second.endedConnections() > 0;
+              });
+
+      assertThat(second.clientsThatSentData()).isZero();
     }
-    assertThat(advertised.clientsThatSentData()).isZero();
   }
 
   @Test

@@ -148,7 +148,7 @@ final class ReportInputTest {
 
     assertThat(logs.report(logs.file("a.hlog", text)).err())
         .contains("end times in place of lengths");
-    assertThat(logs.page()).contains("· 60 s ");
+    assertThat(logs.page()).containsPattern("soft\">60 s[ <]");
   }
 
   @Test
@@ -160,7 +160,7 @@ final class ReportInputTest {
             + line(TAG, 30.005, 35, 1, 1);
 
     assertThat(logs.report(logs.file("a.hlog", text)).err()).isEmpty();
-    assertThat(logs.page()).contains("· 65 s ");
+    assertThat(logs.page()).containsPattern("soft\">65 s[ <]");
   }
 
   @Test
@@ -202,7 +202,7 @@ final class ReportInputTest {
     assertThat(logs.output(log, "--from", from, "--to", to, "--compare", log))
         .contains(" 110 1.000");
     assertThat(logs.page())
-        .contains("· 2 min from 2023-11-14 22:01:00 UTC", "Baseline: a.hlog · 4 min");
+        .contains(">2 min from 2023-11-14 22:01:00 UTC", "Baseline: a.hlog · 4 min");
   }
 
   @Test
