@@ -15,6 +15,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The report of a service with several consumers has one incident for each fault. */
 @Tag("slow")
@@ -172,6 +174,25 @@ final class SeveralConsumersTest {
                 i -> i < 33 ? calls("a", i, i >= 30) : calls("a", i, i < 36, "decoding_failures")))
         .extracting(ListedIncident::measured)
         .containsExactly("150 of 300 calls failed", "150 of 300 deliveries could not be decoded");
+  }
+
+  /**
+   * The logs are those of an ordered consumer without dead letters, and of a codec that fails after
+   * 1 s.
+   */
+  @ParameterizedTest
+  @ValueSource(strings = {"blocked-keys", "slow-codec"})
+  void backlogBehindUndecodableMessages_isTheSameIncident(String log) {
+    assertThat(ListedIncident.in(logs.output("src/test/undecodable/" + log + ".hlog.gz")))
+        .extracting(ListedIncident::cause)
+        .containsExactly(UNDECODABLE);
+  }
+
+  @Test
+  void slowHandlerBesideUndecodableMessages_staysApart() {
+    assertThat(ListedIncident.in(logs.output("src/test/undecodable/slow-handler.hlog.gz")))
+        .extracting(ListedIncident::cause)
+        .containsExactly("a call of the handler hung, or took much longer than usual", UNDECODABLE);
   }
 
   private List<String> labels(String size) throws IOException {

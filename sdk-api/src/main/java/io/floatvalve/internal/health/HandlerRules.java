@@ -105,8 +105,8 @@ final class HandlerRules {
                     + (overdue.key().isEmpty()
                         ? ""
                         : "; messages with the key '" + overdue.key() + "' wait behind it")),
-            "check the database, lock or service that the handlers wait for. explain() shows where"
-                + " they wait"));
+            "check the database, lock or service that the handlers wait for. If they block a thread,"
+                + " explain() shows where they wait"));
   }
 
   /** A consumer prefetches little for slow handlers, so most of its backlog is at the broker. */

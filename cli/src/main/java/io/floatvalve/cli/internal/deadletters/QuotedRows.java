@@ -28,6 +28,12 @@ final class QuotedRows {
   private static final Pattern DETAIL =
       Pattern.compile("(?<!:)\\n(?:  (?!\\p{Ll})\\p{L}{1,20}\\h?[:\\uff1a]|DETAIL:)");
 
+  /**
+   * PostgreSQL begins an error with a word such as ERROR or FEHLER. Other errors keep their
+   * details.
+   */
+  private static final Pattern SEVERITY = Pattern.compile("PSQLException|\\b\\p{Lu}{4,10}: ");
+
   private static final String WRAPPER = " (wrapped in ";
 
   private QuotedRows() {}
@@ -43,7 +49,7 @@ final class QuotedRows {
     String error = wrapper < 0 ? reason : reason.substring(0, wrapper);
     String masked = VALUE.matcher(error).replaceAll("$1$2$3$4*");
     Matcher detail = DETAIL.matcher(masked);
-    if (detail.find()) {
+    if (detail.find() && SEVERITY.matcher(masked).region(0, detail.start()).find()) {
       return Optional.of(masked.substring(0, detail.start()) + " *");
     }
     return masked.equals(error) ? Optional.empty() : Optional.of(masked + " *");

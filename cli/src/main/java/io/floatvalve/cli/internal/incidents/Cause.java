@@ -66,7 +66,9 @@ record Cause(Recording run, Stall stall, SeriesName stage, List<Step> slow) {
   }
 
   private boolean isExplainedBy(Incident incident) {
-    if (!incident.span().overlaps(stall.span()) || stall.interrupts(incident, run)) {
+    if (!incident.span().overlaps(stall.span())
+        || stall.interrupts(incident, run)
+        || Failures.isQuickDecoding(run::timeline, incident)) {
       return false;
     }
     return switch (incident.kind()) {
@@ -74,7 +76,7 @@ record Cause(Recording run, Stall stall, SeriesName stage, List<Step> slow) {
           incident.owner().hasSameOwner(stage)
               && incident.explains(slow)
               && stall.maxMillis() >= 1e3 * incident.span().seconds() / 2;
-      case FAILURES, HANDLER ->
+      case FAILURES, UNDECODABLE, HANDLER ->
           incident.owner().hasSameOwner(stage)
               && (incident.explains(slow) || incident.covers(stall.span()));
       case BROKER ->

@@ -32,6 +32,14 @@ record Failures(Timelines logs, Instances instances, SeriesName work) {
     return failed > 0 && failed >= minShare(work) * logs.attempts(work, time);
   }
 
+  /** Returns whether decoding failed so quickly that slow calls must have a cause of their own. */
+  static boolean isQuickDecoding(Timelines logs, Incident incident) {
+    SeriesName work = incident.owner();
+    return incident.kind() == Kind.UNDECODABLE
+        && 2 * logs.timeline(work.with(Subset.DECODING_FAILURES)).maxMillis(incident.span())
+            < logs.timeline(work).maxMillis(incident.span());
+  }
+
   private static double minShare(SeriesName work) {
     return work.isOfPublisher() ? MIN_UNCONFIRMED_SHARE : MIN_SHARE;
   }

@@ -67,11 +67,6 @@ record Incident(
       return this == FAILURES || this == UNDECODABLE;
     }
 
-    /** Decoding fails at once, so a backlog at the same time has a cause of its own. */
-    boolean canDelayOthers() {
-      return this != UNDECODABLE;
-    }
-
     /** Returns whether such trouble also reaches other publishers and consumers. */
     boolean affectsAll() {
       return this == BROKER || this == PAUSE || this == RESTART;

@@ -90,17 +90,17 @@ final class Incidents {
     causes.addAll(outages);
   }
 
-  private static void addUnlessCovered(List<Incident> known, List<Incident> found) {
+  private void addUnlessCovered(List<Incident> known, List<Incident> found) {
     known.addAll(
         found.stream()
-            .filter(
-                each ->
-                    known.stream()
-                        .noneMatch(
-                            other ->
-                                other.kind().compareTo(each.kind()) <= 0
-                                    && other.covers(each.span())))
+            .filter(each -> known.stream().noneMatch(other -> covers(other, each)))
             .toList());
+  }
+
+  private boolean covers(Incident known, Incident found) {
+    return known.kind().compareTo(found.kind()) <= 0
+        && known.covers(found.span())
+        && (known.kind() == found.kind() || !Failures.isQuickDecoding(run::timeline, known));
   }
 
   private static boolean isWarmUp(List<Step> steps, List<Span> warmUps) {
@@ -229,7 +229,7 @@ final class Incidents {
     }
     boolean mayFollow =
         (sign.kind() == Kind.UNKNOWN || sign.kind() == Kind.TRAFFIC)
-            && known.kind().canDelayOthers()
+            && !Failures.isQuickDecoding(run::timeline, known)
             && sign.waitMillis() < 4e3 * known.span().seconds()
             && !new Stall(sign.owner(), sign.span(), sign.waitMillis()).interrupts(known, run);
     return (known.kind().affectsAll() || known.owner().hasSameOwner(sign.owner()))

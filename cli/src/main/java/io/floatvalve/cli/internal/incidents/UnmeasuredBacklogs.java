@@ -74,8 +74,7 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
     SeriesName owner = time.finding().owner();
     for (int i = 0; i < all.size(); i++) {
       Incident known = all.get(i);
-      if (!known.kind().canDelayOthers()
-          || !known.span().widenedBy(Incidents.SAME_TROUBLE_SECONDS).overlaps(found.span())
+      if (!known.span().widenedBy(Incidents.SAME_TROUBLE_SECONDS).overlaps(found.span())
           || new FindingCause(run, instances, findings).showsEarlierCause(found, known)) {
         continue;
       }

@@ -144,9 +144,11 @@ final class DeadLetterTextTest {
                 failed(
                     "invalid:\n  Name: empty",
                     "invalid:\n  Age: negative",
+                    "Validation failed\n  Email: missing",
+                    "Validation failed\n  Amount: negative",
                     "SQL [insert\n  into a]; ERROR: deadlock",
                     "SQL [insert\n  into a]; ERROR: disk full")))
-        .hasSize(4);
+        .hasSize(6);
   }
 
   @Test
