@@ -66,7 +66,7 @@ final class MessagePriorityTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 40})
   void deadLettersWithAndWithoutPriority_areAllListedAndReplayed(int without) throws Exception {
-    String queue = f.queue("quorum", Map.of("x-delivery-limit", 1));
+    String queue = f.queue("quorum", Map.of("x-delivery-limit", 0));
     String origin = f.queue("classic");
     for (int i = 0; i < 80; i++) {
       f.publish(

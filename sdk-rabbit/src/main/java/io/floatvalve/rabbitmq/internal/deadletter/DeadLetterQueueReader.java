@@ -59,10 +59,12 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
   private final Channel channel;
   private final List<StoredDeadLetter> batch = new ArrayList<>();
   private final List<Copy> replays = new ArrayList<>();
+  private final RepeatedLetters repeated = new RepeatedLetters();
   private final MoveWindow window = new MoveWindow(USUAL_BATCH, false, System.nanoTime());
   private long remaining = Long.MAX_VALUE; // until the first message tells the number
   private int received; // since the last batch was settled
   private long receivedBytes;
+  private boolean hasPriorities;
   private boolean started;
   private boolean reordered;
   private boolean failed;
@@ -83,6 +85,8 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
       throw new BrokerException(Kind.INVALID, "it is a stream. Read it with a consumer", null);
     }
     countsDeliveries = type != QueueType.CLASSIC;
+    // From 4.3 on, a quorum queue ranks a message without a priority above one with priority 0.
+    hasPriorities = isQuorumFrom43();
     check = new LiveQueueCheck(request, consumers, countsDeliveries);
     check.awaitEarlierReaders(connection);
     routes = new ReplayRoutes(connection, queue, policies, listener);
@@ -106,6 +110,10 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
     } catch (IOException | ShutdownSignalException | BrokerException e) {
       throw failure(request.name(), e);
     }
+  }
+
+  private boolean isQuorumFrom43() {
+    return countsDeliveries && connection.version().isAtLeast(4, 3);
   }
 
   /** After a failure, {@link #close} only releases the messages. */
@@ -151,13 +159,17 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
       if (letter != null && !letter.wasMovedBy(id)) {
         remaining = Math.min(remaining - 1, letter.messagesBehind());
         others.received(letter.messagesBehind());
+        hasPriorities |= letter.hasRaisedPriority();
         batch.add(letter);
         received++;
         receivedBytes += letter.body().length;
         return letter;
       }
-      // A moved message does not mark the end, because those with a lower priority come after it.
-      if (letter == null) {
+      if (letter != null && isQuorumFrom43()) {
+        repeated.add(letter);
+      }
+      // Without priorities, a moved message marks the end. Otherwise, lower ones can follow it.
+      if (letter == null || !hasPriorities) {
         remaining = 0;
       }
     }
@@ -278,6 +290,7 @@ public final class DeadLetterQueueReader implements DeadLetterReader {
           interrupted = Thread.interrupted();
         }
         settleBatch();
+        repeated.requeue(channel, queue, MAX_QUORUM_BATCH);
         channel.close();
         if (remaining == 0) {
           others.warnIfAnyIsMissing();

@@ -54,6 +54,10 @@ final class StoredDeadLetter {
     return Integer.toUnsignedLong(stored.getMessageCount());
   }
 
+  boolean hasRaisedPriority() {
+    return message.priority() > 0;
+  }
+
   boolean wasMovedBy(String reader) {
     return reader.equals(text(StoredHeaders.MOVED_BY));
   }
