@@ -60,6 +60,17 @@ final class Interruptions {
     return later;
   }
 
+  /** Returns how much of a time lies in interruptions of a kind. */
+  long nanosWithin(long fromNanos, long toNanos, Kind kind) {
+    return spans.stream()
+        .filter(span -> span.kind() == kind)
+        .mapToLong(
+            span ->
+                Math.max(
+                    0, Math.min(toNanos, span.toNanos()) - Math.max(fromNanos, span.fromNanos())))
+        .sum();
+  }
+
   /** Counts the interruptions of the given kinds that overlap a time. */
   long count(long fromNanos, long toNanos, Kind... kinds) {
     return spans.stream()

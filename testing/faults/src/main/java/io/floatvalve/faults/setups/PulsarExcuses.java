@@ -44,7 +44,8 @@ record PulsarExcuses(
                 fate.name().toLowerCase(Locale.ROOT).replace('_', ' '));
     if (policy.isPresent() && waitedAtTheBroker(fate)) {
       ledger.excuse(message.number(), text);
-    } else if (policy.isPresent() && fate == Fate.PASSED_ON && mayPassOn) {
+    } else if (policy.isPresent()
+        && (fate == Fate.FAILED_OVER || (fate == Fate.PASSED_ON && mayPassOn))) {
       ledger.knownLimit(message.number(), text);
     } else {
       ledger.count("no excuse (" + text + ")");
@@ -54,7 +55,7 @@ record PulsarExcuses(
   private static boolean waitedAtTheBroker(Fate fate) {
     return switch (fate) {
       case NOT_DELIVERED, INTERRUPTED, SENT_TO_A_CLOSED_CONSUMER -> true;
-      case PASSED_ON, RETURNED, HELD, ACKNOWLEDGED -> false;
+      case PASSED_ON, FAILED_OVER, RETURNED, HELD, ACKNOWLEDGED -> false;
     };
   }
 

@@ -25,6 +25,8 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
     INTERRUPTED,
     /** A paused or busy instance has released it. */
     PASSED_ON,
+    /** A Failover consumer has released it when its role changed, to keep the order. */
+    FAILED_OVER,
     /** An instance has released it without such a reason. */
     RETURNED,
     /** It was on its way when its consumer closed. */
@@ -35,6 +37,12 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
 
   /** A consumer waits for its running calls before it releases messages. */
   private static final Duration RELEASE_DELAY = Duration.ofSeconds(2);
+
+  /** Handlers do not count as stuck before this time. */
+  private static final Duration MIN_BUSY = Duration.ofMillis(250);
+
+  /** A consumer gives the broker 2 seconds to end a failover. */
+  private static final Duration FAILOVER_DELAY = Duration.ofSeconds(4);
 
   private record ConsumerId(int connection, long id) {}
 
@@ -70,7 +78,10 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
         holder = Fleet.instanceOf(connection);
         fate = closed.contains(consumer) ? Fate.SENT_TO_A_CLOSED_CONSUMER : Fate.HELD;
       } else if (fromHolder && isReturnedBy(frame, consumer.id())) {
-        fate = releasedAt(frame, instances.get(holder));
+        fate =
+            followsFailover(frame, frames)
+                ? Fate.FAILED_OVER
+                : releasedAt(frame, instances.get(holder));
       } else if (frame instanceof PulsarFrame.CloseConsumer close
           && close.seen().direction() == Direction.TO_BROKER) {
         ConsumerId ended = new ConsumerId(connection, close.consumer());
@@ -90,9 +101,21 @@ record PulsarStored(int number, String topic, Entry entry, int index, long publi
     if (own.count(nanos, nanos, Kind.RESTART) > 0) {
       return Fate.INTERRUPTED;
     }
-    return own.count(nanos - RELEASE_DELAY.toNanos(), nanos, Kind.PAUSE, Kind.BUSY) > 0
-        ? Fate.PASSED_ON
-        : Fate.RETURNED;
+    long since = nanos - RELEASE_DELAY.toNanos();
+    boolean busy = own.nanosWithin(since, nanos, Kind.BUSY) >= MIN_BUSY.toNanos();
+    return busy || own.count(since, nanos, Kind.PAUSE) > 0 ? Fate.PASSED_ON : Fate.RETURNED;
+  }
+
+  /** Returns whether the broker has just told this connection of a new active consumer. */
+  private static boolean followsFailover(PulsarFrame request, List<PulsarFrame> frames) {
+    return frames.stream()
+        .filter(
+            frame ->
+                frame instanceof PulsarFrame.Other other
+                    && other.name().equals("ACTIVE_CONSUMER_CHANGE"))
+        .filter(change -> change.seen().connection() == request.seen().connection())
+        .mapToLong(change -> request.seen().nanos() - change.seen().nanos())
+        .anyMatch(age -> age >= 0 && age < FAILOVER_DELAY.toNanos());
   }
 
   private boolean isReturnedBy(PulsarFrame frame, long consumer) {

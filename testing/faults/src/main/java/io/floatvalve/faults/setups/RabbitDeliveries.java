@@ -11,6 +11,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -40,11 +41,22 @@ public final class RabbitDeliveries {
     final Stored message;
     final AmqpTap.Event deliver;
     End end;
+    long endNanos = Long.MIN_VALUE; // unless a frame has ended it
 
     Sent(Stored message, AmqpTap.Event deliver, End end) {
       this.message = message;
       this.deliver = deliver;
       this.end = end;
+    }
+
+    boolean follows(Sent earlier) {
+      return deliver.connection() == earlier.deliver.connection()
+          && deliver.channel() == earlier.deliver.channel()
+          && deliver.deliveryTag().orElseThrow() > earlier.deliver.deliveryTag().orElseThrow();
+    }
+
+    boolean wasHeldAt(long nanos) {
+      return deliver.nanoTime() < nanos && nanos < endNanos;
     }
 
     boolean isFirst() {
@@ -87,6 +99,31 @@ public final class RabbitDeliveries {
             sent -> sent.deliver.nanoTime() > afterNanos && sent.deliver.nanoTime() < beforeNanos)
         .map(sent -> sent.end)
         .toList();
+  }
+
+  /**
+   * Returns whether a message never had a call, although its consumer began a later message and
+   * then held it for another second.
+   */
+  boolean wasHeldBack(Stored message, Map<String, Long> firstCalls) {
+    return !firstCalls.containsKey(message.messageId())
+        && byMessage.getOrDefault(message, List.of()).stream()
+            .filter(Sent::isFirst)
+            .anyMatch(held -> wasOvertaken(held, firstCalls));
+  }
+
+  private boolean wasOvertaken(Sent held, Map<String, Long> firstCalls) {
+    return byMessage.values().stream()
+        .flatMap(List::stream)
+        .filter(sent -> sent.follows(held))
+        .anyMatch(
+            later -> {
+              Long call = firstCalls.get(later.message.messageId());
+              return call != null
+                  && later.wasHeldAt(call)
+                  && held.wasHeldAt(call)
+                  && held.wasHeldAt(call + TimeUnit.SECONDS.toNanos(1));
+            });
   }
 
   /** Returns what an instance has neither acknowledged nor requeued. */
@@ -221,6 +258,7 @@ public final class RabbitDeliveries {
     deliveries
         .values()
         .forEach(sent -> sent.end = passedOn && sent.isFirst() ? End.PASSED_ON : end);
+    deliveries.values().forEach(sent -> sent.endNanos = frame.nanoTime());
     deliveries.clear();
   }
 }

@@ -298,7 +298,10 @@ final class RabbitEpisode {
       RabbitDrop.Evidence seen = new RabbitDrop.Evidence(ends, firstCopy, plain.hasLostToo(drop));
       Interruptions ofQueue = drop.queue().equals(SOURCE) ? all : interruptions.get(0);
       String excuse = drop.excuse(seen, setup, ofQueue.since(publishedNanos.get(drop.number())));
-      if (excuse != null) {
+      var original = new RabbitDeliveries.Stored(SOURCE, Integer.toString(drop.number()));
+      if (workload.keys() == 0 && deliveries.wasHeldBack(original, workload.firstCalls())) {
+        causes.put(drop.number(), what + " after it was held back from the handlers");
+      } else if (excuse != null) {
         ledger.excuse(drop.number(), what + " " + excuse);
       } else if (drop.followsSubscribingAgain(seen, setup)) {
         ledger.knownLimit(drop.number(), "subscribing again after a consumer timeout");

@@ -15,7 +15,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -48,6 +50,7 @@ final class RabbitWorkload {
   private final Duration retryDelay;
   private final int[] failures;
   private final AtomicIntegerArray attempts;
+  private final Map<String, Long> firstCalls = new ConcurrentHashMap<>();
 
   RabbitWorkload(Draw draw, Ledger ledger) {
     this.ledger = ledger;
@@ -126,6 +129,11 @@ final class RabbitWorkload {
     return retryDelay;
   }
 
+  /** Returns the time of each message's first call, by its id. */
+  Map<String, Long> firstCalls() {
+    return firstCalls;
+  }
+
   boolean wasCalled() {
     return IntStream.range(0, messages()).anyMatch(number -> attempts.get(number) > 0);
   }
@@ -188,6 +196,7 @@ final class RabbitWorkload {
     boolean takesLong = false;
     for (Delivery<byte[]> delivery : batch) {
       int number = Messages.number(delivery.value());
+      firstCalls.putIfAbsent(Integer.toString(number), System.nanoTime());
       int earlier = attempts.getAndIncrement(number);
       fails |= earlier < failures[number];
       takesLong |= isSlow(number, earlier);

@@ -24,6 +24,9 @@ final class FleetFramesTest {
   private final List<AmqpTap.Event> amqp = new ArrayList<>();
   private final List<PulsarFrame> pulsar = new ArrayList<>();
   private boolean again;
+  private long nanos;
+  private int tag = 1;
+  private String messageId = ORDER.messageId();
   private boolean hasReason = true;
 
   @Test
@@ -100,6 +103,21 @@ final class FleetFramesTest {
   }
 
   @Test
+  void message_wasHeldBack_ifOnlyALaterOneHadACall() {
+    deliver(0);
+    tag = 2;
+    messageId = "8";
+    deliver(0);
+    nanos = 5_000_000_000L;
+    add(0, TO_BROKER, AmqpTap.Kind.METHOD, "channel.close");
+
+    assertThat(deliveries().wasHeldBack(ORDER, Map.of("8", 1L))).isTrue();
+    assertThat(deliveries().wasHeldBack(ORDER, Map.of("8", 1L, "7", 2L))).isFalse();
+    assertThat(deliveries().wasHeldBack(ORDER, Map.of("8", nanos + 1))).isFalse();
+    assertThat(deliveries().wasHeldBack(new Stored(ORDER.queue(), "8"), Map.of("7", 1L))).isFalse();
+  }
+
+  @Test
   void closedChannel_isExplainedOnlyByTheBrokersCancelOnIt() {
     deliver(0);
     deliver(1);
@@ -151,18 +169,24 @@ final class FleetFramesTest {
   }
 
   private void add(int instance, FaultProxy.Direction direction, AmqpTap.Kind kind, String method) {
-    var properties = new AMQP.BasicProperties.Builder().messageId(ORDER.messageId()).build();
+    var properties = new AMQP.BasicProperties.Builder().messageId(messageId).build();
     Map<String, String> arguments =
         switch (method) {
           case "basic.deliver" ->
-              Map.of("delivery-tag", "1", "routing-key", ORDER.queue(), "redelivered", "" + again);
-          case "basic.nack" -> Map.of("delivery-tag", "1", "requeue", "true");
+              Map.of(
+                  "delivery-tag",
+                  "" + tag,
+                  "routing-key",
+                  ORDER.queue(),
+                  "redelivered",
+                  "" + again);
+          case "basic.nack" -> Map.of("delivery-tag", "" + tag, "requeue", "true");
           default -> Map.of();
         };
     int connection = Fleet.connection(instance, 1);
     amqp.add(
         new AmqpTap.Event(
-            0, connection, direction, kind, 1, method, arguments, Optional.of(properties), 0));
+            nanos, connection, direction, kind, 1, method, arguments, Optional.of(properties), 0));
   }
 
   private static PulsarFrame.Seen seen(int instance, FaultProxy.Direction direction) {

@@ -78,11 +78,30 @@ final class PulsarExcusesTest {
     PulsarFrame request = new PulsarFrame.RedeliverUnacknowledged(SEEN, 0, List.of(ENTRY));
     assertThat(isExcused(DELIVERY, request)).isFalse();
 
-    instance.add(Interruptions.Kind.BUSY, 0, 1);
+    instance.add(Interruptions.Kind.BUSY, -15_000_000, 0);
+    assertThat(isExcused(DELIVERY, request)).as("one quick call").isFalse();
+
+    instance.add(Interruptions.Kind.BUSY, -1_000_000_000, -15_000_000);
     assertThat(isExcused(DELIVERY, request)).isTrue();
 
     mayPassOn = false;
     assertThat(isExcused(DELIVERY, request)).isFalse();
+  }
+
+  @Test
+  void returnedMessage_isAKnownLimit_justAfterAFailover() {
+    deletions.recordPosition(TOPIC, ENTRY, 3_000);
+    PulsarFrame change = new PulsarFrame.Other(SEEN, "ACTIVE_CONSUMER_CHANGE");
+    var later = new PulsarFrame.Seen(1, FaultProxy.Direction.TO_BROKER, 10_000_000_000L);
+
+    assertThat(
+            isExcused(
+                DELIVERY, change, new PulsarFrame.RedeliverUnacknowledged(SEEN, 0, List.of())))
+        .isTrue();
+    assertThat(
+            isExcused(
+                DELIVERY, change, new PulsarFrame.RedeliverUnacknowledged(later, 0, List.of())))
+        .isFalse();
   }
 
   @Test
