@@ -195,6 +195,14 @@ final class SeveralConsumersTest {
         .containsExactly("a call of the handler hung, or took much longer than usual", UNDECODABLE);
   }
 
+  @Test
+  void overloadBesideAFewUndecodableMessages_staysApart() {
+    assertThat(ListedIncident.in(logs.output("src/test/undecodable/overload.hlog.gz")))
+        .extracting(ListedIncident::cause)
+        .containsExactlyInAnyOrder(
+            "more messages arrived than the consumer could handle", UNDECODABLE);
+  }
+
   private List<String> labels(String size) throws IOException {
     String drawing = logs.page().split("\"drawing " + size, 2)[1].split("</svg>", 2)[0];
     return Pattern.compile("class=\"number\"[^>]*>([^<]*)")

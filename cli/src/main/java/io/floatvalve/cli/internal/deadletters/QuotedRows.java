@@ -32,7 +32,7 @@ final class QuotedRows {
    * PostgreSQL begins an error with a word such as ERROR or FEHLER. Other errors keep their
    * details.
    */
-  private static final Pattern SEVERITY = Pattern.compile("PSQLException|\\b\\p{Lu}{4,10}: ");
+  private static final Pattern SEVERITY = Pattern.compile("PSQLException|\\p{Lu}{4}: ");
 
   private static final String WRAPPER = " (wrapped in ";
 

@@ -70,11 +70,13 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
   }
 
   private void add(List<Incident> all, Occurrence time, Incident found) {
+    boolean busy = FindingMeaning.of(time.finding()).orElseThrow() == FindingMeaning.HANDLERS_BUSY;
     boolean stops = FindingMeaning.has(time.finding(), Effect.STOPS);
     SeriesName owner = time.finding().owner();
     for (int i = 0; i < all.size(); i++) {
       Incident known = all.get(i);
-      if (!known.span().widenedBy(Incidents.SAME_TROUBLE_SECONDS).overlaps(found.span())
+      if ((busy && Failures.isQuickDecoding(run::timeline, known))
+          || !known.span().widenedBy(Incidents.SAME_TROUBLE_SECONDS).overlaps(found.span())
           || new FindingCause(run, instances, findings).showsEarlierCause(found, known)) {
         continue;
       }
