@@ -106,6 +106,7 @@ final class ArchitectureTest {
               "PrefetchUpdater",
               "RecentFailure",
               "ReplyConfirms",
+              "RoundTripMeter",
               "SlowHandlers"),
           // The state of messages.
           Set.of(

@@ -15,6 +15,7 @@ import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.testkit.FailureReport;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarLimits.Rate;
 import io.floatvalve.testkit.PulsarNode;
@@ -159,6 +160,30 @@ final class QuotaTest {
     }
 
     assertThat(findings).map(Health.Finding::code).containsOnly("delivery-throttled");
+  }
+
+  @Test
+  void farAway_aDispatchRateIsNamed_butALowPrefetchIsNotTakenForOne(PulsarNode node)
+      throws Exception {
+    String limited = topic("limited");
+    String free = topic("free");
+    node.rest().createTopic(limited);
+    node.rest().topicLimits(limited).setDispatchRate(Rate.ofMessages(50));
+    send(node, limited, 0, 3_000);
+    send(node, free, 0, 3_000);
+    AtomicInteger handled = new AtomicInteger();
+    try (FaultProxy proxy = node.openProxy();
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      proxy.delay(FaultProxy.Direction.FROM_BROKER, Duration.ofMillis(500));
+      BrokerFixture.from(messaging, limited).start(delivery -> {});
+      BrokerFixture.from(messaging, free).prefetch(20).start(delivery -> handled.incrementAndGet());
+
+      watchUntil(messaging, () -> !findings.isEmpty() && handled.get() > 500);
+    }
+
+    assertThat(findings).map(Health.Finding::code).containsOnly("delivery-throttled");
+    assertThat(findings).allMatch(each -> each.source().contains("limited"));
+    assertThat(findings).allMatch(each -> each.problem().contains("or is overloaded"));
   }
 
   /** The confirm window and the simulated broker rely on this. */

@@ -31,6 +31,7 @@ final class ConsumerChannel implements ReceiveListener {
   private final Listener listener;
   final long generation;
   final boolean first; // true for the first channel of the consumer
+  final RoundTripMeter roundTrip = new RoundTripMeter();
   private final long createdNanos = System.nanoTime();
   private volatile @Nullable ReceiveLink link;
   private volatile boolean lost;

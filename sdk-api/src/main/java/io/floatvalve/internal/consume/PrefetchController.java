@@ -121,7 +121,7 @@ final class PrefetchController {
   }
 
   private int wanted() {
-    int allowed = isProbing() ? 1 : allowedInHalfASecond();
+    int allowed = isProbing() ? 1 : allowedSoon();
     return isFixed()
         ? rule.fitting(engine.memory.bytes(), allowed) + unsettled.pending()
         : Math.max(rule.wanted(allowed), raisedPrefetch());
@@ -161,12 +161,12 @@ final class PrefetchController {
     return engine.isPaused() || (engine.mayRequeue() && engine.backOff().rule().wantsNothing(now));
   }
 
-  private int allowedInHalfASecond() {
+  private int allowedSoon() {
     RateLimits limits = engine.rateLimits;
     if (limits.isEmpty()) {
       return settings.maxPrefetch();
     }
-    double seconds = 0.5 * Math.max(1, partitions.size());
+    double seconds = (0.5 + rule.travelNanos() / 1e9) * Math.max(1, partitions.size());
     double messages = Math.min(settings.maxPrefetch(), limits.messagesPerSecond() * seconds);
     return rule.fitting((long) (limits.bytesPerSecond() * seconds), (int) Math.max(1, messages));
   }
@@ -205,7 +205,7 @@ final class PrefetchController {
     if (!isFixed() && raisedPrefetch() > 0) {
       return "requeued messages keep failing";
     }
-    return isProbing() ? PROBING : isFixed() ? FIXED : rule.reason(allowedInHalfASecond());
+    return isProbing() ? PROBING : isFixed() ? FIXED : rule.reason(allowedSoon());
   }
 
   private String limitReason() {
@@ -422,6 +422,9 @@ final class PrefetchController {
     BackOffController backOff = engine.backOff();
     boolean stuck = stuckDetector.isStuck(now, running >= backOff.limit(), rule.handlerNanos());
     rule.setMaxBytes(engine.memory.bytes());
+    if (channel.roundTrip.nanos() > 0) { // until then, that of the previous channel applies
+      rule.setRoundTrip(channel.roundTrip.nanos());
+    }
     rule.tick(
         now,
         new PrefetchRule.Sample(

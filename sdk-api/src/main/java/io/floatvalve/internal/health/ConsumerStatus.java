@@ -30,9 +30,14 @@ public record ConsumerStatus(
    * @param lastLoss why the last channel was lost; empty if none was lost
    * @param openError the kind of error with which the broker rejected the last attempt to open a
    *     channel, or null
+   * @param roundTrip the measured round trip to the broker; zero if unknown
    */
   public record Channel(
-      long generation, long reopened, String lastLoss, BrokerException.@Nullable Kind openError) {}
+      long generation,
+      long reopened,
+      String lastLoss,
+      BrokerException.@Nullable Kind openError,
+      Duration roundTrip) {}
 
   /**
    * What the adapter reports about the messages that the engine has not polled yet.

@@ -29,13 +29,16 @@ final class DeliveryRules {
     return Optional.of(
         new Finding(
             "delivery-throttled",
-            "the broker limits the rate of deliveries: " + evidence,
+            "the broker limits the rate of deliveries"
+                + (confirmed ? ": " : ", or is overloaded: ")
+                + evidence,
             List.of(
                 "messages arrive slowly, although the prefetch allows "
                     + s.status().buffer().unusedPrefetch()
                     + " more",
                 "messages are " + time(s.recent().age().p50()) + " old when they arrive (median)"),
-            "raise the dispatch rate of the topic or subscription"));
+            "raise the dispatch rate of the topic or subscription"
+                + (confirmed ? "" : ". If it has none, check the broker's load")));
   }
 
   static Optional<Finding> prefetchUsedUp(ConsumerSnapshot s) {

@@ -65,6 +65,9 @@ final class Facts {
                   + TextFormat.time(recent.length())));
     }
     facts.add(new Fact("prefetch", TextFormat.count(status.buffer().prefetch(), "message")));
+    if (!status.channel().roundTrip().isZero()) {
+      facts.add(new Fact("round trip", TextFormat.time(status.channel().roundTrip())));
+    }
     addConnection(
         facts,
         s.status().state() == ConsumerStatus.State.RECOVERING,

@@ -8,12 +8,15 @@ package io.floatvalve.internal.rate;
  * <p>A throttling broker delivers the messages of a second at once, and then pauses. So a message
  * counts as held back if the consumer was idle for more than 300 ms within the last 1.5 s, the
  * message arrives within 20 ms of the previous one, and it was stored more than 1 s ago. For
- * example, a limit of 500 per second causes bursts of 500 old messages, about 1 s apart. Not
- * thread-safe.
+ * example, a limit of 500 per second causes bursts of 500 old messages, about 1 s apart.
+ *
+ * <p>A consumer that has used up its own prefetch is idle too, but only for one round trip. So the
+ * idle time must also be clearly longer than that. Not thread-safe.
  */
 public final class DeliveryBurstDetector {
   private static final long MILLI = 1_000_000;
   private static final long MIN_IDLE_NANOS = 300 * MILLI;
+  private static final long MARGIN_NANOS = 150 * MILLI;
   private static final long MAX_BURST_NANOS = 1_500 * MILLI;
   private static final long MAX_GAP_IN_A_BURST_NANOS = 20 * MILLI;
   private static final long MIN_AGE_NANOS = 1_000 * MILLI;
@@ -29,10 +32,10 @@ public final class DeliveryBurstDetector {
   }
 
   /** {@code idle} says that the consumer has no message, and would take one. */
-  public void tick(long now, boolean idle) {
+  public void tick(long now, boolean idle, long roundTripNanos) {
     if (!idle) {
       busyNanos = now;
-    } else if (now - busyNanos > MIN_IDLE_NANOS) {
+    } else if (now - busyNanos > Math.max(MIN_IDLE_NANOS, roundTripNanos + MARGIN_NANOS)) {
       pausedNanos = now;
     }
   }

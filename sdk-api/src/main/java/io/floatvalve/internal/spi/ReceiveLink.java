@@ -3,6 +3,7 @@ package io.floatvalve.internal.spi;
 import io.floatvalve.Health;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +82,14 @@ public interface ReceiveLink {
    * Returns measurements. Called 20 times a second while messages arrive, otherwise once a second.
    */
   Observation observe();
+
+  /**
+   * Sends a cheap request to the broker. The result is the time until its response. Returns null if
+   * no request can be sent now.
+   */
+  default @Nullable CompletableFuture<Duration> measureRoundTrip() {
+    return null;
+  }
 
   /**
    * Returns the current problems that only the adapter knows. Their source is a queue or topic.

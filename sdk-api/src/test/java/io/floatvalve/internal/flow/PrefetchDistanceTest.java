@@ -8,10 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Checks that a distant broker gets enough permits, and a nearby one no more than it needs. These
- * tests look only at the results, so they hold however {@link PrefetchRule} learns the distance.
- */
+/** Checks that a distant broker gets enough permits, and a nearby one no more than it needs. */
 final class PrefetchDistanceTest {
   @ParameterizedTest(name = "{0} handlers of {1} ms, {2} ms away")
   @CsvSource({
@@ -36,25 +33,27 @@ final class PrefetchDistanceTest {
     assertThat(run.hadExcess()).isFalse();
   }
 
-  /** A share below 0.95 is a known limit of the rule. It may rise, but must not fall. */
   @ParameterizedTest(name = "{0} handlers of {1} ms, {2} ms away")
   @CsvSource({
-    "16,20,20,0.95",
-    "4,50,80,0.95",
-    "16,300,150,0.95",
-    "16,20,150,0.95",
-    "16,50,300,0.5",
-    "4,50,500,0.3"
+    "16,20,20",
+    "4,50,80",
+    "16,300,150",
+    "16,20,150",
+    "16,50,300",
+    "4,50,500",
+    "16,20,500",
+    "16,300,500",
+    "1,300,500",
+    "1,20,500"
   })
-  void permitsInGroups_keepTheHandlersBusy_forAtLeastThisShare(
-      int handlers, int callMillis, int roundTripMillis, double share) {
+  void permitsInGroups_keepTheHandlersBusy(int handlers, int callMillis, int roundTripMillis) {
     var consumer =
         new SimulatedConsumer(handlers, callMillis).roundTripMillis(roundTripMillis).groupPermits();
     consumer.runSeconds(10);
 
     var run = consumer.runSeconds(20);
 
-    assertThat(run.busyShare()).isGreaterThan(share);
+    assertThat(run.busyShare()).isGreaterThan(0.95);
     assertThat(run.hadExcess()).isFalse();
   }
 
@@ -120,6 +119,13 @@ final class PrefetchDistanceTest {
     consumer.traffic(0).runSeconds(10);
 
     assertThat(consumer.backlog().runSeconds(1).busyShare()).isGreaterThan(0.9);
+  }
+
+  @Test
+  void roundTrip_countsAsAtMostASecond() {
+    var consumer = new SimulatedConsumer(4, 500).roundTripMillis(3_000);
+
+    assertThat(consumer.runSeconds(60).highestPrefetch()).isEqualTo(26); // 3.25 s of work
   }
 
   @Test

@@ -112,6 +112,7 @@ final class SimulatedConsumer {
       deliver();
       handle();
       if (now % (50 * MILLI) == 0) {
+        rule.setRoundTrip(roundTripNanos);
         rule.tick(now, new Sample(0, 0, (long) waiting * bytes, false, false));
         hadExcess |= rule.isTooMany(waiting);
       }

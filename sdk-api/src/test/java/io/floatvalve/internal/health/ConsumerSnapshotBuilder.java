@@ -136,7 +136,8 @@ final class ConsumerSnapshotBuilder {
     return new ConsumerStatus(
         nanos,
         state,
-        new ConsumerStatus.Channel(/* generation= */ 1, reopened, lastLoss, openError),
+        new ConsumerStatus.Channel(
+            /* generation= */ 1, reopened, lastLoss, openError, Duration.ZERO),
         new ConsumerStatus.Buffer(
             prefetch, unusedPrefetch, bufferedBytes, /* retries= */ 0, partlyAcked),
         new ConsumerStatus.Unsettled(waiting, waitingInEngine, unsettledBytes, Duration.ZERO),

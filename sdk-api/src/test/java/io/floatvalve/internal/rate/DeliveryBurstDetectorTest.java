@@ -19,11 +19,21 @@ final class DeliveryBurstDetectorTest {
   void onlyOldBurstsAfterAnIdleTime_wereHeldBack(
       String cause, boolean idle, long pause, long gap, long age, boolean heldBack) {
     DeliveryBurstDetector pauses = new DeliveryBurstDetector(0);
-    pauses.tick(pause * MILLI, idle);
+    pauses.tick(pause * MILLI, idle, 0);
     pauses.wasHeldBack(pause * MILLI, (pause - age) * MILLI);
 
     long second = (pause + gap) * MILLI;
 
     assertThat(pauses.wasHeldBack(second, second - age * MILLI)).as(cause).isEqualTo(heldBack);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"the own prefetch, 550, false", "a quota, 900, true"})
+  void farAway_onlyAPauseBeyondTheRoundTrip_counts(String cause, long pause, boolean heldBack) {
+    DeliveryBurstDetector pauses = new DeliveryBurstDetector(0);
+    pauses.tick(pause * MILLI, true, 500 * MILLI);
+    pauses.wasHeldBack(pause * MILLI, -5_000 * MILLI);
+
+    assertThat(pauses.wasHeldBack(pause * MILLI, -5_000 * MILLI)).as(cause).isEqualTo(heldBack);
   }
 }

@@ -5,6 +5,7 @@ import static io.floatvalve.simulation.Shop.Answer.REFUSED;
 import static io.floatvalve.simulation.Shop.Answer.WITHOUT_A_CALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.RateLimit;
 import io.floatvalve.simulation.Shop.Answer;
 import io.floatvalve.simulation.broker.Instance;
 import java.time.Duration;
@@ -100,6 +101,28 @@ final class FleetTest {
 
     shop.assertAllHandledOnce();
     assertThat(shop.rate()).isGreaterThan(0.9 * 200);
+  }
+
+  @Test
+  void instanceHalfASecondAway_keepsItsHandlersBusy() {
+    shop.publish(16_000);
+
+    start().network.setRoundTrip(0.5);
+
+    shop.assertAllHandledOnce();
+    assertThat(shop.rate()).isGreaterThan(0.95 * 200);
+  }
+
+  @Test
+  void distantInstance_reachesItsRateLimit() {
+    shop.publish(8_000);
+
+    shop.start(each -> each.concurrency(4).rateLimit(RateLimit.messagesPerSecond(100)))
+        .network
+        .setRoundTrip(0.8);
+
+    shop.assertAllHandledOnce();
+    assertThat(shop.rate()).isGreaterThan(0.85 * 100);
   }
 
   @Test

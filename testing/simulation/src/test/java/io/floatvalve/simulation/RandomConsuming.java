@@ -37,7 +37,8 @@ final class RandomConsuming extends RandomSetUp {
   private final int concurrency = keys == 1 ? 1 : note("concurrency", oneOf(1, 2, 4, 16));
   private final int prefetch = note("prefetch", oneOf(0, 0, 0, 1, 5));
   private final double retryDelay = note("retry delay", oneOf(0.0, 0.03, 0.5));
-  private final double roundTrip = note("round trip", oneOf(0.0004, 0.0004, 0.02));
+  private final double roundTrip =
+      note("round trip", oneOf(0.0004, 0.0004, 0.0004, 0.02, 0.15, 0.5));
   private final boolean fails = draw("failures", 2);
   private final boolean deadLetters = fails && draw("deadLetter", 2);
   private final boolean refuses = !pulls && draw("backOffOn", 3);

@@ -57,7 +57,7 @@ public enum FindingMeaning {
   DELIVERY_THROTTLED(
       Effect.SHOWS_LIMIT,
       "the broker limited the rate of deliveries",
-      "Ask for a higher limit. More concurrency does not help."),
+      "Ask for a higher limit. If there is none, the broker may be overloaded. More concurrency does not help."),
   HANDLERS_IDLE(
       Effect.SHOWS_BACKLOG,
       "handlers were free, but messages waited behind a few keys or a limit",

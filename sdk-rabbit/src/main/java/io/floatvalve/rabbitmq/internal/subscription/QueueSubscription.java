@@ -30,6 +30,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -299,6 +300,10 @@ public final class QueueSubscription
           0,
           -1);
     }
+  }
+
+  public CompletableFuture<Duration> measureRoundTrip() {
+    return connection.measureRoundTrip();
   }
 
   // The following methods set the prefetch.

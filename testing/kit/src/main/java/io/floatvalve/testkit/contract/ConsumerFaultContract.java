@@ -8,6 +8,7 @@ public abstract class ConsumerFaultContract extends Contract
         LostAcknowledgementContract,
         ConsumerCloseFaultContract,
         LatencyContract,
+        DistanceContract,
         FleetFaultContract {
   /** Creates the tests. */
   protected ConsumerFaultContract() {}

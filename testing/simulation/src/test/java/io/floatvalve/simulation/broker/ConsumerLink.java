@@ -16,6 +16,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The channel of one consumer. As on RabbitMQ, the broker sends messages up to a limit on the
@@ -140,6 +141,17 @@ final class ConsumerLink implements ReceiveLink {
       return new Observation(
           connection.isOpen(), prefetch, count, bytes, prefetch - count, 0, received, 0, -1);
     }
+  }
+
+  @Override
+  public CompletableFuture<Duration> measureRoundTrip() {
+    long sent = System.nanoTime();
+    var time = new CompletableFuture<Duration>();
+    Runnable respond = () -> time.complete(Duration.ofNanos(System.nanoTime() - sent));
+    synchronized (broker) {
+      connection.toBroker(() -> connection.toClient(respond));
+    }
+    return time;
   }
 
   @Override
