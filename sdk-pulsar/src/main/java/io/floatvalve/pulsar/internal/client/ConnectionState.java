@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A consumer that loses five connections in a row before a message arrives counts as down, even
  * in the moments in which it is connected. Changed only under the lock of its {@code
- * PartitionConsumer}.
+ * CurrentConsumer}.
  */
 public final class ConnectionState {
   private static final long PERMITS_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

@@ -50,7 +50,7 @@ final class ResubscribePlanner {
       draining.clear();
     } else if (draining.isEmpty() && unusedPermits > FEW && now - restUntilNanos >= 0) {
       Arrays.stream(all)
-          .filter(each -> each.depth() > 0 && !each.hasChunks())
+          .filter(each -> each.depth() > 0 && !each.lifecycle().hasChunks())
           .forEach(draining::add);
       beganNanos = now;
       handlerWaits = false;

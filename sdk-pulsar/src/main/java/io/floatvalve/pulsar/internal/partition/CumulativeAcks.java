@@ -32,7 +32,7 @@ final class CumulativeAcks {
   private final Subscription subscription;
   private final FailoverRole role;
   private final boolean needed;
-  private boolean started; // guarded by the lock of the PartitionConsumer
+  private boolean started; // guarded by the lock of the CurrentConsumer
   private volatile @Nullable Run run;
   private @Nullable MessageIdAdv previous; // used by the thread that receives messages
 
@@ -125,7 +125,7 @@ final class CumulativeAcks {
     run = null;
   }
 
-  /** Acknowledges all that is finished. Caller must hold the lock of the PartitionConsumer. */
+  /** Acknowledges all that is finished. Caller must hold the lock of the CurrentConsumer. */
   void send() {
     Run current = run;
     if (current != null) {

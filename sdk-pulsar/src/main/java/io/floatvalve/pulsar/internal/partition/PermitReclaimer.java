@@ -45,7 +45,7 @@ final class PermitReclaimer {
       CompletableFuture<Boolean> answer = mayRejoin.get(each);
       if (answer != null && answer.isDone()) {
         mayRejoin.remove(each);
-        if (answer.join() && each.resubscribe()) {
+        if (answer.join() && each.lifecycle().resubscribe()) {
           LOG.debug(
               "{}: subscribing again, because a busy partition needs its permits", each.topic());
         }
@@ -56,6 +56,6 @@ final class PermitReclaimer {
   private CompletableFuture<Boolean> ask(PartitionConsumer partition) {
     return subscription.isShared()
         ? CompletableFuture.completedFuture(true)
-        : partition.isDrained().exceptionally(failure -> false);
+        : partition.requests().isDrained().exceptionally(failure -> false);
   }
 }

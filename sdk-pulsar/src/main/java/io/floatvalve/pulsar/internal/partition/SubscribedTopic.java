@@ -112,7 +112,7 @@ public final class SubscribedTopic {
     List<String> old = existedAtStart == null ? found : existedAtStart;
     existedAtStart = old;
     partitionNames = found;
-    remove(each -> !each.isUp() && !found.contains(each.topic()));
+    remove(each -> !each.lifecycle().isUp() && !found.contains(each.topic()));
     int share =
         subscription.firstPrefetch() / Math.max(1, subscription.topics().size()) / found.size();
     int prefetch = isRetryTopic ? 1 : Math.max(1, share);
@@ -147,7 +147,7 @@ public final class SubscribedTopic {
       subscription.history().recordMissing(name);
     }
     if (kind == Kind.NOT_FOUND || kind == Kind.REFUSED) {
-      remove(each -> !each.isUp());
+      remove(each -> !each.lifecycle().isUp());
     }
     failuresInARow = cause == null ? 0 : failuresInARow + 1;
     pauseNanos = isUnused(kind) ? subscription.retryTopicSearchInterval().toNanos() : backoff();
@@ -173,12 +173,12 @@ public final class SubscribedTopic {
     removed.removeIf(each -> each.unacknowledged() == 0);
     boolean allUp = true;
     for (PartitionConsumer each : consumers.values()) {
-      String reason = each.closeReason();
+      String reason = each.lifecycle().closeReason();
       if (reason != null) {
         failure = new BrokerException(Kind.CLOSED, reason, null);
         remove(each::equals);
       } else {
-        allUp &= each.isUp();
+        allUp &= each.lifecycle().isUp();
       }
     }
     if (allUp) {
@@ -236,7 +236,7 @@ public final class SubscribedTopic {
   /** Asks the broker whether all messages are acknowledged. The result is false if that fails. */
   public CompletableFuture<Boolean> isDrained() {
     return consumers.values().stream()
-        .map(PartitionConsumer::isDrained)
+        .map(each -> each.requests().isDrained())
         .reduce(
             CompletableFuture.completedFuture(isSubscribed()),
             (all, each) -> all.thenCombine(each, Boolean::logicalAnd))

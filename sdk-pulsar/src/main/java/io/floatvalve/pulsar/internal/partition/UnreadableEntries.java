@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The count is a metric, and it also shows that permits are lost. For example, a corrupt batch
  * of 100 messages uses 100 permits, but the client returns only one, so the broker may stop
- * sending. {@link PartitionConsumer} then resubscribes. For a batch that cannot be decrypted, this
+ * sending. {@link PartitionLifecycle} then resubscribes. For a batch that cannot be decrypted, this
  * class grants the missing permits itself if the receive queue allows that.
  *
- * <p>Guarded by the lock of its {@link PartitionConsumer}, except for {@link #skipIfUndecryptable}
+ * <p>Guarded by the lock of the {@link CurrentConsumer}, except for {@link #skipIfUndecryptable}
  * and what {@link #handleReplaced} returns.
  */
 final class UnreadableEntries {

@@ -65,6 +65,7 @@ final class DeletedRetries {
       if (watch != null && watch.startCheckIfDue(now)) {
         String topic = TopicNames.withoutPartition(partition.topic());
         partition
+            .requests()
             .markDeletePosition()
             .thenApply(position -> watch.ageOfDeleted(position, System.nanoTime()))
             .thenAccept(deleted -> deleted.ifPresent(age -> report(topic, age)));
