@@ -7,9 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -18,10 +21,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Compares {@code docs/dependencies.md} with the bills of materials of the published modules. */
+/** Compares the lists of dependencies with the bills of materials of the published modules. */
 @DisabledIfSystemProperty(named = "cyclonedx.skip", matches = "true")
 final class DependenciesTest {
   private static final Path PAGE = PublishedModules.ROOT.resolve("docs/dependencies.md");
+  private static final Pattern PAGE_ROW =
+      Pattern.compile("(?m)^\\| (floatvalve-\\S+) \\| (\\S+) .*");
   private static final String TABLE =
       """
 
@@ -49,29 +54,42 @@ final class DependenciesTest {
   }
 
   @Test
-  void dependenciesPage_listsAllLibraries() throws IOException {
-    StringBuilder expected = new StringBuilder();
-    String page = Files.readString(PAGE);
-    expected.append(page, 0, page.indexOf("\n## ") + 1);
+  void dependenciesPage_hasTheDeclaredVersions() throws IOException {
+    Map<String, JsonNode> bills = new HashMap<>();
     for (Path module : modules()) {
       JsonNode bill = bill(module);
-      expected.append("## ").append(bill.at("/metadata/component/name").asString()).append('\n');
-      expected.append(TABLE).append(rows(bill)).append('\n');
-      for (JsonNode library : bill.path("components")) {
-        if (!library.path("components").isEmpty()) {
-          expected.append("The jar of ").append(library.path("name").asString());
-          expected.append(" contains:\n").append(TABLE).append(rows(library)).append('\n');
-        }
-      }
+      bills.put(bill.at("/metadata/component/name").asString(), bill);
     }
-    expected.setLength(expected.length() - 1);
-    if (Boolean.getBoolean("floatvalve.write")) {
-      Files.writeString(PAGE, expected);
-    }
+    String page = Files.readString(PAGE);
+    assertThat(page).containsPattern(PAGE_ROW);
 
-    assertThat(Files.readString(PAGE))
-        .as("if the page is outdated, run the tests with -Dfloatvalve.write=true to write it")
-        .isEqualTo(expected.toString());
+    compareOrWrite(
+        PAGE,
+        PAGE_ROW
+            .matcher(page)
+            .replaceAll(
+                row -> {
+                  JsonNode library = library(bills.get(row.group(1)), row.group(2));
+                  return "| %s | %s | %s |"
+                      .formatted(row.group(1), label(library), library.path("version").asString());
+                }));
+  }
+
+  /** The runnable jar redistributes its libraries, so it names each one with its license. */
+  @Test
+  void listOfTheRunnableJar_hasAllLibraries() throws IOException {
+    Path cli = PublishedModules.ROOT.resolve("cli");
+    Path list = cli.resolve("dependencies.md");
+    String text = Files.readString(list);
+
+    compareOrWrite(
+        list,
+        text.substring(0, text.indexOf(TABLE))
+            + TABLE
+            + rows(bill(cli))
+            + "\nThe jar of pulsar-client contains:\n"
+            + TABLE
+            + rows(pulsarClient()));
   }
 
   /** A library with several licenses may be used under any one of them. */
@@ -91,18 +109,38 @@ final class DependenciesTest {
    */
   @Test
   void librariesInsidePulsarClient_areListedForItsVersion() throws IOException {
-    JsonNode client =
-        bill(PublishedModules.ROOT.resolve("sdk-pulsar"))
-            .path("components")
-            .valueStream()
-            .filter(library -> library.path("name").asString().equals("pulsar-client"))
-            .findAny()
-            .orElseThrow();
+    JsonNode client = pulsarClient();
 
     assertThat(client.path("components").valueStream())
         .filteredOn(library -> library.path("name").asString().equals("pulsar-client-original"))
         .extracting(library -> library.path("version").asString())
         .containsExactly(client.path("version").asString());
+  }
+
+  private static void compareOrWrite(Path page, String expected) throws IOException {
+    if (Boolean.getBoolean("floatvalve.write")) {
+      Files.writeString(page, expected);
+    }
+    assertThat(Files.readString(page))
+        .as("if the page is outdated, run the tests with -Dfloatvalve.write=true to write it")
+        .isEqualTo(expected);
+  }
+
+  private static JsonNode pulsarClient() {
+    return library(bill(PublishedModules.ROOT.resolve("sdk-pulsar")), "pulsar-client");
+  }
+
+  private static JsonNode library(JsonNode bill, String name) {
+    return bill.path("components")
+        .valueStream()
+        .filter(library -> library.path("name").asString().equals(name))
+        .findAny()
+        .orElseThrow(() -> new AssertionError("The module does not depend on " + name));
+  }
+
+  private static String label(JsonNode library) {
+    boolean optional = library.path("scope").asString("").equals("optional");
+    return library.path("name").asString() + (optional ? " (optional)" : "");
   }
 
   private static JsonNode bill(Path module) {
@@ -120,11 +158,10 @@ final class DependenciesTest {
   }
 
   private static String row(JsonNode library) {
-    return "| %s:%s%s | %s | %s |\n"
+    return "| %s:%s | %s | %s |\n"
         .formatted(
             library.path("group").asString(),
-            library.path("name").asString(),
-            library.path("scope").asString("").equals("optional") ? " (optional)" : "",
+            label(library),
             library.path("version").asString(),
             String.join(", ", licenses(library)));
   }
