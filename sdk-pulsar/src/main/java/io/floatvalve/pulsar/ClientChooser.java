@@ -12,6 +12,10 @@ import java.util.concurrent.CompletableFuture;
  * Spreads producers over the four Pulsar clients for publishing. The producers of one topic share a
  * client, because the broker throttles them together. Another topic gets the first client with the
  * fewest producers, so a further client starts only if all others are in use. Thread-safe.
+ *
+ * <p>One client with {@code connectionsPerBroker} would not separate the topics, because each
+ * partition and each lookup picks a connection at random. A producer counts until the request to
+ * close it has succeeded or failed, because its connection may still be paused.
  */
 final class ClientChooser {
   private record Use(String topic, Purpose client, CompletableFuture<?> ended) {}

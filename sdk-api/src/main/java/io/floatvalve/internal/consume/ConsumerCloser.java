@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * messages that the application holds from a pull consumer. Then it closes the channel, and removes
  * the consumer from {@link Consumers}. The broker redelivers whatever is still unacknowledged when
  * the timeout expires.
+ *
+ * <p>It does not pause the consumer first, although other instances would then get the prefetched
+ * messages sooner. A pause moves messages, and an unknown TTL or limit could delete them.
  */
 final class ConsumerCloser {
   private static final long MIN_CLOSE_NANOS = 1_000_000_000L;

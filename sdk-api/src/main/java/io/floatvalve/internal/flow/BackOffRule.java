@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * out again. The first failure does not count, and the second one does. If 10 of the 40 had failed
  * too, neither would count. The failure of a whole batch never counts.
  *
+ * <p>If the previous failure of a message happened in another instance, the second condition relies
+ * on the clocks of both instances.
+ *
  * <p>Not thread-safe.
  */
 public final class BackOffRule {

@@ -18,6 +18,10 @@ package io.floatvalve.internal.flow;
  * <p>The caller also returns to the normal prefetch if a handler hangs or a failed message stays
  * unacknowledged, because no other message could arrive then.
  *
+ * <p>A consumer with a fixed prefetch does not start this way, because the first message would be
+ * unacknowledged in addition to that prefetch. Nor does an ordered one, because a crash would move
+ * its single message behind the other requeued ones.
+ *
  * <p>Not thread-safe.
  */
 public final class SingleMessageStart {

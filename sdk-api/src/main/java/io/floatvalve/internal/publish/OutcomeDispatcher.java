@@ -31,6 +31,9 @@ import org.slf4j.LoggerFactory;
  * #checkProgress} notices that no callback can start. So a callback that blocks does not delay
  * other outcomes for long, unless all of the at most 1,000 threads are blocked. Threads are started
  * on demand and end when they are idle.
+ *
+ * <p>The number of waiting futures has no limit. A limit would have to block {@code publishAsync},
+ * whose caller may hold a lock that the callbacks need.
  */
 final class OutcomeDispatcher {
   private static final Logger LOG = LoggerFactory.getLogger(OutcomeDispatcher.class);

@@ -16,6 +16,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * one divides the second into up to 50 periods, each with its share. For example, 1,000 messages
  * per second are 20 messages every 20 ms. It never blocks: {@link #reserve} returns how long the
  * caller must wait. Thread-safe.
+ *
+ * <p>Short periods also keep the limit accurate: with periods of a second, Resilience4j would allow
+ * twice the limit in a second that spans two of them. A message that needs more permits than one
+ * period has reserves the following periods too.
  */
 public final class EvenRateLimit {
   private static final long SECOND = 1_000_000_000;

@@ -16,6 +16,9 @@ import java.util.Optional;
  * <p>A finding must have come with the incident, and have lasted for a good part of the longest
  * wait. For example, 3 seconds without a connection do not explain a wait of a minute. Nor do
  * handlers that became busy only when the messages had already waited that minute.
+ *
+ * <p>The finding {@code handlers-idle} even replaces the known cause "too much traffic", because
+ * more concurrency would not help.
  */
 record FindingCause(Recording run, Instances instances, Findings findings) {
   private static final double MAX_LEAD_SECONDS = 60;

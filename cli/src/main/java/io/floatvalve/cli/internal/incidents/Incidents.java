@@ -20,6 +20,11 @@ import java.util.stream.Collectors;
  * Finds the incidents of a run. It begins with what the logs show directly, failures and slowdowns,
  * then explains the stalls, and joins the signs of the same trouble. At last, findings add what the
  * latencies do not show.
+ *
+ * <p>Not every stall is an incident. A wait of a few seconds is ignored, except in a load test or
+ * in the log of another tool. Waits behind long jobs and in regular bursts are normal for a
+ * service, so they are only counted. A restart or a short pause is listed only if it explains a
+ * stall.
  */
 final class Incidents {
   static final double MIN_WAIT_MILLIS = 5_000;

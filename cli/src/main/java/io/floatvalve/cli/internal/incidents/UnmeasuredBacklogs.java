@@ -17,6 +17,10 @@ import java.util.List;
 /**
  * Finds the incidents that only findings show. The wait of a message is missing in the latencies if
  * Floatvalve did not publish it, or if it still waits when the log ends.
+ *
+ * <p>A finding of 30 seconds or more becomes an incident in three cases: it stopped the messages of
+ * all running instances, no call succeeded from its beginning until the logs end, or it shows a
+ * backlog that neither long jobs nor regular bursts explain.
  */
 record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings) {
   private static final double MIN_SECONDS = 30;

@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A reader that removes dead letters also acknowledges the skipped ones, if the other
  * subscription certainly has them. Used by one thread.
+ *
+ * <p>It does so only in the subscription of a consumer, because an archive wants all dead letters.
+ * A subscription counts as a consumer's if a dead letter names it, or if it also exists on the
+ * topic in which the message failed.
  */
 final class OtherSubscriptions {
   private static final int MAX_CACHED = 1_000;

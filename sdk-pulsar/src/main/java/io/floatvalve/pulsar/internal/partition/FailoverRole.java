@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>It also recovers from two failures of a takeover. If no message has arrived 2 s after the
  * consumer became active, it requests a redelivery. If messages have waited for 10 s and the broker
  * has not reported the consumer as active, it assumes that it is.
+ *
+ * <p>It does not request a redelivery at every takeover, because an older broker can stop
+ * delivering if the request arrives during a read.
  */
 final class FailoverRole {
   enum State {

@@ -14,6 +14,9 @@ import org.slf4j.LoggerFactory;
  * <p>Under Key_Shared, a partition must have no unacknowledged message in any instance. Before
  * Pulsar 4, a consumer that joins gets nothing until all earlier messages are acknowledged, so a
  * failing key of another instance would stop it. Guarded by the lock of {@link Partitions}.
+ *
+ * <p>A message that arrives just after that check can still cause such a wait. A delayed message
+ * counts as unacknowledged, so its partition keeps its permits.
  */
 final class PermitReclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(PermitReclaimer.class);

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A replayed message goes through the default exchange, so that no other queue receives it. If
  * the queue's dead-letter exchange may route by key, the message keeps its routing key, and the
  * header {@code BCC} names the queue. Otherwise the broker would drop it at its next rejection.
+ *
+ * <p>The default exchange would also deliver such a message to a queue that has the routing key as
+ * its name. So this class first looks for that queue, and does not keep the key if it exists.
  */
 final class ReplayRoutes {
   private static final int MAX_KNOWN_KEYS = 10_000;

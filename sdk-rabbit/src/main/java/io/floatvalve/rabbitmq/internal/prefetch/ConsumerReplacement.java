@@ -8,6 +8,9 @@ import java.util.Map;
  * A way to replace an AMQP consumer by one with another prefetch. Not every queue lets two
  * consumers receive messages at once, so {@link PrefetchPlan} chooses the way that is safe for it.
  * All methods are called without the lock of the subscription.
+ *
+ * <p>A single active consumer should stay active through a change, because the standby that would
+ * take over may be paused.
  */
 interface ConsumerReplacement {
   /** Makes one attempt. Another one follows later if the old consumer cannot be cancelled yet. */

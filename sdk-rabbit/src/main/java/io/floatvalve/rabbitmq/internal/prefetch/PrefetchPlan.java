@@ -9,6 +9,9 @@ import io.floatvalve.rabbitmq.internal.topology.QueueType;
  * would change the order of messages, or delete an auto-delete queue. In each method, the first
  * case that fits applies.
  *
+ * <p>An adaptive prefetch is preferred wherever it is safe, because a constant one ignores the size
+ * of the messages.
+ *
  * @param way assumes no single active consumer if the broker did not say whether there is one
  * @param wayIfSingleActive replaces {@link Way#SIDE_BY_SIDE} if that assumption proves wrong
  * @param constant the prefetch for {@link Start#CONSTANT}, if the application has set none

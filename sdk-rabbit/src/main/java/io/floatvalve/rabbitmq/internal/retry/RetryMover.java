@@ -21,6 +21,10 @@ import org.slf4j.LoggerFactory;
  * <p>Each unconfirmed message becomes a duplicate if the application ends. So only one is
  * unconfirmed at first, and after a failure. Once it is confirmed, a {@link MoveWindow} decides.
  *
+ * <p>If the retry queue does not accept the retries at close, the broker requeues them. They are
+ * not published to the consumed queue instead, because a length limit there would drop other
+ * messages.
+ *
  * <p>The lock of the buffer guards this object.
  */
 final class RetryMover {

@@ -29,6 +29,10 @@ import org.jspecify.annotations.Nullable;
  * what waits in the queue.
  *
  * <p>The public methods may be called by any thread.
+ *
+ * <p>A quorum queue counts a cancelled consumer until its messages are acknowledged. While a
+ * handler has such a message, the count does not show whether there are other consumers, so the
+ * last result stays in use.
  */
 public final class SharedRetryPrefetch {
   private final Supplier<@Nullable Answer> others;
