@@ -122,6 +122,14 @@ final class PrefetchDistanceTest {
   }
 
   @Test
+  void distantBroker_getsASteadyPrefetch() {
+    var consumer = new SimulatedConsumer(16, 20).roundTripMillis(500);
+    consumer.runSeconds(10);
+
+    assertThat(consumer.runSeconds(20).lowestPrefetch()).isGreaterThan(2 * 400); // two round trips
+  }
+
+  @Test
   void roundTrip_countsAsAtMostASecond() {
     var consumer = new SimulatedConsumer(4, 500).roundTripMillis(3_000);
 
