@@ -5,6 +5,7 @@ import static picocli.CommandLine.ScopeType.INHERIT;
 import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.compare.CompareCommand;
+import io.floatvalve.benchmarks.distance.DistanceCommand;
 import io.floatvalve.benchmarks.fleet.FleetCommand;
 import io.floatvalve.benchmarks.flow.FlowCommand;
 import io.floatvalve.benchmarks.idle.IdleCommand;
@@ -39,6 +40,7 @@ import picocli.CommandLine.Option;
       IncidentsCommand.class,
       FlowCommand.class,
       FleetCommand.class,
+      DistanceCommand.class,
       QuotaCommand.class,
       StartCommand.class,
       ThreadsCommand.class,

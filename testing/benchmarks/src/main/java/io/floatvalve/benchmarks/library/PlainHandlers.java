@@ -30,21 +30,23 @@ final class PlainHandlers {
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final CountDownLatch open = new CountDownLatch(1);
 
-  PlainHandlers(Usage usage) {
+  PlainHandlers(Usage usage, int count) {
     this.usage = usage;
     queues =
         Stream.<BlockingQueue<Received>>generate(LinkedBlockingQueue::new)
             .limit(usage.consuming == Consuming.BY_KEY ? usage.consuming.handlers : 1)
             .toList();
-    for (int i = 0; i < usage.consuming.handlers && usage.workers == 0; i++) {
+    for (int i = 0; i < count; i++) {
       BlockingQueue<Received> queue = queues.get(i % queues.size());
       threads.execute(() -> work(queue));
     }
   }
 
-  /** Returns the default of spring-rabbit, or what fills all batches. */
+  /** Returns the prefetch of the usage, else the default of spring-rabbit or what fills all batches. */
   int prefetch() {
-    return Math.max(250, usage.consuming.handlers * usage.batchSize);
+    return usage.prefetch > 0
+        ? usage.prefetch
+        : Math.max(250, usage.consuming.handlers * usage.batchSize);
   }
 
   /** {@code settle} is told whether the call has succeeded. */

@@ -30,7 +30,7 @@ public final class PlainPulsar implements Library {
 
   public PlainPulsar(Address address, Usage usage) throws IOException {
     this.usage = usage;
-    handlers = new PlainHandlers(usage);
+    handlers = new PlainHandlers(usage, usage.workers > 0 ? 0 : usage.consuming.handlers);
     // Only keys need messages beyond those of the running calls, to reach all threads.
     space =
         new Semaphore(

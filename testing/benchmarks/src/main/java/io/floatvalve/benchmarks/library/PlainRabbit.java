@@ -32,7 +32,8 @@ final class PlainRabbit implements Library {
 
   PlainRabbit(Address address, Usage usage) throws Exception {
     this.usage = usage;
-    handlers = new PlainHandlers(usage);
+    handlers =
+        new PlainHandlers(usage, usage.workers > 0 ? usage.workers : usage.consuming.handlers);
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(address.url());
     connection = factory.newConnection();

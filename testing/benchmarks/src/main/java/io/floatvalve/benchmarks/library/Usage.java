@@ -22,9 +22,9 @@ public final class Usage {
   Duration batchWait = Duration.ZERO;
   int workers;
   Duration retryDelay = Duration.ZERO;
+  int prefetch; // of Floatvalve and amqp-client
 
   // Only Floatvalve uses these.
-  int prefetch;
   @Nullable String deadLetters;
   @Nullable Class<? extends Exception> outage;
 
@@ -52,7 +52,7 @@ public final class Usage {
     return this;
   }
 
-  /** Sets how many calls run at once. In other libraries, each worker then receives for itself. */
+  /** Sets how many calls run at once. In Spring and Pulsar's client, each receives for itself. */
   public Usage workers(int workers, Duration retryDelay) {
     this.workers = workers;
     this.retryDelay = retryDelay;
