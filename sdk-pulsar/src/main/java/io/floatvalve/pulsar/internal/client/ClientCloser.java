@@ -26,7 +26,8 @@ public final class ClientCloser {
   private ClientCloser() {}
 
   /** Ends the connections at once, so producers and consumers must have been closed before. */
-  public static void close(List<PulsarClient> clients, ClientSettings settings, Duration timeout) {
+  public static void close(
+      List<PulsarClient> clients, SharedTimer timer, ClientSettings settings, Duration timeout) {
     List<CompletableFuture<Void>> closing = new ArrayList<>();
     for (PulsarClient each : clients) {
       if (!settings.sharesThreads()) {
@@ -36,12 +37,13 @@ public final class ClientCloser {
     }
     try {
       CompletableFuture.allOf(closing.toArray(CompletableFuture[]::new))
+          .thenRunAsync(timer::stop, ClientCloser::inBackground)
           .get(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      shutDownInBackground(clients);
+      shutDownInBackground(clients, timer);
     } catch (ExecutionException | TimeoutException e) {
-      shutDownInBackground(clients);
+      shutDownInBackground(clients, timer);
     }
   }
 
@@ -61,8 +63,16 @@ public final class ClientCloser {
     }
   }
 
-  private static void shutDownInBackground(List<PulsarClient> clients) {
-    Daemons.named("floatvalve-pulsar-close", () -> clients.forEach(ClientCloser::shutDown)).start();
+  private static void shutDownInBackground(List<PulsarClient> clients, SharedTimer timer) {
+    inBackground(
+        () -> {
+          clients.forEach(ClientCloser::shutDown);
+          timer.stop();
+        });
+  }
+
+  private static void inBackground(Runnable task) {
+    Daemons.named("floatvalve-pulsar-close", task).start();
   }
 
   private static void shutDown(PulsarClient client) {

@@ -76,8 +76,10 @@ public final class ClientSettings {
    * of their own.
    *
    * @param statistics whether its consumers count the messages that they could not read
+   * @param timer is used unless the application has set its own {@code sharedResources}
    */
-  public PulsarClient newClient(boolean statistics) throws PulsarClientException {
+  public PulsarClient newClient(boolean statistics, SharedTimer timer)
+      throws PulsarClientException {
     ClientBuilder b =
         PulsarClient.builder()
             .serviceUrl(serviceUrl)
@@ -90,6 +92,9 @@ public final class ClientSettings {
             .allowTlsInsecureConnection(false);
     NativeSettings.Values applied = custom.applyTo(b, this::setToken);
     setStatistics(b, statistics);
+    if (!sharesThreads()) {
+      timer.applyTo(b);
+    }
     try {
       PulsarClient client = b.memoryLimit(0, SizeUnit.BYTES).build();
       startedPlugin = applied.find("authentication") instanceof Authentication set ? set : null;
