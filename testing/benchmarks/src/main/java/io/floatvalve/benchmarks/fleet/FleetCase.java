@@ -3,6 +3,7 @@ package io.floatvalve.benchmarks.fleet;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** The messages of a case, the work that they cause, and what happens to the instances. */
 final class FleetCase {
@@ -152,6 +153,16 @@ final class FleetCase {
 
   boolean has(Action action, int instance) {
     return steps.stream().anyMatch(each -> each.action == action && each.instance == instance);
+  }
+
+  boolean needsProxy(int instance) {
+    return has(Action.CUT_OFF, instance) || !roundTrip.isZero();
+  }
+
+  /** Returns how many proxies are open while the case runs with so many settings. */
+  int proxies(int settings) {
+    int perRun = (int) IntStream.range(0, INSTANCES).filter(this::needsProxy).count();
+    return oneSettingAtATime ? perRun : settings * perRun;
   }
 
   boolean needsProcesses() {

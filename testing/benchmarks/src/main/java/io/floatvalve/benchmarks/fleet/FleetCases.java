@@ -17,11 +17,7 @@ import java.util.SplittableRandom;
 /** The cases of the benchmark. */
 final class FleetCases {
   static final FleetCase SLOW_INSTANCE =
-      new FleetCase("slow-instance", "200 messages a second of 20 ms; one instance turns to 400 ms")
-          .steady(200, 22)
-          .work((message, instance, second) -> instance == 0 && second >= 2 ? 400 : 20)
-          .quietAfter(23)
-          .cutOffAfter(50);
+      slowInstance("slow-instance", "200 messages a second of 20 ms; one instance turns to 400 ms");
 
   static final FleetCase ROUND_TRIP =
       new FleetCase("round-trip", "10,000 jobs of 5 ms wait, at 20 ms round-trip time")
@@ -99,6 +95,14 @@ final class FleetCases {
               .quietAfter(12)
               .cutOffAfter(30),
           ROUND_TRIP,
+          new FleetCase("distant-broker", "4,000 jobs of 50 ms wait, at 300 ms round-trip time")
+              .backlog(4_000)
+              .millis(50)
+              .roundTripMillis(300)
+              .quietAfter(16)
+              .cutOffAfter(35),
+          slowInstance("distant-slow-instance", "`slow-instance` at 150 ms round-trip time")
+              .roundTripMillis(150),
           new FleetCase("batches", "4,000 messages wait; a batch of up to 50 takes 1 s")
               .backlog(4_000)
               .inBatchesOf(50)
@@ -123,6 +127,14 @@ final class FleetCases {
 
   static Optional<FleetCase> named(String name) {
     return ALL.stream().filter(each -> each.name.equals(name)).findAny();
+  }
+
+  private static FleetCase slowInstance(String name, String description) {
+    return new FleetCase(name, description)
+        .steady(200, 22)
+        .work((message, instance, second) -> instance == 0 && second >= 2 ? 400 : 20)
+        .quietAfter(23)
+        .cutOffAfter(50);
   }
 
   private static int longTail(int message) {

@@ -108,7 +108,7 @@ public final class FleetCommand implements Callable<Integer> {
   }
 
   private void measure(List<FleetCase> cases) throws IOException {
-    int detours = parallel * Math.max(FleetCase.INSTANCES, settings.size());
+    int detours = cases.stream().mapToInt(each -> each.proxies(settings.size())).sum();
     Set<Broker.Kind> chosen = EnumSet.copyOf(kinds);
     try (Brokers brokers = new Brokers(detours, List.of("managedLedgerCacheSizeMB=200"))) {
       Threads.forEach(chosen, kind -> warmUp(brokers.get(kind)));

@@ -85,10 +85,12 @@ record FleetTables(List<Row> rows, List<Setting> settings) {
         rowsOn(broker).stream()
             .max(Comparator.comparingDouble(each -> each.ratioToBest(setting)))
             .orElseThrow();
+    // Any run that was cut off could have become the worst one.
+    boolean cutOff = rowsOn(broker).stream().anyMatch(each -> each.figure(setting).atLeast());
     return String.format(
         Locale.ROOT,
         "%s%.1f × (`%s`)",
-        worst.figure(setting).atLeast() ? "> " : "",
+        cutOff ? "> " : "",
         worst.ratioToBest(setting),
         worst.plan().name);
   }

@@ -34,7 +34,7 @@ final class Member implements Closeable {
     this.setting = setting;
     this.queue = queue;
     this.handler = handler;
-    if (plan.has(FleetCase.Action.CUT_OFF, number) || !plan.roundTrip.isZero()) {
+    if (plan.needsProxy(number)) {
       detour = broker.openDetour().withRoundTrip(plan.roundTrip);
       address = detour.address();
     } else {

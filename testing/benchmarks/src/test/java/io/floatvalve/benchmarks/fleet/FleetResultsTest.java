@@ -56,6 +56,25 @@ final class FleetResultsTest {
   }
 
   @Test
+  void worstCase_isALowerBound_ifAnyRunOfTheSettingWasCutOff() {
+    Row finished = row(Broker.Kind.RABBIT, 2, 1, 9, 1, 1, 1, 1);
+    Map<Setting, Result> results =
+        Map.of(
+            Setting.DEFAULT,
+            handleAllBut(0).result(30),
+            Setting.PREFETCH_4,
+            handleAllBut(5).result(30));
+    Row cutOff = new Row(FleetCases.ROUND_TRIP, Broker.Kind.RABBIT, results, 0);
+
+    var tables =
+        new FleetTables(List.of(finished, cutOff), List.of(Setting.DEFAULT, Setting.PREFETCH_4));
+
+    assertThat(tables.summary())
+        .contains(
+            "| default | 2.0 × (`slow-instance`) |", "| prefetch 4 | > 9.0 × (`slow-instance`) |");
+  }
+
+  @Test
   void pages_getTheWorstCasesAndKeepTheirText(@TempDir Path root) throws Exception {
     Files.createDirectories(root.resolve("docs/images"));
     Path page = root.resolve("docs/benchmarks.md");
