@@ -14,11 +14,7 @@ import java.util.regex.Pattern;
  */
 record BulkOptions(
     int rounds, Duration time, Pattern filter, boolean extraCases, boolean byThread) {
-  void measure(
-      Report report,
-      String title,
-      Comparison<BulkSender> comparison,
-      Comparison.Run<BulkSender> run)
+  <C> void measure(Report report, String title, Comparison<C> comparison, Comparison.Run<C> run)
       throws Exception {
     if (filter.matcher(title).find()) {
       comparison.measureClients(rounds, run);

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures several clients, one after the other, and repeats this for several rounds. Compares each
@@ -39,6 +40,7 @@ final class Comparison<C> {
   }
 
   private final List<Entry<C>> entries = new ArrayList<>();
+  private @Nullable Entry<C> secondReference;
 
   Comparison(String reference, C client) {
     add(reference, client);
@@ -48,6 +50,22 @@ final class Comparison<C> {
   Comparison<C> add(String name, C client) {
     entries.add(new Entry<>(name, client, new ArrayList<>()));
     return this;
+  }
+
+  /** Adds a client with whose rate all clients are compared too. */
+  Comparison<C> addSecondReference(String name, C client) {
+    add(name, client);
+    secondReference = entries.get(entries.size() - 1);
+    return this;
+  }
+
+  @Nullable Entry<C> secondReference() {
+    return secondReference;
+  }
+
+  /** Returns whether the measured runs had a fixed rate, so that only their latencies differ. */
+  boolean isPaced() {
+    return entries.get(0).runs().get(0).isPaced();
   }
 
   /**
@@ -76,7 +94,11 @@ final class Comparison<C> {
 
   /** Returns the median of a measured value, and how it compares with the reference client. */
   Figure figure(Entry<?> entry, ToDoubleFunction<Progress> figure) {
-    List<Progress> reference = entries.get(0).runs();
+    return figure(entry, entries.get(0), figure);
+  }
+
+  Figure figure(Entry<?> entry, Entry<?> other, ToDoubleFunction<Progress> figure) {
+    List<Progress> reference = other.runs();
     double[] values = entry.runs().stream().mapToDouble(figure).sorted().toArray();
     double[] ratios = new double[values.length];
     for (int i = 0; i < ratios.length; i++) {

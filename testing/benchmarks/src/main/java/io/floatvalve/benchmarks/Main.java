@@ -100,7 +100,7 @@ final class Main {
     return 0;
   }
 
-  @Command(description = "Measures only bulk publishing, with more cases, and writes no report.")
+  @Command(description = "Measures only bulk publishing, with more cases, and prints the tables.")
   int bulk(
       @Option(names = "--broker", defaultValue = "both", description = "rabbit, pulsar or both.")
           String broker,
@@ -114,10 +114,12 @@ final class Main {
               description = "Prints the CPU time for each message by thread name.")
           boolean byThread)
       throws Exception {
+    Report report = new Report(messages, SIZE, rounds, bulkMillis);
     measureBulk(
-        new Report(messages, SIZE, rounds, bulkMillis),
+        report,
         broker,
         new BulkOptions(rounds, Duration.ofMillis(bulkMillis), filter, true, byThread));
+    System.out.print(report.bulkTables());
     return 0;
   }
 

@@ -64,6 +64,10 @@ public final class Progress {
     return total;
   }
 
+  boolean isPaced() {
+    return rate > 0;
+  }
+
   private long plannedNanos(int message) {
     return start + message * 1_000_000_000L / rate;
   }

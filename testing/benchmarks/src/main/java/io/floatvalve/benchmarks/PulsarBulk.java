@@ -2,12 +2,14 @@ package io.floatvalve.benchmarks;
 
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.Publisher;
+import io.floatvalve.benchmarks.library.FloatvalveLibrary;
 import io.floatvalve.benchmarks.library.SpringPulsar;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.testkit.PulsarNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -24,13 +26,15 @@ import org.springframework.pulsar.core.PulsarTemplate;
 /** Compares ways to publish many messages to Pulsar. */
 final class PulsarBulk implements AutoCloseable {
   private static final int LIST = 20_000;
+  private static final int PACED_SECONDS = 2;
+  private static final String LARGE_BATCHES = "Floatvalve, large batches";
   private static final List<String> KEYS =
       IntStream.range(0, LIST).mapToObj(i -> "key-" + i).toList();
 
   private enum Case {
     BATCHES("`publishAll` of 20,000 × 1 KB", 1_024, 1),
     NO_BATCHES("`publishAll` of 20,000 × 1 KB, without batches", 1_024, 1),
-    FEW_KEYS("`publishAsync` of 20,000 × 100 B with 10 keys, batches by key", 100, 10),
+    FEW_KEYS("`publishAsync` of 20,000 × 100 B with 10 keys", 100, 10),
     MANY_KEYS("`publishAsync` of 20,000 × 300 B with 100 keys", 300, 100),
     DIFFERENT_KEYS("`publishAsync` of 20,000 × 300 B with all different keys", 300, LIST);
 
@@ -50,7 +54,7 @@ final class PulsarBulk implements AutoCloseable {
 
     void configure(ProducerBuilder<?> producer) {
       producer.enableBatching(this != NO_BATCHES);
-      if (this == FEW_KEYS) {
+      if (setsKeys()) {
         producer.batcherBuilder(BatcherBuilder.KEY_BASED);
       }
     }
@@ -91,15 +95,22 @@ final class PulsarBulk implements AutoCloseable {
             .add(
                 "Floatvalve, `BatcherBuilder.DEFAULT`",
                 floatvalve(
-                    Case.BATCHES, producer -> producer.batcherBuilder(BatcherBuilder.DEFAULT))));
+                    Case.BATCHES, producer -> producer.batcherBuilder(BatcherBuilder.DEFAULT)))
+            .add(LARGE_BATCHES, floatvalve(Case.BATCHES, PulsarBulk::largeBatches)));
     if (options.extraCases()) {
       measureLists(report, Case.NO_BATCHES, peers(Case.NO_BATCHES));
     }
     measureLists(
         report,
         Case.FEW_KEYS,
-        peers(Case.FEW_KEYS).add("a minimal wrapper", plain(Case.FEW_KEYS, this::sendWrapped)));
-    measureLists(report, Case.MANY_KEYS, batchers(Case.MANY_KEYS));
+        batchers(Case.FEW_KEYS)
+            .add("spring-pulsar, `KEY_BASED`", spring(Case.FEW_KEYS))
+            .add("a minimal wrapper, `KEY_BASED`", plain(Case.FEW_KEYS, this::sendWrapped)));
+    measureLists(
+        report,
+        Case.MANY_KEYS,
+        batchers(Case.MANY_KEYS)
+            .add(LARGE_BATCHES, floatvalve(Case.MANY_KEYS, PulsarBulk::largeBatches)));
     measureLists(report, Case.DIFFERENT_KEYS, batchers(Case.DIFFERENT_KEYS));
     options.measure(
         report,
@@ -107,13 +118,41 @@ final class PulsarBulk implements AutoCloseable {
         new Comparison<BulkSender>("Pulsar's client", this::sendOnAllThreads)
             .add("Floatvalve", this::publishOnAllThreads),
         sender -> run(sender, 1, 1_024));
+    if (options.extraCases()) {
+      options.measure(
+          report,
+          "Pulsar: " + Report.Case.LATENCY.title + " with 100 keys",
+          new Comparison<Consumer<ProducerBuilder<?>>>("Floatvalve", producer -> {})
+              .add(LARGE_BATCHES, PulsarBulk::largeBatches),
+          this::runPaced);
+    }
+  }
+
+  private static void largeBatches(ProducerBuilder<?> producer) {
+    producer
+        .batchingMaxPublishDelay(10, TimeUnit.MILLISECONDS)
+        .batchingMaxBytes(1 << 20)
+        .batchingMaxMessages(4_000);
+  }
+
+  private Progress runPaced(Consumer<ProducerBuilder<?>> settings) throws InterruptedException {
+    String topic = "bulk-" + topics++;
+    node.rest().createTopic(topic);
+    byte[] payload = new byte[Case.MANY_KEYS.bytes];
+    try (Publisher<byte[]> publisher =
+        messaging.publisher(topic).configureProducer(settings).open()) {
+      Progress progress = new Progress(Report.PACED_RATE * PACED_SECONDS, Report.PACED_RATE);
+      FloatvalveLibrary.publishEach(
+          progress,
+          i ->
+              publisher.publishAsync(
+                  payload, message -> message.key(KEYS.get(i % Case.MANY_KEYS.keys))));
+      return progress;
+    }
   }
 
   private Comparison<BulkSender> peers(Case what) {
-    Send send =
-        what.setsKeys()
-            ? PulsarBulk::sendWithKey
-            : (producer, payload, key) -> producer.sendAsync(payload);
+    Send send = (producer, payload, key) -> producer.sendAsync(payload);
     return new Comparison<BulkSender>("Pulsar's client", plain(what, send))
         .add("spring-pulsar", spring(what));
   }
@@ -121,10 +160,8 @@ final class PulsarBulk implements AutoCloseable {
   /** Each library also runs with the batcher that is the default of the other one. */
   private Comparison<BulkSender> batchers(Case what) {
     Send send = PulsarBulk::sendWithKey;
-    return new Comparison<BulkSender>("Pulsar's client", plain(what, send))
-        .add(
-            "Pulsar's client, `KEY_BASED`",
-            plain(what, send, producer -> producer.batcherBuilder(BatcherBuilder.KEY_BASED)))
+    return new Comparison<BulkSender>("Pulsar's client", plain(what, send, producer -> {}))
+        .addSecondReference("Pulsar's client, `KEY_BASED`", plain(what, send))
         .add(
             "Floatvalve, `BatcherBuilder.DEFAULT`",
             floatvalve(what, producer -> producer.batcherBuilder(BatcherBuilder.DEFAULT)));

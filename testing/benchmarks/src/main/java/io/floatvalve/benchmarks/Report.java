@@ -76,58 +76,73 @@ final class Report {
             bulkMillis,
             messages,
             size));
-    bulk.forEach(
-        (title, comparison) -> {
-          page.append("\n### ").append(title).append("\n\n");
-          writeTable(page, comparison, false);
-        });
+    page.append(bulkTables());
     Path images = Files.createDirectories(folder.resolve("images"));
     for (Section section : sections) {
       page.append("\n### ").append(section.broker()).append(": ").append(section.what().title);
       page.append("\n\n![").append(section.what().title).append("](images/");
       page.append(section.image()).append(")\n\n");
-      writeTable(page, section.comparison(), section.what() == Case.LATENCY);
+      writeTable(page, section.comparison());
       Files.writeString(images.resolve(section.image()), chart(section).toSvg());
     }
     new ResultsSection("all").replace(folder.resolve("benchmarks.md"), page.toString());
   }
 
-  private static void writeTable(StringBuilder page, Comparison<?> comparison, boolean latency) {
-    page.append(
-        latency
-            ? """
-            | | median | 99 % | ratio of the medians |
-            | --- | --- | --- | --- |
-            """
-            : """
-            | | messages per second | ratio | CPU time, ratio | allocated, ratio |
-            | --- | --- | --- | --- | --- |
-            """);
+  String bulkTables() {
+    StringBuilder tables = new StringBuilder();
+    bulk.forEach(
+        (title, comparison) -> {
+          tables.append("\n### ").append(title).append("\n\n");
+          writeTable(tables, comparison);
+        });
+    return tables.toString();
+  }
 
+  private static void writeTable(StringBuilder page, Comparison<?> comparison) {
+    if (comparison.isPaced()) {
+      writeLatencies(page, comparison);
+    } else {
+      writeRates(page, comparison);
+    }
+  }
+
+  private static void writeLatencies(StringBuilder page, Comparison<?> comparison) {
+    page.append("| | median | 99 % | ratio of the medians |\n| --- | --- | --- | --- |\n");
     for (Comparison.Entry<?> each : comparison.entries()) {
-      if (latency) {
-        Comparison.Figure median = comparison.figure(each, run -> run.latencyMicros(50));
-        Comparison.Figure high = comparison.figure(each, run -> run.latencyMicros(99));
-        page.append(
-            String.format(
-                Locale.ROOT,
-                "| %s | %.2f ms | %.2f ms | %s |%n",
-                each.name(),
-                median.median() / 1e3,
-                high.median() / 1e3,
-                median.ratios()));
-      } else {
-        Comparison.Figure rate = comparison.figure(each, Progress::messagesPerSecond);
-        page.append(
-            String.format(
-                Locale.ROOT,
-                "| %s | %,.0f | %s | %.2f | %.2f |%n",
-                each.name(),
-                rate.median(),
-                rate.ratios(),
-                comparison.figure(each, Progress::cpuMicros).ratio(),
-                comparison.figure(each, Progress::allocatedBytes).ratio()));
+      Comparison.Figure median = comparison.figure(each, run -> run.latencyMicros(50));
+      Comparison.Figure high = comparison.figure(each, run -> run.latencyMicros(99));
+      page.append(
+          String.format(
+              Locale.ROOT,
+              "| %s | %.2f ms | %.2f ms | %s |%n",
+              each.name(),
+              median.median() / 1e3,
+              high.median() / 1e3,
+              median.ratios()));
+    }
+  }
+
+  private static void writeRates(StringBuilder page, Comparison<?> comparison) {
+    Comparison.Entry<?> second = comparison.secondReference();
+    page.append("| | messages per second | ratio |");
+    page.append(second == null ? "" : " ratio to " + second.name() + " |");
+    page.append(" CPU time, ratio | allocated, ratio |\n");
+    page.append("| --- ".repeat(second == null ? 5 : 6)).append("|\n");
+    for (Comparison.Entry<?> each : comparison.entries()) {
+      Comparison.Figure rate = comparison.figure(each, Progress::messagesPerSecond);
+      String ratios = rate.ratios();
+      if (second != null) {
+        ratios += " | " + comparison.figure(each, second, Progress::messagesPerSecond).ratios();
       }
+      page.append(
+          String.format(
+              Locale.ROOT,
+              "| %s | %,.0f | %s | %.2f | %.2f |%n",
+              each.name(),
+              rate.median(),
+              ratios,
+              comparison.figure(each, Progress::cpuMicros).ratio(),
+              comparison.figure(each, Progress::allocatedBytes).ratio()));
     }
   }
 

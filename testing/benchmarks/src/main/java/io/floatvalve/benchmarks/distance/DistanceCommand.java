@@ -141,7 +141,8 @@ public final class DistanceCommand implements Callable<Integer> {
 
   private String table(Map<Source, List<Pair>> columns) {
     StringBuilder text = new StringBuilder();
-    text.append("Each rate was measured for %d s, after a warm-up of %d s.".formatted(seconds, warmUp));
+    text.append(
+        "Each rate was measured for %d s, after a warm-up of %d s.".formatted(seconds, warmUp));
     text.append("\n\n| round trip | handlers and calls |");
     columns.keySet().forEach(each -> text.append(' ').append(each.title).append(" |"));
     text.append("\n|").append(" --- |".repeat(2 + columns.size())).append('\n');

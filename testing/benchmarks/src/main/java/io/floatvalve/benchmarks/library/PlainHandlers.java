@@ -42,7 +42,9 @@ final class PlainHandlers {
     }
   }
 
-  /** Returns the prefetch of the usage, else the default of spring-rabbit or what fills all batches. */
+  /**
+   * Returns the prefetch of the usage, else the default of spring-rabbit or what fills all batches.
+   */
   int prefetch() {
     return usage.prefetch > 0
         ? usage.prefetch
