@@ -5,6 +5,7 @@ import static picocli.CommandLine.ScopeType.INHERIT;
 import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
 import io.floatvalve.benchmarks.compare.CompareCommand;
+import io.floatvalve.benchmarks.distance.DistanceCommand;
 import io.floatvalve.benchmarks.fleet.FleetCommand;
 import io.floatvalve.benchmarks.flow.FlowCommand;
 import io.floatvalve.benchmarks.idle.IdleCommand;
@@ -39,6 +40,7 @@ import picocli.CommandLine.Option;
       IncidentsCommand.class,
       FlowCommand.class,
       FleetCommand.class,
+      DistanceCommand.class,
       QuotaCommand.class,
       StartCommand.class,
       ThreadsCommand.class,
@@ -98,7 +100,7 @@ final class Main {
     return 0;
   }
 
-  @Command(description = "Measures only bulk publishing, with more cases, and writes no report.")
+  @Command(description = "Measures only bulk publishing, with more cases, and prints the tables.")
   int bulk(
       @Option(names = "--broker", defaultValue = "both", description = "rabbit, pulsar or both.")
           String broker,
@@ -112,10 +114,12 @@ final class Main {
               description = "Prints the CPU time for each message by thread name.")
           boolean byThread)
       throws Exception {
+    Report report = new Report(messages, SIZE, rounds, bulkMillis);
     measureBulk(
-        new Report(messages, SIZE, rounds, bulkMillis),
+        report,
         broker,
         new BulkOptions(rounds, Duration.ofMillis(bulkMillis), filter, true, byThread));
+    System.out.print(report.bulkTables());
     return 0;
   }
 
