@@ -99,7 +99,6 @@ final class Dispatcher implements ConsumerEngine.Receiver {
   }
 
   private void runWorker() {
-
     try {
       pollAndHandle();
     } catch (Throwable e) { // such as an OutOfMemoryError or a bug in an adapter
@@ -142,75 +141,95 @@ final class Dispatcher implements ConsumerEngine.Receiver {
 
   @Override
   public long busyNanos(long now) {
+    addBusyTime(now);
+    return busyNanos;
+  }
+
+  /** Must be called before {@code runningHandlers} changes. */
+  private void addBusyTime(long now) {
     assert engine.lock.isHeldByCurrentThread();
     long nanos = now - busySince;
     if (nanos > 0) { // negative if another thread had the lock after `now` was read
       busyNanos += nanos * runningHandlers * engine.maxInHandlers / concurrency;
       busySince = now;
     }
-    return busyNanos;
   }
 
-  /** Runs a worker: handles messages until none is waiting. */
+  /**
+   * Runs a worker: handles messages until none can start, or its time slice is over. It ends one
+   * call and begins the next under the same lock, so that each call takes the lock only once.
+   */
   private void pollAndHandle() {
-    boolean polls = true;
-    long now = System.nanoTime();
-    long started = now;
+    boolean isPoller = true;
+    long started = System.nanoTime();
+    long now = started;
     List<InboundDelivery> done = null;
-    while (true) {
-      boolean yields = threads.shouldYield(started, now);
+    while (!threads.shouldYield(started, now)) {
       List<InboundDelivery> next;
-      boolean more;
-      boolean wakeAnother = false;
+      boolean needsAnotherWorker;
       engine.lock.lock();
       try {
-        if (done != null) {
-          handlerDone(done, now);
-        }
-        next = runningHandlers < engine.backOff().limit() && !yields ? nextCall(now) : null;
-        more = next != null && runningHandlers < engine.backOff().limit();
-        wakeAnother = more && !polls && engine.selector.hasMore();
+        handlerDone(done, now);
+        next = mayStartCall() ? nextCall(now) : null;
+        needsAnotherWorker =
+            next != null && mayStartCall() && (isPoller || engine.selector.hasMore());
       } finally {
         engine.lock.unlock();
       }
-      if (done != null) {
-        executeDecisions(done);
-      }
+      executeDecisions(done);
       done = null;
-      if (wakeAnother) {
+      if (needsAnotherWorker && !isPoller) { // rule 3
         wake();
       }
       engine.prefetch.updateChannelIfChanged();
-      if (yields) {
-        startSuccessor(polls);
-        return;
-      }
+
       if (next == null) {
-        if (!polls || polling.compareAndSet(POLLING, IDLE)) {
+        if (!isPoller || tryStopPolling()) { // rule 1
           return;
         }
-        polling.set(POLLING);
-        now = System.nanoTime();
-        continue;
-      }
-      boolean keepsPolling = polls && isHandlerFast();
-      if (keepsPolling) {
+      } else if (!isPoller) {
+        done = call(next);
+      } else if (isHandlerFast()) { // rule 4
         handledByPoller.lazySet(next.get(0));
-      } else if (polls) {
-        startNextPollerIfNeeded(more);
-        polls = false;
-      }
-      boolean completed = call(next);
-      if (keepsPolling && !handledByPoller.compareAndSet(next.get(0), null)) {
-        polls = false; // the timer has started another polling worker
+        done = call(next);
+        isPoller = handledByPoller.compareAndSet(next.get(0), null); // see replaceBusyPoller
+      } else { // rule 2
+        startNextPollerIfNeeded(needsAnotherWorker);
+        isPoller = false;
+        done = call(next);
       }
       now = System.nanoTime();
-      done = completed ? next : null;
     }
+    endTimeSlice(done, now);
+    startSuccessor(isPoller);
   }
 
-  private void startSuccessor(boolean polls) {
-    if (polls) {
+  private boolean mayStartCall() {
+    return runningHandlers < engine.backOff().limit();
+  }
+
+  /** Returns false if {@link #wake} was called meanwhile, so that the caller must poll again. */
+  private boolean tryStopPolling() {
+    if (polling.compareAndSet(POLLING, IDLE)) {
+      return true;
+    }
+    polling.set(POLLING);
+    return false;
+  }
+
+  private void endTimeSlice(@Nullable List<InboundDelivery> done, long now) {
+    engine.lock.lock();
+    try {
+      handlerDone(done, now);
+    } finally {
+      engine.lock.unlock();
+    }
+    executeDecisions(done);
+    engine.prefetch.updateChannelIfChanged();
+  }
+
+  private void startSuccessor(boolean isPoller) {
+    if (isPoller) {
       startWorker();
     } else {
       wake();
@@ -218,7 +237,7 @@ final class Dispatcher implements ConsumerEngine.Receiver {
   }
 
   private @Nullable List<InboundDelivery> nextCall(long now) {
-    long unused = busyNanos(now);
+    addBusyTime(now);
     runningHandlers++; // before calling `next`, which may release the lock
     List<InboundDelivery> next = null;
     try {
@@ -234,8 +253,11 @@ final class Dispatcher implements ConsumerEngine.Receiver {
     return next;
   }
 
-  private void handlerDone(List<InboundDelivery> messages, long now) {
-    long unused = busyNanos(now);
+  private void handlerDone(@Nullable List<InboundDelivery> messages, long now) {
+    if (messages == null) {
+      return;
+    }
+    addBusyTime(now);
     runningHandlers--;
     inHandlers -= messages.size();
     engine.backOff().callEnded(messages, now);
@@ -249,22 +271,25 @@ final class Dispatcher implements ConsumerEngine.Receiver {
     return nanos > 0 && nanos < FAST_HANDLER_NANOS;
   }
 
-  private void startNextPollerIfNeeded(boolean more) {
-    if (more || !polling.compareAndSet(POLLING, IDLE)) {
+  private void startNextPollerIfNeeded(boolean needsAnotherWorker) {
+    if (needsAnotherWorker || !polling.compareAndSet(POLLING, IDLE)) {
       polling.set(POLLING);
       startWorker();
     }
   }
 
-  /** Calls the handler. Returns false if the handler has returned a stage that completes later. */
-  private boolean call(List<InboundDelivery> messages) {
+  /**
+   * Calls the handler. Returns the messages if the call is done, or null if the handler has
+   * returned a stage, whose completion ends the call.
+   */
+  private @Nullable List<InboundDelivery> call(List<InboundDelivery> messages) {
     Throwable failure = null;
     try {
       CompletionStage<?> stage =
           engine.crashes.admit(messages) ? handler.handle(messages) : DeliveryHandler.DONE;
       if (stage != DeliveryHandler.DONE) {
         settleWhenStageCompletes(stage, messages);
-        return false;
+        return null;
       }
     } catch (Throwable e) { // the code of the application can throw anything
       failure = e;
@@ -272,7 +297,7 @@ final class Dispatcher implements ConsumerEngine.Receiver {
       threads.resetThread();
     }
     settleAfterHandler(messages, failure);
-    return true;
+    return messages;
   }
 
   private void settleWhenStageCompletes(CompletionStage<?> stage, List<InboundDelivery> messages) {
@@ -316,7 +341,10 @@ final class Dispatcher implements ConsumerEngine.Receiver {
   }
 
   /** Postponed messages return to the front of their key's line, so the last one must go first. */
-  private void executeDecisions(List<InboundDelivery> messages) {
+  private void executeDecisions(@Nullable List<InboundDelivery> messages) {
+    if (messages == null) {
+      return;
+    }
     for (int i = messages.size() - 1; i >= 0; i--) {
       executeDecision(messages.get(i), true);
     }
