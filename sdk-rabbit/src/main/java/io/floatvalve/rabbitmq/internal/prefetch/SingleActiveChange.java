@@ -2,6 +2,7 @@ package io.floatvalve.rabbitmq.internal.prefetch;
 
 import com.rabbitmq.client.AMQP;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
+import io.floatvalve.rabbitmq.internal.prefetch.TagPriority.Event;
 import java.io.IOException;
 import java.util.Map;
 
@@ -15,7 +16,7 @@ import java.util.Map;
  *
  * <p>The top priority keeps a preferred consumer from taking over, so an idle consumer steps down
  * from it. Only a full tag can be replaced by one with a lower priority, so a tag with a prefetch
- * of 1 comes in between.
+ * of 1 comes in between. {@link TagPriority} has the states and their transitions.
  */
 final class SingleActiveChange implements OrderedChange {
   private static final long QUICK_HANDLER_NANOS = 20_000_000L;
@@ -29,11 +30,11 @@ final class SingleActiveChange implements OrderedChange {
   private final OrderedDemand sizes;
   private final RequeuedMessages requeued;
 
-  private long topPriority; // 0 while the current tag has the application's priority
+  private TagPriority state = TagPriority.NORMAL;
+  private long topPriority; // what the current tag has sent to the broker; 0 in the state NORMAL
   private long changedNanos;
   private long pauseNanos = MIN_PAUSE_NANOS; // from a change until the next step down
-  private boolean steppingDown; // whether the current tag is the one with a prefetch of 1
-  private long lookAfterNanos = QUICK_HANDLER_NANOS; // for messages that wait behind that one
+  private long lookAfterNanos = QUICK_HANDLER_NANOS; // until a step down looks for further messages
 
   SingleActiveChange(
       ChannelParts parts, PrefetchDemand demand, OrderedDemand sizes, RequeuedMessages requeued) {
@@ -103,11 +104,16 @@ final class SingleActiveChange implements OrderedChange {
    * it returns. They must not outrank those of their successor.
    */
   private void sendReplacement(ChannelConsumer old, ChannelConsumer next, boolean full) {
-    boolean mayHandOver = full && isAllHandled() && !steppingDown;
+    state =
+        state.after(
+            full && isAllHandled()
+                ? Event.REPLACED_WITH_ALL_HANDLED
+                : Event.REPLACED_WITH_UNHANDLED);
+    boolean mayHandOver = state == TagPriority.NORMAL;
     topPriority = mayHandOver ? 0 : Math.max(topPriority + 1, System.currentTimeMillis());
     Map<String, Object> arguments =
         mayHandOver ? parts.queue().arguments() : Map.of(ConsumedQueue.PRIORITY, topPriority);
-    if (steppingDown) {
+    if (state == TagPriority.STEPPING_DOWN) {
       deliveries.suspend(next.deliveries());
     }
     parts.tags().add(next);
@@ -123,23 +129,28 @@ final class SingleActiveChange implements OrderedChange {
 
   @Override
   public boolean continueEarlier(ChannelConsumer current, long now) {
-    if (steppingDown && switcher.isStopped()) {
-      steppingDown = false;
+    if (state == TagPriority.STEPPING_DOWN && switcher.isStopped()) {
+      state = state.after(Event.STEP_DOWN_ENDED);
       parts.resume(current);
     }
-    if (steppingDown) {
-      if (current.isFull()) {
-        parts.startStep(() -> finishSteppingDown(current));
+    return switch (state) {
+      case NORMAL -> false;
+      case TOP -> {
+        if (requeued.isCollecting()) {
+          yield false;
+        }
+        if (deliveries.outstanding() == 0 && !switcher.isStopped()) {
+          stepDownIfDue(current, now);
+        }
+        yield switcher.isChanging();
       }
-      return true;
-    }
-    if (topPriority == 0 || requeued.isCollecting()) {
-      return false;
-    }
-    if (deliveries.outstanding() == 0 && !switcher.isStopped()) {
-      stepDownIfDue(current, now);
-    }
-    return switcher.isChanging();
+      case STEPPING_DOWN -> {
+        if (current.isFull()) {
+          parts.startStep(() -> finishSteppingDown(current));
+        }
+        yield true;
+      }
+    };
   }
 
   private void stepDownIfDue(ChannelConsumer current, long now) {
@@ -148,7 +159,7 @@ final class SingleActiveChange implements OrderedChange {
       parts.acks().runAt(now + left);
       return;
     }
-    steppingDown = true;
+    state = state.after(Event.IDLE);
     pauseNanos = Math.min(MAX_PAUSE_NANOS, 2 * pauseNanos);
     deliveries.suspend(current.deliveries());
     parts.startStep(() -> replace(current, 1));
@@ -163,9 +174,12 @@ final class SingleActiveChange implements OrderedChange {
             || (demand.handlers() > 1 && parts.channel().messageCount(parts.queue().name()) > 0);
     int prefetch;
     synchronized (parts.lock()) {
-      steppingDown = !ends;
-      lookAfterNanos =
-          ends ? QUICK_HANDLER_NANOS : Math.min(ChannelParts.QUIET_NANOS, 2 * lookAfterNanos);
+      if (ends) {
+        state = state.after(Event.STEP_DOWN_ENDED);
+        lookAfterNanos = QUICK_HANDLER_NANOS;
+      } else {
+        lookAfterNanos = Math.min(ChannelParts.QUIET_NANOS, 2 * lookAfterNanos);
+      }
       prefetch = sizes.beside(parts.unhandled(), sizes.suitable());
     }
     if (ends) {
