@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq.internal.topology;
 
+import static io.floatvalve.rabbitmq.internal.connection.AmqpConnection.withoutResult;
+
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
@@ -94,14 +96,14 @@ public record QueueDeclaration(
   }
 
   /** Like {@link #declare}, but does not wait for a queue on another node; see {@link Queues}. */
-  boolean send(Channel channel) throws IOException {
+  void send(Channel channel) throws IOException {
     if (flags.exclusive()) {
       declare(channel); // the broker then waits for the end of a queue that it is deleting
-      return true;
+      return;
     }
     channel.queueDeclareNoWait(
         name, flags.durable(), false, flags.autoDelete(), MessageMapper.toAmqp(arguments));
-    return Queues.awaitEarlierCommands(channel);
+    Queues.awaitEarlierCommands(channel);
   }
 
   /**
@@ -112,7 +114,7 @@ public record QueueDeclaration(
   QueueDeclaration create(AmqpConnection connection) throws IOException {
     QueueDeclaration wanted = flags.unlimited() ? withoutDeliveryLimit(connection) : this;
     try {
-      connection.onSpareChannel(wanted::send);
+      connection.onSpareChannel(withoutResult(wanted::send));
       return wanted;
     } catch (IOException e) {
       if (arguments.containsKey(DELIVERY_LIMIT)
@@ -121,7 +123,7 @@ public record QueueDeclaration(
       }
       QueueDeclaration existing = flags.unlimited() ? this : withoutDeliveryLimit(connection);
       try {
-        connection.onSpareChannel(existing::send);
+        connection.onSpareChannel(withoutResult(existing::send));
       } catch (IOException second) {
         throw DELIVERY_LIMIT.equals(BrokerErrors.inequivalentArgument(second)) ? e : second;
       }
@@ -141,7 +143,8 @@ public record QueueDeclaration(
    */
   public boolean createIfMissing(AmqpConnection connection) throws IOException {
     try {
-      return connection.onSpareChannel(this::send);
+      connection.onSpareChannel(withoutResult(this::send));
+      return true;
     } catch (IOException e) {
       if (BrokerErrors.inequivalentArgument(e) != null
           || BrokerErrors.hasCode(e, AMQP.RESOURCE_LOCKED)

@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq.internal.topology;
 
+import static io.floatvalve.rabbitmq.internal.connection.AmqpConnection.withoutResult;
+
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ShutdownSignalException;
@@ -21,7 +23,7 @@ public final class Queues {
    */
   public static boolean exists(AmqpConnection connection, String queue) throws IOException {
     try {
-      connection.onSpareChannel(channel -> find(channel, queue));
+      connection.onSpareChannel(withoutResult(channel -> requireUsable(channel, queue)));
       return true;
     } catch (IOException e) {
       if (isMissing(e)) {
@@ -40,16 +42,18 @@ public final class Queues {
   }
 
   /** Throws if the queue does not exist, or this connection may not use it. */
-  public static boolean find(Channel channel, String queue) throws IOException {
+  public static void requireUsable(Channel channel, String queue) throws IOException {
     channel.asyncRpc(new AMQP.Queue.Declare.Builder().queue(queue).passive().nowait().build());
-    return awaitEarlierCommands(channel);
+    awaitEarlierCommands(channel);
   }
 
-  /** The broker answers in order, and closes the channel if it has rejected an earlier command. */
-  public static boolean awaitEarlierCommands(Channel channel) throws IOException {
+  /**
+   * Throws if the broker has rejected an earlier command. It answers in order, and closes the
+   * channel after an error.
+   */
+  public static void awaitEarlierCommands(Channel channel) throws IOException {
     try {
       channel.rpc(new AMQP.Channel.Flow.Builder().active().build());
-      return true;
     } catch (ShutdownSignalException e) {
       throw new IOException(e);
     }

@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq.internal.topology;
 
+import static io.floatvalve.rabbitmq.internal.connection.AmqpConnection.withoutResult;
+
 import com.rabbitmq.client.ChannelContinuationTimeoutException;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
@@ -81,7 +83,7 @@ public final class TimedRequests<T> {
   /** On a slow link, all answers are late. */
   private T getAfterLaterRequest(AmqpConnection connection, CompletableFuture<T> answer)
       throws IOException {
-    connection.onNewChannel(Queues::awaitEarlierCommands);
+    connection.onNewChannel(withoutResult(Queues::awaitEarlierCommands));
     try {
       return get(answer, 0);
     } catch (TimeoutException e) {

@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq.internal.topology;
 
+import static io.floatvalve.rabbitmq.internal.connection.AmqpConnection.withoutResult;
+
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import java.io.IOException;
@@ -152,7 +154,8 @@ abstract sealed class TopologyEntry {
         // After an outage, this binding can come before the consumer that restores the queue.
         if (!topology.isLeftToConsumers(binding.destination())
             || connection
-                .channelErrorOf(c -> Queues.find(c, actual.destination().name()))
+                .channelErrorOf(
+                    withoutResult(c -> Queues.requireUsable(c, actual.destination().name())))
                 .isEmpty()) {
           throw e;
         }
