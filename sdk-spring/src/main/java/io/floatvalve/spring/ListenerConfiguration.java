@@ -4,6 +4,7 @@ import io.floatvalve.Event;
 import io.floatvalve.Messaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.spring.internal.container.ContainerReport;
+import io.floatvalve.spring.internal.container.ContainerReportTrigger;
 import io.floatvalve.spring.internal.listener.Listener;
 import io.floatvalve.spring.internal.listener.ListenerRegistry;
 import io.floatvalve.spring.internal.migration.ListenerPropertyWarnings;
@@ -77,7 +78,7 @@ final class ListenerConfiguration {
       }
       List<Listener> all = listeners.startAll();
       if (!beans.containsBean(QUEUE_BEANS)
-          || !beans.getBean(ContainerReport.class).isAutoStartup()) {
+          || !beans.getBean(ContainerReport.class).switchesListeners()) {
         overrides.reportUnused(beans);
       }
       if (!all.isEmpty()) {
@@ -137,6 +138,11 @@ final class ListenerConfiguration {
     ContainerReport floatvalveContainerReport(
         ConfigurableListableBeanFactory beans, SettingOverrides overrides) {
       return new ContainerReport(beans, overrides, FloatvalveListenerContainerFactory.class);
+    }
+
+    @Bean
+    ContainerReportTrigger floatvalveContainerReportTrigger(ContainerReport report) {
+      return new ContainerReportTrigger(report);
     }
 
     @Bean

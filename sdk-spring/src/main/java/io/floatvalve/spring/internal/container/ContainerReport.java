@@ -6,19 +6,26 @@ import org.springframework.amqp.rabbit.config.SimpleRabbitListenerContainerFacto
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.context.SmartLifecycle;
 
 /**
  * Reports the properties that have no effect in an application whose {@code @RabbitListener}s are
- * switched. It runs in the first phase, when Spring has created all containers and started none.
- *
- * @param factoryType the class of the factories whose listeners switch
+ * switched.
  */
-public record ContainerReport(
-    ConfigurableListableBeanFactory beans, SettingOverrides overrides, Class<?> factoryType)
-    implements SmartLifecycle {
-  @Override
-  public boolean isAutoStartup() {
+public final class ContainerReport {
+  private final ConfigurableListableBeanFactory beans;
+  private final SettingOverrides overrides;
+  private final Class<?> factoryType;
+
+  /** {@code factoryType} is the class of the factories whose listeners switch. */
+  public ContainerReport(
+      ConfigurableListableBeanFactory beans, SettingOverrides overrides, Class<?> factoryType) {
+    this.beans = beans;
+    this.overrides = overrides;
+    this.factoryType = factoryType;
+  }
+
+  /** Returns whether the application switches listeners, with the property or with a factory. */
+  public boolean switchesListeners() {
     return overrides.rabbitListenersAre(true)
         || beans
             .getBeansOfType(SimpleRabbitListenerContainerFactory.class, false, false)
@@ -27,13 +34,8 @@ public record ContainerReport(
             .anyMatch(factoryType::isInstance);
   }
 
-  @Override
-  public int getPhase() {
-    return Integer.MIN_VALUE;
-  }
-
-  @Override
-  public void start() {
+  /** Logs warnings, or throws if unused properties must fail the start. */
+  void report() {
     if (overrides.rabbitListenersAre(true)) {
       beans
           .getBeanProvider(RabbitListenerEndpointRegistry.class)
@@ -43,7 +45,7 @@ public record ContainerReport(
     boolean excluded =
         beans.getBeanNamesForType(RabbitListenerEndpointRegistry.class).length == 0
             && new MessagingBeans(beans).areUnused();
-    if (isAutoStartup() && !excluded) {
+    if (switchesListeners() && !excluded) {
       overrides.reportUnused(beans);
     }
   }
@@ -57,13 +59,5 @@ public record ContainerReport(
             other, "its factory is not a FloatvalveListenerContainerFactory");
       }
     }
-  }
-
-  @Override
-  public void stop() {}
-
-  @Override
-  public boolean isRunning() {
-    return false;
   }
 }
