@@ -209,7 +209,7 @@ public final class ListenerContainer extends CheckedContainer {
           || causeChainHasImmediateAcknowledgeAmqpException(e))) {
         call.reject(rejectionAfter(e), e);
       }
-      boolean invalid = !call.hasLastAttempt() && ListenerFailures.showsInvalidListener(e, this);
+      boolean invalid = !call.hasLastAttempt() && InvalidListenerRule.matches(e, this);
       if ((invalid || ListenerFailures.stopsContainer(e)) && call.outage() == null) {
         abort(e);
         return;

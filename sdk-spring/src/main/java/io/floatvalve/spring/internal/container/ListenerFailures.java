@@ -1,7 +1,6 @@
 package io.floatvalve.spring.internal.container;
 
 import io.floatvalve.internal.util.DisconnectSigns;
-import io.floatvalve.spring.internal.connection.BootBeans;
 import java.io.EOFException;
 import java.net.SocketException;
 import java.sql.SQLException;
@@ -10,10 +9,6 @@ import java.util.stream.Stream;
 import org.springframework.amqp.AmqpException;
 import org.springframework.amqp.AmqpRejectAndDontRequeueException;
 import org.springframework.amqp.ImmediateRequeueAmqpException;
-import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
-import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
-import org.springframework.beans.DirectFieldAccessor;
-import org.springframework.util.ClassUtils;
 
 /**
  * Interprets the exceptions of Spring's container. Some are known only by their simple names,
@@ -21,17 +16,11 @@ import org.springframework.util.ClassUtils;
  */
 final class ListenerFailures {
   private static final int MAX_CAUSES = 100;
-  private static final String STRATEGY = "exceptionStrategy";
-
-  /** The later releases of spring-rabbit 3.2 do, and earlier ones look only at the direct cause. */
-  private static final boolean SEARCHES_ALL_CAUSES =
-      Stream.of(SimpleMessageListenerContainer.class.getDeclaredClasses())
-          .anyMatch(
-              each -> ClassUtils.hasAtLeastOneMethodWithName(each, "causeContainsNoSuchMethod"));
 
   private ListenerFailures() {}
 
-  private static Stream<Throwable> causes(Throwable failure) {
+  /** Returns the failure itself, and then its causes. */
+  static Stream<Throwable> causes(Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, DisconnectSigns::causeOf).limit(MAX_CAUSES);
   }
 
@@ -52,23 +41,8 @@ final class ListenerFailures {
     return failure instanceof Error || is("FatalListenerExecutionException", failure);
   }
 
-  /**
-   * Returns whether Spring's consumer stops if the error handler lets this failure pass. Newer
-   * versions of spring-rabbit ask a strategy, whose type differs between them.
-   */
-  static boolean showsInvalidListener(
-      Throwable failure, AbstractMessageListenerContainer container) {
-    if (!is("ListenerExecutionFailedException", failure)) {
-      return false;
-    }
-    var fields = new DirectFieldAccessor(container);
-    Object strategy =
-        fields.isReadableProperty(STRATEGY) ? fields.getPropertyValue(STRATEGY) : null;
-    return strategy == null
-        ? causes(failure)
-            .limit(SEARCHES_ALL_CAUSES ? MAX_CAUSES : 2)
-            .anyMatch(NoSuchMethodException.class::isInstance)
-        : Boolean.TRUE.equals(BootBeans.call(strategy, "isFatal", failure));
+  static boolean isOfListener(Throwable failure) {
+    return is("ListenerExecutionFailedException", failure);
   }
 
   /** The outermost exception that asks for a requeue or a reject decides. */
@@ -89,8 +63,7 @@ final class ListenerFailures {
         .filter(
             each ->
                 each.getCause() == null
-                    || !(is("ListenerExecutionFailedException", each)
-                        || is("AmqpRejectAndDontRequeueException", each)))
+                    || !(isOfListener(each) || is("AmqpRejectAndDontRequeueException", each)))
         .findFirst()
         .orElse(failure);
   }
