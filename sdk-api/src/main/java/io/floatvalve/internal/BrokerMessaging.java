@@ -26,6 +26,7 @@ import io.floatvalve.internal.metrics.MetricPreview;
 import io.floatvalve.internal.publish.PublisherEngine;
 import io.floatvalve.internal.publish.Publishers;
 import io.floatvalve.internal.spi.Broker;
+import io.floatvalve.internal.spi.BrokerKind;
 import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.util.Bounds;
@@ -132,6 +133,11 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   public <T> ConsumerBuilder<T> consumer(Pattern topics, Codec<T> codec) {
     throw new UnsupportedOperationException(
         "a pattern of topics needs Pulsar. On RabbitMQ, bind a queue to a topic exchange");
+  }
+
+  /** Not final, so that a proxy of Spring passes the call on. */
+  public BrokerKind brokerKind() {
+    return broker.kind();
   }
 
   /** Returns whether this is a client of RabbitMQ that has this node and this virtual host. */

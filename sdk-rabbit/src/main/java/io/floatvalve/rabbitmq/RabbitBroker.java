@@ -5,6 +5,7 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
+import io.floatvalve.internal.spi.BrokerKind;
 import io.floatvalve.internal.spi.DeadLetterReader;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveSession;
@@ -165,6 +166,11 @@ final class RabbitBroker implements Broker {
     } catch (IOException | TimeoutException | ShutdownSignalException | BrokerException e) {
       throw BrokerErrors.commandFailure(what, e);
     }
+  }
+
+  @Override
+  public BrokerKind kind() {
+    return BrokerKind.RABBITMQ;
   }
 
   @Override

@@ -2,6 +2,8 @@ package io.floatvalve.spring;
 
 import io.floatvalve.Event;
 import io.floatvalve.Messaging;
+import io.floatvalve.internal.BrokerMessaging;
+import io.floatvalve.internal.spi.BrokerKind;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.spring.internal.container.ContainerReport;
 import io.floatvalve.spring.internal.container.ContainerReportTrigger;
@@ -102,8 +104,8 @@ final class ListenerConfiguration {
 
   private static Stream<String> lostSettings(
       List<Listener> listeners, ConfigurableListableBeanFactory beans, Environment environment) {
-    // The module for either broker can be missing from the class path.
-    if (beans.getBean(Messaging.class).getClass().getPackageName().equals("io.floatvalve.pulsar")) {
+    if (beans.getBean(Messaging.class) instanceof BrokerMessaging own
+        && own.brokerKind() == BrokerKind.PULSAR) {
       return ListenerPropertyWarnings.describe(
           environment, listeners, "spring.pulsar.listener", "spring.pulsar.consumer");
     }

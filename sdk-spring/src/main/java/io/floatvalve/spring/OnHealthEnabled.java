@@ -1,6 +1,7 @@
 package io.floatvalve.spring;
 
 import io.floatvalve.Messaging;
+import io.floatvalve.pulsar.PulsarMessaging;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -10,6 +11,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.ConfigurationCondition;
 import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.util.ClassUtils;
 
 /**
  * Decides whether Floatvalve is part of the application's health. Unless the application has said
@@ -40,11 +42,16 @@ final class OnHealthEnabled implements ConfigurationCondition {
         .orElseGet(Optional::empty);
   }
 
+  /** No bean exists yet that could name its broker, so the declared types must tell. */
   private static boolean hasPulsar(ConditionContext context) {
+    if (!ClassUtils.isPresent(
+        "io.floatvalve.pulsar.PulsarMessaging", OnHealthEnabled.class.getClassLoader())) {
+      return false;
+    }
     var beans = Objects.requireNonNull(context.getBeanFactory());
     return Stream.of(beans.getBeanNamesForType(Messaging.class, true, false))
         .map(name -> beans.getType(name, false))
-        .anyMatch(type -> type != null && type.getPackageName().equals("io.floatvalve.pulsar"));
+        .anyMatch(type -> type != null && PulsarMessaging.class.isAssignableFrom(type));
   }
 
   /** Spring Boot does not start if a health group names a contributor that is missing. */

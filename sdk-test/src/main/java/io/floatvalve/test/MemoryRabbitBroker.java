@@ -5,6 +5,7 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.spi.BrokerKind;
 import io.floatvalve.internal.spi.PublishLink;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveListener;
@@ -120,6 +121,11 @@ class MemoryRabbitBroker extends MemoryBroker {
     if (PublishChannel.exchange(to).isEmpty()) {
       topology.declareIfMissing(FailureQueues.declaration(to.routingKey(), type));
     }
+  }
+
+  @Override
+  public BrokerKind kind() {
+    return BrokerKind.RABBITMQ_IN_MEMORY;
   }
 
   @Override

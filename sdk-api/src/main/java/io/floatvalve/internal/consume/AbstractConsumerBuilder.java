@@ -16,6 +16,7 @@ import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.memory.MemoryLimit;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerEndpoint;
+import io.floatvalve.internal.spi.BrokerKind;
 import io.floatvalve.internal.spi.Container;
 import io.floatvalve.internal.spi.ContainerConsumer;
 import io.floatvalve.internal.spi.Ordering;
@@ -104,6 +105,10 @@ public abstract class AbstractConsumerBuilder<T, B extends ConsumerBuilder<T>>
     this.codec = Objects.requireNonNull(codec, "codec");
     this.interceptor = interceptor;
     this.name = String.join(",", addresses.stream().map(Address::name).toList());
+  }
+
+  public final BrokerKind brokerKind() {
+    return consumers.broker.kind();
   }
 
   /** Returns the broker-specific settings, or null. */

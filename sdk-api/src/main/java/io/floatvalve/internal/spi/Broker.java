@@ -15,6 +15,10 @@ public interface Broker {
   /** Returns the broker's product name and address, such as {@code RabbitMQ at localhost:5672}. */
   String describe();
 
+  default BrokerKind kind() {
+    return BrokerKind.OTHER;
+  }
+
   /** Returns the kind of broker, as OpenTelemetry names it. */
   default String system() {
     return "floatvalve";

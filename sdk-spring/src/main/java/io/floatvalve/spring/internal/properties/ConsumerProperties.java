@@ -3,6 +3,8 @@ package io.floatvalve.spring.internal.properties;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Message;
 import io.floatvalve.Outages;
+import io.floatvalve.internal.consume.AbstractConsumerBuilder;
+import io.floatvalve.internal.spi.BrokerKind;
 import io.floatvalve.internal.spi.Setting;
 import io.floatvalve.rabbitmq.RabbitConsumerBuilder;
 import java.time.Duration;
@@ -154,9 +156,10 @@ public record ConsumerProperties(
       throw new IllegalArgumentException(
           "set dead-letter or dead-letter-exchange, but not both. Only dead-letter-exchange can have a dead-letter-routing-key");
     }
-    // Each of these modules can be missing from the class path.
-    switch (builder.getClass().getPackageName()) {
-      case "io.floatvalve.rabbitmq" -> {
+    BrokerKind broker =
+        builder instanceof AbstractConsumerBuilder<?, ?> own ? own.brokerKind() : BrokerKind.OTHER;
+    switch (broker) {
+      case RABBITMQ, RABBITMQ_IN_MEMORY -> {
         var rabbit = (RabbitConsumerBuilder<?>) builder;
         if (deadLetterRoutingKey == null) {
           rabbit.deadLetterExchange(deadLetterExchange);
@@ -164,12 +167,12 @@ public record ConsumerProperties(
           rabbit.deadLetterExchange(deadLetterExchange, deadLetterRoutingKey);
         }
       }
-      case "io.floatvalve.test" ->
+      case QUEUES_IN_MEMORY ->
           builder.deadLetter(
               deadLetterExchange.isEmpty()
                   ? Objects.requireNonNullElse(deadLetterRoutingKey, "")
                   : deadLetterExchange);
-      default ->
+      case PULSAR, OTHER ->
           throw new IllegalArgumentException(
               "dead-letter-exchange needs RabbitMQ. Use dead-letter instead");
     }

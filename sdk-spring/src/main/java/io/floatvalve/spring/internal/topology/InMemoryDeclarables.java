@@ -1,6 +1,8 @@
 package io.floatvalve.spring.internal.topology;
 
 import io.floatvalve.MessagingException;
+import io.floatvalve.internal.BrokerMessaging;
+import io.floatvalve.internal.spi.BrokerKind;
 import io.floatvalve.rabbitmq.RabbitExchange;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.rabbitmq.RabbitQueue;
@@ -37,8 +39,8 @@ final class InMemoryDeclarables {
 
   /** Declares the beans that can be created now. Returns false for a real broker. */
   boolean declareIfInMemory(RabbitMessaging messaging) {
-    // The module floatvalve-test can be missing from the class path.
-    if (!messaging.getClass().getPackageName().equals("io.floatvalve.test")) {
+    if (!(messaging instanceof BrokerMessaging own)
+        || own.brokerKind() != BrokerKind.RABBITMQ_IN_MEMORY) {
       return false;
     }
     brokers.add(messaging);
