@@ -57,6 +57,7 @@
       <!-- The demo and the tests start brokers with it. The examples do not use it. -->
       <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-testing-kit</artifactId>
+      <version>${project.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

@@ -33,6 +33,7 @@
     <dependency>
       <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-testing-kit</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.floatvalve</groupId>

@@ -41,6 +41,7 @@
            jars are not on the class path of the tests. -->
       <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-testing-pulsar-broker</artifactId>
+      <version>${project.version}</version>
       <scope>runtime</scope>
       <exclusions>
         <exclusion>
@@ -54,6 +55,7 @@
            jars are not on the class path of the tests. -->
       <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-testing-pulsar-proxy</artifactId>
+      <version>${project.version}</version>
       <scope>runtime</scope>
       <exclusions>
         <exclusion>

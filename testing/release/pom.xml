@@ -50,6 +50,7 @@
     <dependency>
       <groupId>io.floatvalve</groupId>
       <artifactId>floatvalve-testing-kit</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
