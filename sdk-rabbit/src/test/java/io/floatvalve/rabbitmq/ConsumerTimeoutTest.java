@@ -7,6 +7,7 @@ import static io.floatvalve.testkit.Readings.count;
 import static io.floatvalve.testkit.Readings.findings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.DefaultConsumer;
 import io.floatvalve.Delivery;
@@ -285,7 +286,7 @@ class ConsumerTimeoutTest {
 
   @Test
   void policyOfANewQueue_isKnownAtTheFirstTimeout() throws Exception {
-    assumeFalse(node.version().startsWith("3."), "names a policy only with the statistics");
+    assumeTrue(node.isAtLeast("4.2"), "earlier versions name a policy only with the statistics");
     try (Managed managed = new Managed()) {
       String queue = ConsumerFixture.newName("once");
       managed.fixture.messaging.declare(queue);

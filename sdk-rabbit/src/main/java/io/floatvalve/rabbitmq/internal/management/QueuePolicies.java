@@ -31,8 +31,8 @@ public final class QueuePolicies {
   }
 
   /**
-   * The statistics of a new queue lack the policy for some seconds. RabbitMQ 4 names it at once in
-   * an answer without statistics, but 3.10 never does.
+   * The statistics of a new queue lack the policy for some seconds. RabbitMQ 4.2 names it at once
+   * in an answer without statistics, but 3.10 and 4.1 never do.
    */
   private static CompletableFuture<Json> read(AdminHttp http, String path) {
     return http.get(path + "?disable_stats=true")
