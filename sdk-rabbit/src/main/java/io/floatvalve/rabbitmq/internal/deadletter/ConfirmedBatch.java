@@ -111,7 +111,7 @@ final class ConfirmedBatch {
   }
 
   private void publish(Channel channel, List<Copy> copies) throws IOException {
-    long tag = 1; // the client's own number also counts a message that it could not send
+    long tag = 1; // before 5.38, the client's own number also counts a rejected message
     for (Copy copy : copies) {
       unconfirmed.put(tag, copy);
       try {

@@ -50,7 +50,8 @@ final class ConfirmChannel {
     writing.lock();
     try {
       lastExchange = exchangeOf(arguments);
-      // The client's own sequence number also counts the publishes that it has rejected.
+      // Before 5.38, the client's own sequence number also counts the publishes that it has
+      // rejected.
       unconfirmed.put(++published, result);
       ReflectionUtils.invokeMethod(method, channel, arguments);
     } catch (ShutdownSignalException | UndeclaredThrowableException e) {
