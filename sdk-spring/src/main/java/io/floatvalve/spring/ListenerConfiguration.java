@@ -2,8 +2,11 @@ package io.floatvalve.spring;
 
 import io.floatvalve.Event;
 import io.floatvalve.Messaging;
+import io.floatvalve.internal.BrokerMessaging;
+import io.floatvalve.internal.spi.BrokerKind;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.spring.internal.container.ContainerReport;
+import io.floatvalve.spring.internal.container.ContainerReportTrigger;
 import io.floatvalve.spring.internal.listener.Listener;
 import io.floatvalve.spring.internal.listener.ListenerRegistry;
 import io.floatvalve.spring.internal.migration.ListenerPropertyWarnings;
@@ -77,7 +80,7 @@ final class ListenerConfiguration {
       }
       List<Listener> all = listeners.startAll();
       if (!beans.containsBean(QUEUE_BEANS)
-          || !beans.getBean(ContainerReport.class).isAutoStartup()) {
+          || !beans.getBean(ContainerReport.class).switchesListeners()) {
         overrides.reportUnused(beans);
       }
       if (!all.isEmpty()) {
@@ -101,8 +104,8 @@ final class ListenerConfiguration {
 
   private static Stream<String> lostSettings(
       List<Listener> listeners, ConfigurableListableBeanFactory beans, Environment environment) {
-    // The module for either broker can be missing from the class path.
-    if (beans.getBean(Messaging.class).getClass().getPackageName().equals("io.floatvalve.pulsar")) {
+    if (beans.getBean(Messaging.class) instanceof BrokerMessaging own
+        && own.brokerKind() == BrokerKind.PULSAR) {
       return ListenerPropertyWarnings.describe(
           environment, listeners, "spring.pulsar.listener", "spring.pulsar.consumer");
     }
@@ -137,6 +140,11 @@ final class ListenerConfiguration {
     ContainerReport floatvalveContainerReport(
         ConfigurableListableBeanFactory beans, SettingOverrides overrides) {
       return new ContainerReport(beans, overrides, FloatvalveListenerContainerFactory.class);
+    }
+
+    @Bean
+    ContainerReportTrigger floatvalveContainerReportTrigger(ContainerReport report) {
+      return new ContainerReportTrigger(report);
     }
 
     @Bean
