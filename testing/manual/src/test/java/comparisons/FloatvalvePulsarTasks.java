@@ -12,13 +12,13 @@ final class FloatvalvePulsarTasks {
   static Messaging run(String url, Order order, Consumer<Order> bill) {
     // Task 12 of docs/comparison.md
     var messaging = PulsarMessaging.create(url);
-    var orders = messaging.publisher("orders", Schema.JSON(Order.class)).open();
-    orders.publish(order);
     messaging
         .consumer("orders", Schema.JSON(Order.class))
         .subscription("billing")
         .deadLetter("orders-billing-DLQ")
         .start(delivery -> bill.accept(delivery.value()));
+    var orders = messaging.publisher("orders", Schema.JSON(Order.class)).open();
+    orders.publish(order);
     // End of task 12 of docs/comparison.md
     return messaging;
   }

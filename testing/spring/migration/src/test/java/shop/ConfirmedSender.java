@@ -14,7 +14,7 @@ record ConfirmedSender(RabbitTemplate template) {
     try {
       template.convertAndSend(exchange, routingKey, value, sent);
     } catch (AmqpException e) {
-      // Spring MVC would take a broken pipe for the loss of its own client, and answer 200.
+      // If a controller threw e itself, Spring MVC could answer a "Broken pipe" with status 200.
       throw new MessagingException("The message for " + routingKey + " could not be sent", e);
     }
     boolean confirmed = sent.getFuture().get(30, TimeUnit.SECONDS).isAck();
