@@ -31,9 +31,9 @@ final class ConsumerChannel implements ReceiveListener {
   private final Listener listener;
   final long generation;
   final boolean first; // true for the first channel of the consumer
-  final RoundTripMeter roundTrip = new RoundTripMeter();
   private final long createdNanos = System.nanoTime();
   private volatile @Nullable ReceiveLink link;
+  private volatile RoundTripMeter roundTrip = new RoundTripMeter();
   private volatile boolean lost;
   private volatile boolean connected = true;
   // Guarded by the engine's lock.
@@ -51,7 +51,12 @@ final class ConsumerChannel implements ReceiveListener {
   }
 
   void setLink(ReceiveLink link) {
+    roundTrip.start(link);
     this.link = link;
+  }
+
+  RoundTripMeter roundTrip() {
+    return roundTrip;
   }
 
   /** Returns the adapter's channel. Must not be called before {@link #setLink}. */
@@ -100,6 +105,7 @@ final class ConsumerChannel implements ReceiveListener {
 
   @Override
   public void reconnected() {
+    roundTrip = new RoundTripMeter(); // the new broker may be in another region
     connected = true;
     listener.reconnected();
   }

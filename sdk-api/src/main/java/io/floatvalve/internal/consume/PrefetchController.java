@@ -422,8 +422,9 @@ final class PrefetchController {
     BackOffController backOff = engine.backOff();
     boolean stuck = stuckDetector.isStuck(now, running >= backOff.limit(), rule.handlerNanos());
     rule.setMaxBytes(engine.memory.bytes());
-    if (channel.roundTrip.nanos() > 0) { // until then, that of the previous channel applies
-      rule.setRoundTrip(channel.roundTrip.nanos());
+    long roundTrip = channel.roundTrip().nanos();
+    if (roundTrip > 0) { // until then, that of the previous connection applies
+      rule.setRoundTrip(roundTrip);
     }
     rule.tick(
         now,

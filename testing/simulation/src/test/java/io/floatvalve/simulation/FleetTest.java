@@ -5,6 +5,7 @@ import static io.floatvalve.simulation.Shop.Answer.REFUSED;
 import static io.floatvalve.simulation.Shop.Answer.WITHOUT_A_CALL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.Message;
 import io.floatvalve.RateLimit;
 import io.floatvalve.simulation.Shop.Answer;
 import io.floatvalve.simulation.broker.Instance;
@@ -123,6 +124,20 @@ final class FleetTest {
 
     shop.assertAllHandledOnce();
     assertThat(shop.rate()).isGreaterThan(0.85 * 100);
+  }
+
+  @Test
+  void slowNetwork_isNotTakenForADistantBroker() {
+    for (int i = 0; i < 3_000; i++) {
+      time.broker.store("large", Message.builder(new byte[10_000]).build());
+    }
+    Instance instance = time.broker.connect();
+    instance.network.setSpeed(1e6);
+
+    instance.consumer("large").start(delivery -> {});
+    Time.sleep(20);
+
+    assertThat(instance.explain()).containsPattern("prefetch:? +32 messages");
   }
 
   @Test

@@ -39,7 +39,12 @@ final class Connection {
 
   /** Runs a task in the client, without the monitor, after the latency. */
   void toClient(Runnable task) {
-    toClient.add(World.seconds() + network.latency, task);
+    toClient(0, task);
+  }
+
+  /** Like {@link #toClient(Runnable)}, when this many bytes have arrived. */
+  void toClient(long bytes, Runnable task) {
+    toClient.add(network.deliver(bytes), task);
   }
 
   /** Called at the broker for a message that it has read. Returns when the message is confirmed. */

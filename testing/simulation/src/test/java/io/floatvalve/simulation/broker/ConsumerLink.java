@@ -278,7 +278,7 @@ final class ConsumerLink implements ReceiveLink {
       synchronized (broker) {
         for (Received next = atBroker.poll(); next != null; next = atBroker.poll()) {
           Received message = next;
-          connection.toClient(() -> arrive(message));
+          connection.toClient(message.size(), () -> arrive(message));
         }
       }
     }

@@ -20,6 +20,7 @@ public final class Network implements Broker {
   double stalledUntil;
   double lastAnswer;
   private double busyUntil;
+  private double deliveringUntil;
   private double downUntil;
   private final List<ConsumerLink> consumers = new ArrayList<>();
 
@@ -31,7 +32,7 @@ public final class Network implements Broker {
     latency = seconds / 2;
   }
 
-  /** Limits the speed at which the payloads of publishers travel to the broker. */
+  /** Limits the speed at which payloads travel in each direction. */
   public void setSpeed(double bytesPerSecond) {
     this.bytesPerSecond = bytesPerSecond;
   }
@@ -40,6 +41,12 @@ public final class Network implements Broker {
   double transmit(long bytes) {
     busyUntil = Math.max(busyUntil, World.seconds()) + bytes / bytesPerSecond;
     return busyUntil + latency;
+  }
+
+  /** Like {@link #transmit}, from the broker to the instance. */
+  double deliver(long bytes) {
+    deliveringUntil = Math.max(deliveringUntil, World.seconds()) + bytes / bytesPerSecond;
+    return deliveringUntil + latency;
   }
 
   /** Lets nothing pass for a time. Nothing is lost. */
