@@ -16,7 +16,7 @@ package io.floatvalve.internal.rate;
 public final class DeliveryBurstDetector {
   private static final long MILLI = 1_000_000;
   private static final long MIN_IDLE_NANOS = 300 * MILLI;
-  private static final long MARGIN_NANOS = 150 * MILLI;
+  private static final long MARGIN_NANOS = 75 * MILLI; // for the timer and delayed acks
   private static final long MAX_BURST_NANOS = 1_500 * MILLI;
   private static final long MAX_GAP_IN_A_BURST_NANOS = 20 * MILLI;
   private static final long MIN_AGE_NANOS = 1_000 * MILLI;
