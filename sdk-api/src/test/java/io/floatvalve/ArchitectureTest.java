@@ -106,7 +106,6 @@ final class ArchitectureTest {
               "PrefetchUpdater",
               "RecentFailure",
               "ReplyConfirms",
-              "RoundTripMeter",
               "SlowHandlers"),
           // The state of messages.
           Set.of(
@@ -119,6 +118,7 @@ final class ArchitectureTest {
               "KeyOrder",
               "OutageFailureHeader",
               "RepublishWindow",
+              "RoundTripMeter",
               "TimedCall",
               "TraceHeader",
               "UnsettledDeliveries"));
