@@ -1,5 +1,6 @@
 package io.floatvalve.pulsar;
 
+import java.nio.ByteBuffer;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.backlog;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
@@ -106,11 +107,7 @@ final class ReturnedMessagesTest {
     send(node, topic, 0, 20);
     AtomicInteger calls = new AtomicInteger();
     try (FaultProxy admin = FaultProxy.to(node.host(), URI.create(node.adminUrl()).getPort());
-        PulsarMessaging messaging =
-            PulsarMessaging.builder()
-                .serviceUrl(node.serviceUrl())
-                .adminUrl("http://" + admin.host() + ":" + admin.port())
-                .build()) {
+PulsarMessaging messaging = withAdminBehind(admin, node)) {
       admin.stall();
       BrokerFixture.from(messaging, topic)
           .concurrency(2)
@@ -124,6 +121,43 @@ final class ReturnedMessagesTest {
       eventually().until(() -> calls.get() >= 7);
     }
     assertThat(backlog(node, topic)).isEqualTo(20);
+  }
+
+  @Test
+  void pausedInstance_passesOnWhatFailedBeforeItKnewThePolicies(PulsarNode node) throws Exception {
+    String topic = topic("early-pause");
+    send(node, topic, 0, 20);
+    AtomicInteger calls = new AtomicInteger();
+    try (FaultProxy admin = FaultProxy.to(node.host(), URI.create(node.adminUrl()).getPort());
+        PulsarMessaging broken = withAdminBehind(admin, node);
+        PulsarMessaging healthy = PulsarMessaging.create(node.serviceUrl())) {
+      admin.stall();
+      var consumer =
+          BrokerFixture.from(broken, topic)
+              .backOffOn(ConnectException.class)
+              .start(
+                  delivery -> {
+                    calls.incrementAndGet();
+                    throw new ConnectException();
+                  });
+      eventually().until(() -> calls.get() >= 2);
+      consumer.pause(Duration.ofSeconds(30));
+      admin.unstall();
+
+      Set<ByteBuffer> handled = ConcurrentHashMap.newKeySet();
+      BrokerFixture.from(healthy, topic)
+          .start(delivery -> handled.add(ByteBuffer.wrap(delivery.value())));
+
+      eventually().untilAsserted(() -> assertThat(handled).hasSize(20));
+      eventually().untilAsserted(() -> assertThat(backlog(node, topic)).isZero());
+    }
+  }
+
+  private static PulsarMessaging withAdminBehind(FaultProxy admin, PulsarNode node) {
+    return PulsarMessaging.builder()
+        .serviceUrl(node.serviceUrl())
+        .adminUrl("http://" + admin.host() + ":" + admin.port())
+        .build();
   }
 
   /** Without batch index acknowledgement, a returned batch would repeat its refused start. */

@@ -379,7 +379,7 @@ final class PrefetchController {
       republishes =
           hasExcess
               && keep == 0
-              && (!paused || handsOver)
+              && (!paused || handsOver || engine.backOff().hasWaiting())
               && engine.failures.republishesUncounted(link, now);
       if (hasExcess && keep == 0 && (paused || !republishes)) {
         engine.selector.requeueUnstarted();
