@@ -29,6 +29,7 @@ final class Shutdown {
   private final EventLog log;
   private final Runnable closeMonitoring;
   private final AtomicBoolean closing = new AtomicBoolean();
+  private final AtomicBoolean closesStuck = new AtomicBoolean();
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean complete;
   private volatile boolean cutShort;
@@ -109,7 +110,9 @@ final class Shutdown {
       publishers.requesters().forEach(each -> each.drain(deadline));
       publishers.finishWithin(timeUntil(deadline));
       boolean unused = closeRequesters(deadline);
-      Daemons.named("floatvalve-closer", () -> closeStuckPublishers(deadline)).start();
+      if (!closesStuck.getAndSet(true)) {
+        Daemons.named("floatvalve-closer", this::closeStuckPublishers).start();
+      }
     } finally {
       waitForCallbacksAgain.run();
       waitForHandlersAgain.run();
@@ -119,10 +122,13 @@ final class Shutdown {
     }
   }
 
-  /** In an outage, each further job would otherwise prolong the shutdown by a publish timeout. */
-  private void closeStuckPublishers(long deadline) {
+  /**
+   * In an outage, a blocked job must fail while its pool still waits, so that it can save its
+   * message.
+   */
+  private void closeStuckPublishers() {
     try {
-      publishers.closeStuckAfter(timeUntil(deadline));
+      publishers.closeWhenStuck();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

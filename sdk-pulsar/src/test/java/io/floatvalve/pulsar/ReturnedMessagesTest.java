@@ -1,6 +1,5 @@
 package io.floatvalve.pulsar;
 
-import java.nio.ByteBuffer;
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
 import static io.floatvalve.pulsar.BrokerFixture.backlog;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
@@ -22,6 +21,7 @@ import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarTap;
 import java.net.ConnectException;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -107,7 +107,7 @@ final class ReturnedMessagesTest {
     send(node, topic, 0, 20);
     AtomicInteger calls = new AtomicInteger();
     try (FaultProxy admin = FaultProxy.to(node.host(), URI.create(node.adminUrl()).getPort());
-PulsarMessaging messaging = withAdminBehind(admin, node)) {
+        PulsarMessaging messaging = withAdminBehind(admin, node)) {
       admin.stall();
       BrokerFixture.from(messaging, topic)
           .concurrency(2)

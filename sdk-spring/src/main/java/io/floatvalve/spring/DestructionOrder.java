@@ -111,8 +111,10 @@ final class DestructionOrder {
             name, kind == Kind.DATABASE ? Set.of(Kind.POOL, Kind.MESSAGING) : Set.of(Kind.POOL));
     if (!staying.containsAll(following)) {
       messagings.forEach(each -> destroy(List.of(beans.getDependentBeans(each)), staying));
-      finishPublishes.run();
-      destroy(following, staying);
+      for (String each : following) {
+        finishPublishes.run(); // the bean before this one may have published
+        destroy(List.of(each), staying);
+      }
     }
     if (kind == Kind.DATABASE) {
       destroy(messagings, Set.of());

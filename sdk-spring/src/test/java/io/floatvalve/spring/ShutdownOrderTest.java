@@ -36,7 +36,7 @@ final class ShutdownOrderTest {
   private final AtomicInteger confirmed = new AtomicInteger();
   private final AtomicInteger saved = new AtomicInteger();
   private final WaitingPool pool = new WaitingPool();
-  private volatile boolean databaseClosed;
+  private volatile boolean storeClosed;
   private FaultProxy proxy;
   private RabbitMessaging messaging;
   private Publisher<String> publisher;
@@ -45,6 +45,7 @@ final class ShutdownOrderTest {
     private static final long serialVersionUID = 1;
 
     final transient CompletableFuture<Void> destroying = new CompletableFuture<>();
+    boolean endedInTime;
 
     WaitingPool() {
       setWaitForTasksToCompleteOnShutdown(true);
@@ -55,6 +56,7 @@ final class ShutdownOrderTest {
     public void destroy() {
       destroying.complete(null);
       super.destroy();
+      endedInTime = getThreadPoolExecutor().isTerminated();
     }
   }
 
@@ -110,9 +112,36 @@ final class ShutdownOrderTest {
     assertThat(saved).hasValue(80);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"messaging file pool database", "messaging file farewell database"})
+  void inAnOutage_lastCallbacksCanSaveToAnOlderBean(String order) {
+    start(order, "300ms");
+    proxy.stall();
+    if (order.contains("pool")) {
+      submitJobs(20);
+    }
+
+    context.close();
+
+    assertThat(saved).hasValue(20);
+  }
+
+  /** Spring 6 does this when a listener of {@code ContextRefreshedEvent} throws. */
   @Test
-  void inAnOutage_blockedJobsEndWithTheCloseTimeout() {
-    start("messaging pool database", "300ms");
+  void destructionWithoutAStop_stillClosesTheDatabaseLast() {
+    start("messaging database", "300ms");
+    proxy.stall();
+    publish(20);
+
+    context.getBeanFactory().destroySingletons();
+
+    assertThat(saved).hasValue(20);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"300ms", "70s"})
+  void inAnOutage_blockedJobsEndWhileTheirPoolStillWaits(String closeTimeout) {
+    start("messaging pool database", closeTimeout);
     proxy.stall();
     pool.execute(pool.destroying::join);
     for (int i = 0; i < 60; i++) {
@@ -121,6 +150,7 @@ final class ShutdownOrderTest {
 
     context.close();
 
+    assertThat(pool.endedInTime).isTrue();
     assertThat(saved).hasValue(60);
   }
 
@@ -175,6 +205,8 @@ final class ShutdownOrderTest {
         case "messaging" -> context.registerBean(name, Messaging.class, () -> messaging);
         case "pool" -> context.registerBean(name, WaitingPool.class, () -> pool);
         case "database" -> context.registerBean(name, DataSource.class, this::database);
+        case "file" ->
+            context.registerBean(name, DisposableBean.class, () -> () -> storeClosed = true);
         case "lastJob" ->
             context.registerBean(name, DisposableBean.class, () -> () -> submitJobs(1));
         default -> context.registerBean(name, DisposableBean.class, () -> () -> publish(20));
@@ -206,7 +238,7 @@ final class ShutdownOrderTest {
   }
 
   private void save() {
-    if (!databaseClosed) {
+    if (!storeClosed) {
       saved.incrementAndGet();
     }
   }
@@ -221,7 +253,7 @@ final class ShutdownOrderTest {
               if (!method.getName().equals("close")) {
                 return method.invoke(identity, arguments);
               }
-              databaseClosed = true;
+              storeClosed = true;
               return null;
             });
   }
