@@ -133,16 +133,16 @@ final class PrefetchDistanceTest {
   void roundTrip_countsAsAtMostASecond() {
     var consumer = new SimulatedConsumer(4, 500).roundTripMillis(3_000);
 
-    assertThat(consumer.runSeconds(60).highestPrefetch()).isEqualTo(26); // 3.25 s of work
+    assertThat(consumer.runSeconds(60).highestPrefetch()).isEqualTo(20); // 2.5 s of work
   }
 
   @Test
-  void slowInstanceFarAway_takesAtMostASecondOfWork() {
+  void slowInstanceFarAway_takesAtMostHalfASecondOfWork() {
     var consumer = new SimulatedConsumer(16, 5).roundTripMillis(150);
     consumer.runSeconds(3);
 
     assertThat(consumer.callMillis(1_000).runSeconds(5).hadExcess()).isTrue();
-    assertThat(consumer.prefetch()).isLessThanOrEqualTo(16);
+    assertThat(consumer.prefetch()).isLessThanOrEqualTo(8);
   }
 
   @ParameterizedTest
