@@ -111,9 +111,14 @@ final class DestructionOrder {
             name, kind == Kind.DATABASE ? Set.of(Kind.POOL, Kind.MESSAGING) : Set.of(Kind.POOL));
     if (!staying.containsAll(following)) {
       messagings.forEach(each -> destroy(List.of(beans.getDependentBeans(each)), staying));
+      finishPublishes.run();
+      List<String> pools = namesOf(Kind.POOL);
       for (String each : following) {
-        finishPublishes.run(); // the bean before this one may have published
         destroy(List.of(each), staying);
+        // Not after every bean, because each wait would find new messages of a running job.
+        if (pools.contains(each)) {
+          finishPublishes.run();
+        }
       }
     }
     if (kind == Kind.DATABASE) {

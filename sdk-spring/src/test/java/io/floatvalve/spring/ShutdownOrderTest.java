@@ -112,14 +112,21 @@ final class ShutdownOrderTest {
     assertThat(saved).hasValue(80);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"messaging file pool database", "messaging file farewell database"})
-  void inAnOutage_lastCallbacksCanSaveToAnOlderBean(String order) {
-    start(order, "300ms");
+  @Test
+  void beansBeforeAPool_doNotEachWaitForCallbacks() {
+    start("pool file slowCallback messaging", "10s");
+    submitJobs(60);
+
+    context.close();
+
+    assertThat(confirmed).hasValue(60);
+  }
+
+  @Test
+  void inAnOutage_callbacksOfTheLastJobsCanSaveToAnOlderBean() {
+    start("messaging file pool database", "300ms");
     proxy.stall();
-    if (order.contains("pool")) {
-      submitJobs(20);
-    }
+    submitJobs(20);
 
     context.close();
 
@@ -207,6 +214,8 @@ final class ShutdownOrderTest {
         case "database" -> context.registerBean(name, DataSource.class, this::database);
         case "file" ->
             context.registerBean(name, DisposableBean.class, () -> () -> storeClosed = true);
+        case "slowCallback" ->
+            context.registerBean(name, DisposableBean.class, () -> this::publishWithSlowCallback);
         case "lastJob" ->
             context.registerBean(name, DisposableBean.class, () -> () -> submitJobs(1));
         default -> context.registerBean(name, DisposableBean.class, () -> () -> publish(20));
@@ -227,6 +236,12 @@ final class ShutdownOrderTest {
     for (int i = 0; i < count; i++) {
       var unused = publisher.publishAsync("a").thenAccept(this::countOrSave);
     }
+  }
+
+  private void publishWithSlowCallback() {
+    proxy.stall(); // so that the callback cannot run on this thread
+    var unused = publisher.publishAsync("a").thenRun(pool.destroying::join);
+    proxy.unstall();
   }
 
   private void countOrSave(PublishOutcome outcome) {
