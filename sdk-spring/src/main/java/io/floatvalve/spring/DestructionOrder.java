@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.FactoryBean;
@@ -29,6 +30,9 @@ import org.springframework.util.ClassUtils;
  * cache, pool, {@code Messaging}, database.
  */
 final class DestructionOrder {
+  /** While a job keeps publishing, the wait after each further bean would find new messages. */
+  private static final long MAX_WAITED_NANOS = TimeUnit.SECONDS.toNanos(3);
+
   private enum Kind {
     MESSAGING,
     DATABASE,
@@ -112,17 +116,26 @@ final class DestructionOrder {
     if (!staying.containsAll(following)) {
       messagings.forEach(each -> destroy(List.of(beans.getDependentBeans(each)), staying));
       finishPublishes.run();
-      List<String> pools = namesOf(Kind.POOL);
-      for (String each : following) {
-        destroy(List.of(each), staying);
-        // Not after every bean, because each wait would find new messages of a running job.
-        if (pools.contains(each)) {
-          finishPublishes.run();
-        }
-      }
+      destroyInTurn(following, staying, finishPublishes);
     }
     if (kind == Kind.DATABASE) {
       destroy(messagings, Set.of());
+    }
+  }
+
+  /** A bean may publish while it is destroyed, and its callbacks may need the next bean. */
+  private void destroyInTurn(List<String> names, Set<String> except, Runnable finishPublishes) {
+    List<String> pools = namesOf(Kind.POOL);
+    long waitedNanos = 0;
+    for (String each : names) {
+      destroy(List.of(each), except);
+      if (pools.contains(each)) {
+        finishPublishes.run();
+      } else if (waitedNanos < MAX_WAITED_NANOS) {
+        long start = System.nanoTime();
+        finishPublishes.run();
+        waitedNanos += System.nanoTime() - start;
+      }
     }
   }
 

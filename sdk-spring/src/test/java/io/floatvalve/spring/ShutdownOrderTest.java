@@ -1,6 +1,7 @@
 package io.floatvalve.spring;
 
 import static java.time.Duration.ofMinutes;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
@@ -113,8 +114,8 @@ final class ShutdownOrderTest {
   }
 
   @Test
-  void beansBeforeAPool_doNotEachWaitForCallbacks() {
-    start("pool file slowCallback messaging", "10s");
+  void waitsBetweenBeans_doNotUseUpTheCloseTimeout() {
+    start("pool file blockedCallback slowCallback messaging", "25s");
     submitJobs(60);
 
     context.close();
@@ -127,6 +128,16 @@ final class ShutdownOrderTest {
     start("messaging file pool database", "300ms");
     proxy.stall();
     submitJobs(20);
+
+    context.close();
+
+    assertThat(saved).hasValue(20);
+  }
+
+  @Test
+  void inAnOutage_callbacksOfADestroyMethodCanSaveToAnOlderBean() {
+    start("messaging file farewell database", "300ms");
+    proxy.stall();
 
     context.close();
 
@@ -215,7 +226,9 @@ final class ShutdownOrderTest {
         case "file" ->
             context.registerBean(name, DisposableBean.class, () -> () -> storeClosed = true);
         case "slowCallback" ->
-            context.registerBean(name, DisposableBean.class, () -> this::publishWithSlowCallback);
+            publishAtDestruction(
+                name, () -> new CompletableFuture<>().completeOnTimeout("", 4, SECONDS).join());
+        case "blockedCallback" -> publishAtDestruction(name, pool.destroying::join);
         case "lastJob" ->
             context.registerBean(name, DisposableBean.class, () -> () -> submitJobs(1));
         default -> context.registerBean(name, DisposableBean.class, () -> () -> publish(20));
@@ -238,10 +251,14 @@ final class ShutdownOrderTest {
     }
   }
 
-  private void publishWithSlowCallback() {
-    proxy.stall(); // so that the callback cannot run on this thread
-    var unused = publisher.publishAsync("a").thenRun(pool.destroying::join);
-    proxy.unstall();
+  private void publishAtDestruction(String name, Runnable callback) {
+    DisposableBean bean =
+        () -> {
+          proxy.stall(); // so that the callback cannot run on this thread
+          var unused = publisher.publishAsync("a").thenRun(callback);
+          proxy.unstall();
+        };
+    context.registerBean(name, DisposableBean.class, () -> bean);
   }
 
   private void countOrSave(PublishOutcome outcome) {
