@@ -20,7 +20,8 @@ interface DistanceContract {
 
     fixture.waitUntil(() -> fixture.messaging().explain().contains("round trip"));
     assertThat(fixture.messaging().explain()).containsPattern("round trip:? +[3-9]\\d\\d ms");
-    fixture.waitUntil(() -> fixture.consumerMetrics().prefetch() > 50);
+    // The 16 handlers finish 32 messages in two round trips. Nearby, their prefetch is 14.
+    fixture.waitUntil(() -> fixture.consumerMetrics().prefetch() > 32);
 
     fixture.proxy.delay(FaultProxy.Direction.FROM_BROKER, Duration.ZERO);
 
