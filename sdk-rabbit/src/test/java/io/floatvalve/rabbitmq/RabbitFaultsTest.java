@@ -281,7 +281,7 @@ class RabbitFaultsTest {
       List<String> lines = new ArrayList<>();
       readUntil(output, lines, "confirmed 1000");
 
-      ChildProcesses.signal("STOP", client.pid());
+      ChildProcesses.suspend(client.pid());
       long suspended = System.nanoTime();
       eventually().until(() -> System.nanoTime() - suspended > TimeUnit.SECONDS.toNanos(5));
       ChildProcesses.signal("CONT", client.pid());

@@ -1,9 +1,15 @@
 package io.floatvalve.testkit;
 
+import static io.floatvalve.testkit.Eventually.eventually;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Signals a child process, or waits for its end. {@link Process#onExit} is not safe for waiting: it
@@ -14,7 +20,7 @@ public final class ChildProcesses {
 
   private ChildProcesses() {}
 
-  /** Sends a signal such as {@code STOP}. Throws if the process does not exist. */
+  /** Sends a signal such as {@code CONT}. Throws if the process does not exist. */
   public static void signal(String name, long pid) {
     try {
       Process kill = new ProcessBuilder("/bin/sh", "-c", "kill -" + name + " " + pid).start();
@@ -26,6 +32,29 @@ public final class ChildProcesses {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while sending SIG" + name, e);
+    }
+  }
+
+  /**
+   * Sends SIGSTOP, and waits until all threads have stopped. Linux gives the signal to one thread,
+   * and the others keep working until that one gets a core.
+   */
+  public static void suspend(long pid) {
+    signal("STOP", pid);
+    eventually().alias("process " + pid + " stops").until(() -> allThreadsStopped(pid));
+  }
+
+  private static boolean allThreadsStopped(long pid) throws IOException {
+    try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
+      return threads.allMatch(ChildProcesses::isStopped);
+    }
+  }
+
+  private static boolean isStopped(Path thread) {
+    try {
+      return Files.readString(thread.resolve("status"), ISO_8859_1).contains("\nState:\tT");
+    } catch (IOException e) {
+      return false; // The thread has just ended, and will be missing from the next list.
     }
   }
 

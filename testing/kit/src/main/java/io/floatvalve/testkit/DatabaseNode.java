@@ -87,7 +87,8 @@ public final class DatabaseNode implements AutoCloseable {
 
   /** Suspends all processes of the server. Its connections stay open. */
   public void pause() throws IOException {
-    signal("STOP", processes.alive()); // first, so that it starts no more processes
+    // The main process is stopped first, so that it starts no further ones.
+    processes.alive().forEach(process -> ChildProcesses.suspend(process.pid()));
     signal("STOP", processes.alive().flatMap(ProcessHandle::descendants));
   }
 

@@ -435,7 +435,7 @@ public final class PulsarNode implements AutoCloseable {
    * data for it, but the broker does not answer until {@link #resume}.
    */
   public void pause() {
-    local().sendSignal("STOP");
+    local().pause();
   }
 
   /** Resumes a paused broker. Does nothing if it is not paused. */
@@ -688,14 +688,14 @@ public final class PulsarNode implements AutoCloseable {
 
     void resume() {
       if (paused && alive()) {
-        sendSignal("CONT");
+        ChildProcesses.signal("CONT", runningProcess().pid());
       }
       paused = false;
     }
 
-    void sendSignal(String name) {
-      ChildProcesses.signal(name, runningProcess().pid());
-      paused = name.equals("STOP");
+    void pause() {
+      ChildProcesses.suspend(runningProcess().pid());
+      paused = true;
     }
 
     private Path log() {

@@ -468,7 +468,7 @@ public final class RabbitNode implements AutoCloseable {
    * data for it, but the broker does not answer until {@link #resume}.
    */
   public void pause() {
-    local().sendSignal("STOP");
+    local().pause();
   }
 
   /** Resumes a paused broker. Does nothing if it is not paused. */

@@ -167,14 +167,14 @@ final class RabbitProcess {
 
   void resumeIfPaused() {
     if (paused && alive()) {
-      sendSignal("CONT");
+      ChildProcesses.signal("CONT", runningProcess().pid());
     }
     paused = false;
   }
 
-  void sendSignal(String name) {
-    ChildProcesses.signal(name, runningProcess().pid());
-    paused = name.equals("STOP");
+  void pause() {
+    ChildProcesses.suspend(runningProcess().pid());
+    paused = true;
   }
 
   void callErlang(String module, String function, String arguments) {
