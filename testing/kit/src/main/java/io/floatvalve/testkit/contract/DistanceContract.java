@@ -1,5 +1,6 @@
 package io.floatvalve.testkit.contract;
 
+import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.testkit.FaultProxy;
@@ -20,8 +21,11 @@ interface DistanceContract {
 
     fixture.waitUntil(() -> fixture.messaging().explain().contains("round trip"));
     assertThat(fixture.messaging().explain()).containsPattern("round trip:? +[3-9]\\d\\d ms");
-    // The 16 handlers finish 32 messages in two round trips. Nearby, their prefetch is 14.
-    fixture.waitUntil(() -> fixture.consumerMetrics().prefetch() > 32);
+    // The 16 handlers finish 32 messages in two round trips. The prefetch must stay above that,
+    // because at any distance it can be as high for a moment after the start.
+    eventually()
+        .during(Duration.ofSeconds(3))
+        .until(() -> fixture.consumerMetrics().prefetch() > 32);
 
     fixture.proxy.delay(FaultProxy.Direction.FROM_BROKER, Duration.ZERO);
 
