@@ -12,6 +12,7 @@ import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
+import jakarta.annotation.PreDestroy;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.UUID;
@@ -61,6 +62,13 @@ final class ShutdownOrderTest {
     }
   }
 
+  record AnnotatedBean(Runnable lastWork) {
+    @PreDestroy
+    void finish() {
+      lastWork.run();
+    }
+  }
+
   @BeforeEach
   void connect(RabbitNode node) throws IOException {
     proxy = node.openProxy();
@@ -86,9 +94,10 @@ final class ShutdownOrderTest {
     assertThat(confirmed).hasValue(60);
   }
 
-  @Test
-  void beanThatIsOlderThanTheDatabase_canPublish() {
-    start("messaging farewell database", "25s");
+  @ParameterizedTest
+  @ValueSource(strings = {"farewell", "closeable", "annotated"})
+  void beanThatIsOlderThanTheDatabase_canPublish(String bean) {
+    start("messaging " + bean + " database", "25s");
 
     context.close();
 
@@ -138,6 +147,21 @@ final class ShutdownOrderTest {
   void inAnOutage_callbacksOfADestroyMethodCanSaveToAnOlderBean() {
     start("messaging file farewell database", "300ms");
     proxy.stall();
+
+    context.close();
+
+    assertThat(saved).hasValue(20);
+  }
+
+  @Test
+  void afterASlowCallback_callbacksOfTheLastJobsCanStillSave() {
+    start("messaging file pool slowCallback database", "10s");
+    pool.execute(
+        () -> {
+          pool.destroying.join();
+          proxy.stall();
+          publish(20);
+        });
 
     context.close();
 
@@ -225,6 +249,11 @@ final class ShutdownOrderTest {
         case "database" -> context.registerBean(name, DataSource.class, this::database);
         case "file" ->
             context.registerBean(name, DisposableBean.class, () -> () -> storeClosed = true);
+        case "closeable" ->
+            context.registerBean(name, AutoCloseable.class, () -> () -> publish(20));
+        case "annotated" ->
+            context.registerBean(
+                name, AnnotatedBean.class, () -> new AnnotatedBean(() -> publish(20)));
         case "slowCallback" ->
             publishAtDestruction(
                 name, () -> new CompletableFuture<>().completeOnTimeout("", 4, SECONDS).join());
