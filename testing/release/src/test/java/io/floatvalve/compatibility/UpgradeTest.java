@@ -50,7 +50,8 @@ final class UpgradeTest {
 
   // These store messages as the fifth does, so only the main cases run with them.
   private static final String SIXTH_RELEASE = "782ec432";
-  private static final String LAST_RELEASE = "a23e388e";
+  private static final String SEVENTH_RELEASE = "a23e388e";
+  private static final String LAST_RELEASE = "94c0f5d1";
 
   /** They also run on 0.2.0. {@link Format5Test} and {@link Format6Test} use the later APIs. */
   private static final Programs programs =
@@ -70,6 +71,7 @@ final class UpgradeTest {
         FOURTH_RELEASE,
         FIFTH_RELEASE,
         SIXTH_RELEASE,
+        SEVENTH_RELEASE,
         LAST_RELEASE
       })
   @NeedsRabbit
@@ -94,6 +96,7 @@ final class UpgradeTest {
         FOURTH_RELEASE,
         FIFTH_RELEASE,
         SIXTH_RELEASE,
+        SEVENTH_RELEASE,
         LAST_RELEASE
       })
   @NeedsPulsar
@@ -111,6 +114,7 @@ final class UpgradeTest {
     FIFTH_RELEASE + ", DEFAULT_QUEUE",
     FIFTH_RELEASE + ", CLASSIC_QUEUE",
     SIXTH_RELEASE + ", DEFAULT_QUEUE",
+    SEVENTH_RELEASE + ", DEFAULT_QUEUE",
     LAST_RELEASE + ", DEFAULT_QUEUE"
   })
   @NeedsRabbit
@@ -128,6 +132,7 @@ final class UpgradeTest {
         FOURTH_RELEASE,
         FIFTH_RELEASE,
         SIXTH_RELEASE,
+        SEVENTH_RELEASE,
         LAST_RELEASE
       })
   @NeedsPulsar
