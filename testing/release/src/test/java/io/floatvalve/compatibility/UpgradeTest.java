@@ -174,7 +174,9 @@ final class UpgradeTest {
         Arguments.of(FOURTH_RELEASE, CURRENT),
         Arguments.of(CURRENT, FOURTH_RELEASE),
         Arguments.of(FIFTH_RELEASE, CURRENT),
-        Arguments.of(CURRENT, FIFTH_RELEASE));
+        Arguments.of(CURRENT, FIFTH_RELEASE),
+        Arguments.of(LAST_RELEASE, CURRENT),
+        Arguments.of(CURRENT, LAST_RELEASE));
   }
 
   static Stream<Arguments> writersReadersAndQueues() {
