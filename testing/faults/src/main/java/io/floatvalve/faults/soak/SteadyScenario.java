@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs a light, mixed load with restarts on both brokers. Heap and threads must stay level. It has
- * one episode.
+ * Runs a light, mixed load with restarts on both brokers. Heap and threads must stay level, and
+ * good messages must keep flowing in each {@link TroubledQueue}. It has one episode.
  */
 public final class SteadyScenario extends Scenario {
   private static final int ROUNDS_PER_MINUTE = 4;
@@ -32,6 +32,7 @@ public final class SteadyScenario extends Scenario {
   /** The other queues keep their publisher and consumer, so that a leak in these adds up. */
   private final List<SteadyQueue> restarted = new ArrayList<>();
 
+  private final List<TroubledQueue> troubled = new ArrayList<>();
   private int restarts;
 
   public SteadyScenario(int minutes) {
@@ -40,17 +41,22 @@ public final class SteadyScenario extends Scenario {
 
   @Override
   public void runEpisode(String name, Draw draw, Ledger ledger) throws InterruptedException {
-    try (Messaging rabbit = own(RabbitBroker.start(1)).connect();
+    RabbitBroker rabbitBroker = own(RabbitBroker.start(1));
+    try (Messaging rabbit = rabbitBroker.connect();
         Messaging pulsar = own(PulsarBroker.start()).connect()) {
       try {
         start(rabbit, "rabbit", ledger);
         start(pulsar, "pulsar", ledger);
+        startTrouble(rabbit, "rabbit", rabbitBroker.node().version().startsWith("4.2."), ledger);
+        startTrouble(pulsar, "pulsar", true, ledger);
         runRounds(ledger);
+        troubled.forEach(TroubledQueue::repair);
         if (!Waiting.until(ledger::isSettled, WAIT_LIMIT)) {
           ledger.violation(
               "messages are unfinished after the load: " + rabbit.explain() + pulsar.explain());
         }
       } finally {
+        troubled.forEach(TroubledQueue::repair);
         for (SteadyQueue queue : queues) {
           queue.stopConsumer();
         }
@@ -73,36 +79,70 @@ public final class SteadyScenario extends Scenario {
         .start(each -> ledger.found("dead letters", each.value(), each.message().headers()));
   }
 
+  private void startTrouble(Messaging messaging, String broker, boolean adapts, Ledger ledger) {
+    for (TroubledQueue.Trouble trouble : TroubledQueue.Trouble.values()) {
+      troubled.add(new TroubledQueue(messaging, broker + "-" + trouble, trouble, adapts, ledger));
+    }
+  }
+
   private void runRounds(Ledger ledger) throws InterruptedException {
     int rounds = minutes * ROUNDS_PER_MINUTE;
-    ledger.reserve(rounds * (int) BURST.dividedBy(STEP) * (queues.size() + 1) * MESSAGES_PER_STEP);
+    long inBurst = BURST.dividedBy(STEP) * (queues.size() + 1) * MESSAGES_PER_STEP;
+    long besideTrouble = BURST.plus(SILENCE).dividedBy(STEP) * troubled.size();
+    ledger.reserve(rounds * (int) (inBurst + besideTrouble));
     Growth growth = new Growth(rounds);
     for (int round = 1; round <= rounds; round++) {
-      burst();
-      TimeUnit.MILLISECONDS.sleep(SILENCE.toMillis());
+      boolean warmingUp = round <= rounds / 4;
+      burst(warmingUp);
+      silence(warmingUp);
       Growth.Level level = Growth.Level.now();
       growth.add(level);
       if (round % ROUNDS_PER_MINUTE == 0) {
         System.out.printf(
-            "minute %d: %s; %d confirmed, %d unfinished, %d restarts%n",
+            "minute %d: %s; %d confirmed, %d unfinished, %d restarts; beside trouble, %s%n",
             round / ROUNDS_PER_MINUTE,
             level,
             ledger.total(Ledger.CONFIRMED),
             ledger.missing().size(),
-            restarts);
+            restarts,
+            judgeProgress(round / ROUNDS_PER_MINUTE, ledger));
       }
     }
     System.out.println(growth);
     growth.violations().forEach(ledger::violation);
   }
 
+  /** In the first minute, a consumer still learns which messages keep failing. */
+  private Punctuality.Result judgeProgress(int minute, Ledger ledger) {
+    var total = new Punctuality.Result(0, 0);
+    for (TroubledQueue queue : troubled) {
+      Punctuality.Result result = queue.punctuality.endPeriod(System.nanoTime());
+      if (minute > 1 && !result.isEnough()) {
+        String text = "in minute %d, '%s' has handled %s".formatted(minute, queue.name, result);
+        System.out.println(text);
+        ledger.violation(text);
+      }
+      total = total.plus(result);
+    }
+    return total;
+  }
+
+  /** Only the queues with trouble get messages, because their traffic must be steady. */
+  private void silence(boolean warmingUp) throws InterruptedException {
+    for (long steps = SILENCE.dividedBy(STEP); steps > 0; steps--) {
+      troubled.forEach(queue -> queue.publish(warmingUp));
+      TimeUnit.MILLISECONDS.sleep(STEP.toMillis());
+    }
+  }
+
   /** In each step, one queue is closed with messages in flight, and gets a backlog. */
-  private void burst() throws InterruptedException {
+  private void burst(boolean warmingUp) throws InterruptedException {
     long end = System.nanoTime() + BURST.toNanos();
     while (end - System.nanoTime() > 0) {
       long next = System.nanoTime() + STEP.toNanos();
       SteadyQueue chosen = restarted.get(restarts++ % restarted.size());
       queues.forEach(queue -> queue.publish(MESSAGES_PER_STEP));
+      troubled.forEach(queue -> queue.publish(warmingUp));
       chosen.stopConsumer();
       chosen.publish(MESSAGES_PER_STEP);
       chosen.restartPublisher();
