@@ -8,10 +8,13 @@ import java.time.Duration;
  * such as garbage collections, do not count. Not thread-safe.
  */
 public final class StallDetector {
+  private static final int CHECKS_PER_WARNING = 3;
+
   private long progress = -1;
   private boolean stalled;
   private boolean reported;
   private long sinceNanos;
+  private long nextCheckNanos; // as a duration of the stall
 
   public StallDetector() {}
 
@@ -26,6 +29,7 @@ public final class StallDetector {
     if (!hasMessages || nowProgress != progress || !stalled) {
       stalled = hasMessages;
       reported = false;
+      nextCheckNanos = 0;
       progress = nowProgress;
       sinceNanos = nowNanos;
     }
@@ -42,14 +46,20 @@ public final class StallDetector {
    */
   public Duration durationToReport(long nowNanos, long warningNanos, long paused) {
     long lastedNanos = stalled ? nowNanos - sinceNanos : 0;
-    if (warningNanos == 0 || reported || lastedNanos - paused < warningNanos) {
+    if (warningNanos == 0
+        || reported
+        || lastedNanos - paused < Math.max(warningNanos, nextCheckNanos)) {
       return Duration.ZERO;
     }
     reported = true;
+    nextCheckNanos = lastedNanos + warningNanos / CHECKS_PER_WARNING;
     return Duration.ofNanos(lastedNanos);
   }
 
-  /** Makes {@link #durationToReport} return the current stall a second time. */
+  /**
+   * Makes {@link #durationToReport} return the current stall again after a third of the warning
+   * time. Checking it takes a whole diagnosis, and a message can wait for its retry all night.
+   */
   public void reportLater() {
     reported = false;
   }

@@ -3,6 +3,8 @@ package io.floatvalve.internal.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,5 +58,21 @@ final class StallDetectorTest {
     assertThat(detector.durationToReport(600, 100, 0)).isEqualTo(Duration.ofNanos(100));
     unused = detector.update(700, 8, false);
     assertThat(detector.durationToReport(9_000, 100, 0)).as("if no messages wait").isZero();
+  }
+
+  @Test
+  void stallThatTheDiagnosisRejects_isNotCheckedAtEachTick() {
+    StallDetector rejected = new StallDetector();
+    List<Long> checks = new ArrayList<>();
+
+    for (long now = 0; now < 90; now++) {
+      long unused = rejected.update(now, now < 55 ? 0 : 1, true);
+      if (!rejected.durationToReport(now, 30, 0).isZero()) {
+        checks.add(now);
+        rejected.reportLater();
+      }
+    }
+
+    assertThat(checks).containsExactly(30L, 40L, 50L, 85L);
   }
 }
