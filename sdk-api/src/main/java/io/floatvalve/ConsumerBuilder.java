@@ -111,9 +111,10 @@ public interface ConsumerBuilder<T> {
    * count towards {@link #maxAttempts}. The consumer also runs fewer handlers, and speeds up again
    * when calls succeed.
    *
-   * <p>If one message keeps failing while nine of ten others succeed, the service is evidently up,
-   * so its failures do count. Each call of this method adds to the earlier ones. Not supported with
-   * {@link #pull}.
+   * <p>A message that keeps failing while others succeed does not slow those down, and waits for up
+   * to 30 seconds each time. If nine of ten others succeed, the service is evidently up, so its
+   * failures do count. Each call of this method adds to the earlier ones. Not supported with {@link
+   * #pull}.
    */
   default ConsumerBuilder<T> backOffOn(Class<?>... exceptions) {
     throw new UnsupportedOperationException("backOffOn");

@@ -100,6 +100,7 @@ final class ArchitectureTest {
               "DeliveryHandler",
               "EarlierAttempts",
               "FailureStreak",
+              "HungCalls",
               "LimitChangeLog",
               "MissingKeys",
               "OpenBatch",

@@ -156,10 +156,10 @@ class ConsumerTimeoutTest {
   }
 
   @Test
-  void hangingMessageWithoutAnId_takesOneHandler() throws Exception {
+  void hangingMessageWithoutAnId_waitsForOneTimeout_andTakesHalfOfTheHandlers() throws Exception {
     String queue = fixture.queue("quorum");
     fixture.publish(queue, 0, 1);
-    AtomicInteger calls = new AtomicInteger();
+    List<Long> timeoutsBeforeCalls = new CopyOnWriteArrayList<>();
     CountDownLatch release = new CountDownLatch(1);
     fixture
         .messaging
@@ -168,15 +168,74 @@ class ConsumerTimeoutTest {
         .start(
             delivery -> {
               assertThat(delivery.message().messageId()).isNull();
-              calls.incrementAndGet();
+              timeoutsBeforeCalls.add(reconnects());
               release.await();
             });
 
-    eventually().until(() -> reconnects() >= 3);
+    eventually().until(() -> reconnects() >= 5);
 
-    int started = calls.get();
+    List<Long> started = List.copyOf(timeoutsBeforeCalls);
     release.countDown();
-    assertThat(started).isOne();
+    assertThat(started).hasSize(2);
+    assertThat(started.get(1)).isGreaterThanOrEqualTo(2);
+  }
+
+  @Test
+  void callThatHangsForGood_doesNotPauseTheConsumer() throws Exception {
+    String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 6));
+    fixture.publish(queue, 0, 1);
+    AtomicInteger calls = new AtomicInteger();
+    CountDownLatch release = new CountDownLatch(1);
+    fixture
+        .messaging
+        .consumer(queue)
+        .start(
+            delivery -> {
+              if (calls.incrementAndGet() == 1) {
+                release.await();
+              }
+              handled.add(number(delivery));
+            });
+
+    try {
+      eventually().until(() -> !handled.isEmpty() || reconnects() >= 6);
+      assertThat(handled).containsOnly(0);
+      fixture.publish(queue, 1, 50);
+      assertThat(awaitAllHandled()).hasSize(50);
+    } finally {
+      release.countDown();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void messagesThatKeepFailing_blockNoOthers_afterATimeout(boolean ordered) throws Exception {
+    assumeTrue(node.isAtLeast("4.2"), "needs an adaptive prefetch for an ordered consumer");
+    String queue = ConsumerFixture.newName("blocked");
+    fixture.messaging.declare(
+        RabbitQueue.quorum(queue).withoutDeliveryLimit().argument("x-consumer-timeout", 5_000));
+    fixture.publish(queue, 100, 180);
+    var builder = fixture.messaging.consumer(queue).declareRetryQueues(false).retryDelays(LONG);
+    builder.concurrency(
+        100); // keeps the ceiling of the prefetch above 80, however short the timeout is
+    if (ordered) {
+      builder.orderedBy(
+          message ->
+              Integer.parseInt(ConsumerFixture.text(message.payload())) >= 100 ? "bad" : "good");
+    }
+    builder.start(
+        delivery -> {
+          if (number(delivery) >= 100) {
+            delivery.retry();
+          } else {
+            handled.add(number(delivery));
+          }
+        });
+    eventually().until(() -> reconnects() > 0);
+
+    fixture.publish(queue, 0, 50);
+
+    assertThat(awaitAllHandled()).hasSize(50);
   }
 
   @Test

@@ -6,11 +6,12 @@ import io.floatvalve.Event;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.flow.BackOffRule;
 import io.floatvalve.internal.health.Finding;
+import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -26,24 +27,29 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After an outage failure, a message normally goes to the retry queue. If that is not possible,
  * for example in an ordered consumer, it waits here. It may be tried again once another message has
- * succeeded, or after 100 ms if there is no other message, but not while the rule pauses all calls.
+ * succeeded, or after 100 ms if there is no other message, but not while the rule pauses all calls,
+ * and not before the delay that the rule has given it.
  *
  * <p>Guarded by the engine's lock.
  */
 final class BackOffController {
   /** If there is no other message to try, a waiting one is tried again after this time. */
-  static final long ALONE_NANOS = 100_000_000L;
+  private static final long ALONE_NANOS = 100_000_000L;
 
+  private static final long RESUBSCRIBE_NANOS = 500_000_000L;
   private static final long REPORT_AFTER_NANOS = 1_000_000_000L;
   private static final long QUIET_NANOS = 10_000_000_000L;
   private static final String FAILED = "calls fail with an exception that matches backOffOn";
 
   private final int concurrency;
   private final boolean enabled;
+  private final boolean unordered;
   private final LimitChangeLog log;
   private BackOffRule rule;
-  private final ArrayDeque<InboundDelivery> waiting = new ArrayDeque<>(0);
+  private final PriorityQueue<InboundDelivery> waiting =
+      new PriorityQueue<>(1, (a, b) -> Long.signum(dueNanos(a) - dueNanos(b)));
   private long failedNanos;
+  private long polledNanos; // when a waiting message was last returned
   private long skippedNanos;
   private long normalNanos; // when the limit was last seen at its maximum
   private @Nullable Throwable lastFailure;
@@ -53,9 +59,11 @@ final class BackOffController {
   BackOffController(ConsumerSettings settings, LimitChangeLog log, long now) {
     this.log = log;
     concurrency = settings.concurrency();
+    unordered = settings.ordering() == Ordering.NONE;
     enabled = !settings.exceptions().backOff().isEmpty();
     rule = new BackOffRule(concurrency, new SplittableRandom(), now);
     failedNanos = now;
+    polledNanos = now;
     skippedNanos = now;
     normalNanos = now;
     loggedLimit = concurrency;
@@ -146,13 +154,45 @@ final class BackOffController {
       return false;
     }
     long lastFailedNanos = Objects.requireNonNull(first.lastOutageFailure()).nanos();
+    boolean skipped = skippedNanos - lastFailedNanos > 0;
+    if (!skipped && now - dueNanos(first) < 0) {
+      return false;
+    }
+    if (first.keepsFailing()
+        && !alone
+        && rule.isReduced(now)
+        && !rule.succeededSince(polledNanos)) {
+      return false; // without taking turns, slow calls to dead hosts would fill the few handlers
+    }
     return rule.othersSucceededSince(first.lastOutageFailure())
-        || (alone && (now - lastFailedNanos >= ALONE_NANOS || skippedNanos - lastFailedNanos > 0));
+        || (alone && (skipped || (now - lastFailedNanos >= ALONE_NANOS && !awaitsNewMessage(now))));
+  }
+
+  /**
+   * An unordered consumer may have unsubscribed during a pause. If a waiting message failed again
+   * as soon as each pause ends, no other message could ever arrive.
+   */
+  private boolean awaitsNewMessage(long now) {
+    return unordered && rule.isProbing(now) && rule.sincePause(now) < RESUBSCRIBE_NANOS;
+  }
+
+  /** Returns when to ask {@link #isDue} again if no other message comes. */
+  long nextCheckNanos(long now) {
+    InboundDelivery first = waiting.peek();
+    return now + Math.max(ALONE_NANOS, first == null ? 0 : dueNanos(first) - now);
+  }
+
+  private static long dueNanos(InboundDelivery d) {
+    return Objects.requireNonNull(d.lastOutageFailure()).nanos() + d.outageDelayNanos();
   }
 
   /** Removes and returns the waiting message that {@link #isDue}, or null. */
   @Nullable InboundDelivery poll(long now, boolean alone) {
-    return isDue(now, alone) ? waiting.remove() : null;
+    if (!isDue(now, alone)) {
+      return null;
+    }
+    polledNanos = now;
+    return waiting.remove();
   }
 
   /** Removes and returns all waiting messages, due or not. */

@@ -375,6 +375,7 @@ final class ChannelRecovery implements ConsumerChannel.Listener {
       staysUnsubscribed |= unsubscribes && engine.isPaused();
       if (timedOut) {
         engine.prefetch.channelTimedOut(lost);
+        HungCalls.stopWaiting(engine.unsettled(), settings.concurrency(), lost.ageNanos());
       }
       earlierAttempts.remember(engine.unsettled(), System.nanoTime());
       engine.settler.settleAllAsLost();

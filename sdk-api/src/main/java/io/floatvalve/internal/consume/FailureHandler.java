@@ -187,7 +187,7 @@ final class FailureHandler {
   /** Lets a message come again without using an attempt, at the earliest after {@code wait}. */
   void retryUncounted(InboundDelivery d, Duration wait) {
     Duration usual = Collections.min(List.of(settings.delayAfter(1), MAX_OUTAGE_DELAY));
-    Duration delay = Collections.max(List.of(usual, wait));
+    Duration delay = Collections.max(List.of(usual, wait, Duration.ofNanos(d.outageDelayNanos())));
     ReceiveLink link = d.channel.link();
     if (mayRepublish(link, delay) && !link.mayDeleteRetries()) {
       publishRetry(d, d.attempt() - 1, delay, "refused"); // the stored reason

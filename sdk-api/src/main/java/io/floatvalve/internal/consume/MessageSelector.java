@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The consumer must not be paused, neither by the application nor by backing off.
  *   <li>The message must fit into {@code memoryLimit}. A larger one starts when it is the only one.
  *   <li>No earlier message may hold its key. Without ordering, a redelivered message waits while
- *       its earlier delivery is still in a handler.
+ *       its earlier delivery is still in a handler, except for {@link HungCalls}.
  *   <li>The rate limits must allow it, and a retry must be due.
  *   <li>The {@link CrashGuard} must not be running another message alone.
  * </ul>
@@ -308,7 +308,7 @@ final class MessageSelector {
     }
     if (next == null && backOff.hasWaiting()) {
       makeReady(backOff.poll(now, true));
-      wakeAt(now + BackOffController.ALONE_NANOS, now);
+      wakeAt(backOff.nextCheckNanos(now), now);
       return unsettled.pollReady();
     }
     return next;
@@ -341,6 +341,8 @@ final class MessageSelector {
       } else if (next.key() == null && !checkOrder(next)) {
         offerToBatch(next.key());
         continue;
+      } else if (yieldsToANewMessage(next, now)) {
+        continue;
       } else if (!engine.isStopped() && !batch.isFull() && isAdmitted(next, now)) {
         // Other threads may have stopped the consumer or filled the batch during the key function.
         return next;
@@ -349,6 +351,27 @@ final class MessageSelector {
       return null;
     }
     return null;
+  }
+
+  /**
+   * Lets a redelivered message wait as if it had failed, so that a new one tests the outage. An
+   * instance that takes over first receives all that has kept failing in its predecessor, and would
+   * pause after each of these messages.
+   */
+  private boolean yieldsToANewMessage(InboundDelivery d, long now) {
+    BackOffController backOff = engine.backOff();
+    boolean yields =
+        backOff.rule().isOutage()
+            && d.received.redelivered()
+            && d.lastOutageFailure() == null
+            && settings.ordering() == Ordering.BY_KEY
+            && d.channel.link().limits().mayLookBehindRedeliveries();
+    if (yields) {
+      d.recordOutageFailure(backOff.rule().failureAt(now, null), false);
+      unsettled.changeStage(d, Stage.DELAYED);
+      backOff.add(d);
+    }
+    return yields;
   }
 
   /**
@@ -457,7 +480,7 @@ final class MessageSelector {
     engine.memory.record(size);
     engine.prefetch.received(received, size, link.waiting(), now);
     engine.arrived(received);
-    int attempts = engine.recovery.earlierAttempts().remove(received, now);
+    var attempts = engine.recovery.earlierAttempts().remove(received, now);
     return new InboundDelivery(engine.settler, channel, received, size, attempts, now);
   }
 

@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The header is {@code x-floatvalve-refusal} on RabbitMQ and {@code floatvalve-refusal} on
  * Pulsar. Its value is a random number that identifies the message, in hexadecimal, then "@" and
- * the time of the failure in microseconds since 1970. For example: {@code 1f3a@1700000000000000}.
+ * the time of the failure in microseconds since 1970. For example: {@code 1f3b@1700000000000000}.
+ * The number is odd. For a message that keeps failing while others succeed, it is lowered by one,
+ * because earlier releases could not read a further field.
  */
 final class OutageFailureHeader {
   private static final long MAX_AGE_MICROS = 365L * 24 * 3_600 * 1_000_000;
@@ -24,7 +26,8 @@ final class OutageFailureHeader {
       return null;
     }
     long ageMicros = (System.nanoTime() - failure.nanos()) / 1_000;
-    return Long.toHexString(failure.message()) + '@' + (epochMicros() - ageMicros);
+    long number = failure.keepsFailing() ? failure.message() & ~1 : failure.message();
+    return Long.toHexString(number) + '@' + (epochMicros() - ageMicros);
   }
 
   /** A text that cannot be read counts as no failure, and a time in the future as now. */
@@ -36,8 +39,9 @@ final class OutageFailureHeader {
     try {
       long micros = Math.max(0, Long.parseLong(text.substring(at + 1)));
       long ageMicros = Math.max(0, Math.min(MAX_AGE_MICROS, epochMicros() - micros));
+      long number = Long.parseUnsignedLong(text, 0, at, 16);
       return new OutageFailure(
-          Long.parseUnsignedLong(text, 0, at, 16), System.nanoTime() - 1_000 * ageMicros);
+          number | 1, System.nanoTime() - 1_000 * ageMicros, number % 2 == 0, 0);
     } catch (NumberFormatException e) {
       return null;
     }

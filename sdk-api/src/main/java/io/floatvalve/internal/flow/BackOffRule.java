@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The algorithm behind {@code backOffOn}. An exception that matches that setting is called an
  * outage failure: it suggests that the handler's dependency, such as a database, is overloaded or
- * down. From the successes and outage failures of calls, this class decides two things.
+ * down. From the successes and outage failures of calls, this class decides three things.
  *
  * <p>The first is how many calls may run at once, and how long all calls pause. {@link
  * HandlerLimit} calculates that. This class shortens each of its pauses by a random share of up to
@@ -37,13 +37,18 @@ import org.jspecify.annotations.Nullable;
  * <p>If the previous failure of a message happened in another instance, the second condition relies
  * on the clocks of both instances.
  *
+ * <p>The third is how long a message waits if it {@linkplain RepeatedFailures keeps failing} while
+ * others succeed: twice the time between its last two failures, from 1 to 30 s. Such a message does
+ * not lower the limit, and the limit is restored once only such messages turn out to fail.
+ *
  * <p>Not thread-safe.
  */
 public final class BackOffRule {
   private static final long SECOND = 1_000_000_000L;
   private static final long LONG_PAUSE_NANOS = SECOND;
   private static final long MIN_HANGING_NANOS = 5 * SECOND;
-  private static final int NEW_IN_A_ROW = 10;
+  private static final long MIN_DELAY_NANOS = SECOND;
+  private static final long MAX_DELAY_NANOS = 30 * SECOND;
   private static final double JITTER = 0.3;
 
   /**
@@ -51,8 +56,10 @@ public final class BackOffRule {
    *
    * @param message a random number that stays the same for all outage failures of the message
    * @param nanos the time of the failure
+   * @param keepsFailing whether the message has failed repeatedly while others succeeded
+   * @param delayNanos how long the message must wait at least. The header does not contain it
    */
-  public record OutageFailure(long message, long nanos) {}
+  public record OutageFailure(long message, long nanos, boolean keepsFailing, long delayNanos) {}
 
   /** What a call has shown about one of its messages. */
   public enum Result {
@@ -78,13 +85,12 @@ public final class BackOffRule {
   private final int concurrency;
   private final RandomGenerator random;
   private final long createdNanos;
-  private final HandlerLimit limit;
+  private HandlerLimit limit;
   private final RecentResults recent = new RecentResults();
+  private final RepeatedFailures repeated;
   private long succeededNanos; // the start of the latest call that succeeded
   private long successTookNanos; // how long that call took
   private boolean anySucceeded;
-  private int newInARow; // successes of messages that never had an outage failure
-  private int toleratedRepeats; // how many more repeated outage failures leave the limit as it is
   private long outageNanos; // when the outage began
   private long pausedUntilNanos;
 
@@ -101,6 +107,7 @@ public final class BackOffRule {
     this.concurrency = concurrency;
     this.random = random;
     createdNanos = now;
+    repeated = new RepeatedFailures(concurrency);
     limit = new HandlerLimit(concurrency, now);
     pausedUntilNanos = now;
     hangingSinceNanos = now;
@@ -115,6 +122,11 @@ public final class BackOffRule {
   /** Returns how long no call may start. */
   public long pauseLeft(long now) {
     return Math.max(0, pausedUntilNanos - now);
+  }
+
+  /** Returns how long ago the last pause has ended; a negative time during a pause. */
+  public long sincePause(long now) {
+    return now - pausedUntilNanos;
   }
 
   public boolean isOutage() {
@@ -138,12 +150,31 @@ public final class BackOffRule {
 
   /** Returns whether another message has succeeded since an outage failure. */
   public boolean othersSucceededSince(@Nullable OutageFailure failure) {
-    return failure != null && anySucceeded && succeededNanos - failure.nanos > 0 && !isOutage();
+    return failure != null && succeededSince(failure.nanos);
+  }
+
+  /** Returns whether a call that started after this time has succeeded, and no outage followed. */
+  public boolean succeededSince(long nanos) {
+    return anySucceeded && succeededNanos - nanos > 0 && !isOutage();
   }
 
   /** Returns an outage failure at this time, for a message whose last one was {@code earlier}. */
   public OutageFailure failureAt(long now, @Nullable OutageFailure earlier) {
-    return new OutageFailure(earlier == null ? random.nextLong() | 1 : earlier.message, now);
+    long message = earlier == null ? random.nextLong() | 1 : earlier.message;
+    if (earlier == null || !keepsFailing(earlier, now)) {
+      return new OutageFailure(message, now, false, nanosForAnotherCall());
+    }
+    long doubled = Math.max(MIN_DELAY_NANOS, 2 * (now - earlier.nanos));
+    return new OutageFailure(message, now, true, Math.min(MAX_DELAY_NANOS, doubled));
+  }
+
+  private boolean keepsFailing(OutageFailure earlier, long now) {
+    return earlier.keepsFailing || (failsAlone(earlier, now) && repeated.onlyNewMessagesSucceed());
+  }
+
+  /** If a message came again sooner, no other call could start and succeed between its failures. */
+  private long nanosForAnotherCall() {
+    return running == 0 || isOutage() ? 0 : Math.min(MAX_DELAY_NANOS, 2 * successTookNanos);
   }
 
   public void callStarted(long now) {
@@ -180,6 +211,9 @@ public final class BackOffRule {
     }
     if (succeeded) {
       limit.succeeded();
+      if (limit.limit() < concurrency && repeated.isBackingOffUseless()) {
+        limit = new HandlerLimit(concurrency, now);
+      }
       succeededNanos =
           anySucceeded && succeededNanos - startedNanos > 0 ? succeededNanos : startedNanos;
       successTookNanos = now - startedNanos;
@@ -192,8 +226,7 @@ public final class BackOffRule {
 
   private void recordSuccess(@Nullable OutageFailure earlier) {
     recent.add(earlier == null ? UNKNOWN_MESSAGE : earlier.message, earlier == null, false);
-    newInARow = earlier == null ? Math.min(NEW_IN_A_ROW, newInARow + 1) : 0;
-    toleratedRepeats = newInARow == NEW_IN_A_ROW ? concurrency : 0;
+    repeated.succeeded(earlier);
   }
 
   private boolean pointsAtDependency(List<? extends Member> members, long now) {
@@ -213,24 +246,24 @@ public final class BackOffRule {
     return asAWhole || dependency;
   }
 
-  /**
-   * Records the outage failure of one message, and returns whether it may lower the limit. Messages
-   * that keep failing while new ones succeed must not slow those down.
-   */
+  /** Records the outage failure of one message, and returns whether it may lower the limit. */
   private boolean pointsAtDependency(Member member, long now) {
     OutageFailure earlier = member.lastOutageFailure();
     OutageFailure failure = failureAt(now, earlier);
-    boolean suspect = othersSucceededSince(earlier) && pauseLeft(now) == 0;
     boolean isAttempt =
-        suspect && happenedAfterStart(earlier) && recent.othersSucceed(failure.message);
+        failsAlone(earlier, now)
+            && happenedAfterStart(earlier)
+            && recent.othersSucceed(failure.message);
     member.recordOutageFailure(failure, isAttempt);
 
     if (!isAttempt || member.attempt() == 1) {
       recent.add(failure.message, earlier == null, true); // a bad message counts only at first
     }
-    boolean excused = suspect && toleratedRepeats > 0;
-    toleratedRepeats -= excused ? 1 : 0;
-    return !excused;
+    return repeated.failed(earlier, failure);
+  }
+
+  private boolean failsAlone(@Nullable OutageFailure earlier, long now) {
+    return othersSucceededSince(earlier) && pauseLeft(now) == 0;
   }
 
   /** After a restart, a single success would be all that is known about the other messages. */

@@ -21,6 +21,14 @@ public interface BrokerLimits {
   }
 
   /**
+   * Returns whether a consumer may fetch more messages to find a new one behind the redelivered
+   * ones. The broker must tell them apart, and no low delivery limit may put them at risk.
+   */
+  default boolean mayLookBehindRedeliveries() {
+    return false;
+  }
+
+  /**
    * Describes an unacknowledged message that the broker would soon drop if further channels were
    * closed with it; null if there is none. Also works for a lost channel.
    */

@@ -10,7 +10,8 @@ final class Deliveries {
 
   @SuppressWarnings("NullAway") // these tests use neither the settler nor the channel
   static InboundDelivery of(int id, @Nullable String key, int size) {
-    return new InboundDelivery(null, null, new TestReceived(id, key, size), size, 0, id);
+    return new InboundDelivery(
+        null, null, new TestReceived(id, key, size), size, EarlierAttempts.Attempts.NONE, id);
   }
 
   private record TestReceived(int id, @Nullable String key, int size) implements Received {
