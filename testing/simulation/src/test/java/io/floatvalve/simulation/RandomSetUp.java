@@ -3,6 +3,7 @@ package io.floatvalve.simulation;
 import io.floatvalve.simulation.broker.Instance;
 import io.floatvalve.simulation.broker.SimulatedBroker;
 import io.floatvalve.simulation.time.World;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -36,16 +37,12 @@ abstract class RandomSetUp {
 
   final long run() {
     try {
-      return World.run(seed, chanceOfDelays(), this::runAndClose);
+      return World.run(seed, chanceOfDelays(), timeLimit(), this::runAndClose);
     } catch (Throwable e) {
       Throwable first = broken == null ? e : broken;
       throw new AssertionError(
           "%s%n  Set-up: %s%n  Repeat it with: testing/simulation/search %s%d"
-              .formatted(
-                  first.getMessage(),
-                  String.join("; ", story),
-                  this instanceof RandomTraffic ? "--window " : "",
-                  seed),
+              .formatted(first.getMessage(), String.join("; ", story), searchOption(), seed),
           first);
     }
   }
@@ -56,6 +53,15 @@ abstract class RandomSetUp {
       return new RandomStopping(seed);
     }
     return seed % 2 == 0 ? new RandomPublishing(seed) : new RandomConsuming(seed);
+  }
+
+  /** Returns what precedes the seed in the arguments of the script {@code search}. */
+  String searchOption() {
+    return "";
+  }
+
+  Duration timeLimit() {
+    return Time.LIMIT;
   }
 
   double chanceOfDelays() {

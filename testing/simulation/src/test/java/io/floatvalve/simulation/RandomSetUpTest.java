@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,6 +22,17 @@ final class RandomSetUpTest {
   @ValueSource(longs = {0, 250, 500, 750})
   void promisesAreKept(long first) {
     LongStream.range(first, first + 250).forEach(RandomSetUp::run);
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @ValueSource(longs = {1, 3, 11, 39})
+  void goodMessages_flowAllNight(long seed) {
+    RandomNight night = new RandomNight(seed);
+
+    night.run();
+
+    assertThat(night.judged).isTrue();
   }
 
   @Test

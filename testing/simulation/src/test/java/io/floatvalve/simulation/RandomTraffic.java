@@ -48,6 +48,11 @@ final class RandomTraffic extends RandomSetUp {
   }
 
   @Override
+  String searchOption() {
+    return "--window ";
+  }
+
+  @Override
   void play() {
     style = note("style", oneOf(Style.values()));
     hasDefaultTimeout = draw("default timeout", 3);

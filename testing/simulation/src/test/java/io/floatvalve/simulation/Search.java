@@ -16,12 +16,17 @@ public final class Search {
     long first = Long.parseLong(arguments[0]);
     long last = Long.parseLong(arguments[1]);
     long fingerprint = 0;
-    boolean window = arguments.length > 2 && arguments[2].equals("--window");
+    String kind = arguments.length > 2 ? arguments[2] : "";
     int failures = 0;
     int judged = 0;
     long seed = first;
     for (; seed <= last && failures < MAX_FAILURES; seed++) {
-      RandomSetUp setUp = window ? new RandomTraffic(seed) : RandomSetUp.of(seed);
+      RandomSetUp setUp =
+          switch (kind) {
+            case "--window" -> new RandomTraffic(seed);
+            case "--night" -> new RandomNight(seed);
+            default -> RandomSetUp.of(seed);
+          };
       try {
         fingerprint = 31 * fingerprint + setUp.run();
       } catch (AssertionError e) {

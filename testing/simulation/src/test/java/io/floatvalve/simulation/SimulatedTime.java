@@ -25,6 +25,7 @@ final class SimulatedTime implements InvocationInterceptor {
     World.run(
         Long.getLong("floatvalve.seed", 1),
         0,
+        Time.LIMIT,
         () -> {
           test.proceed();
           broker.close();

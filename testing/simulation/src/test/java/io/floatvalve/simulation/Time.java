@@ -7,6 +7,9 @@ import java.util.function.BooleanSupplier;
 
 /** Waits and threads for scenarios. All times are simulated seconds. */
 final class Time {
+  /** An ordinary scenario fails if it takes longer. */
+  static final Duration LIMIT = Duration.ofHours(3);
+
   private Time() {}
 
   static double now() {

@@ -1,5 +1,6 @@
 package io.floatvalve.simulation.time;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 public final class World {
   static final long NEVER = Long.MAX_VALUE;
 
-  private static final long TIME_LIMIT = TimeUnit.HOURS.toNanos(3);
   private static final long CLOCK_READ_NANOS = 200; // so that a loop on the clock ends
   private static final long LONGEST_TURN_NANOS = 1_000_000;
   private static final long LONGEST_DELAY_NANOS = 20_000_000;
@@ -46,6 +46,7 @@ public final class World {
   final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
 
   private final double switchChance;
+  private final long timeLimit;
   private final Map<Long, Member> members = new ConcurrentHashMap<>(); // by the id of the thread
   private final List<Member> ready = new ArrayList<>();
   private final TreeSet<Member> waiting =
@@ -59,7 +60,8 @@ public final class World {
   private long turnBegan;
   private long fingerprint;
 
-  private World(long seed, double switchChance) {
+  private World(long seed, double switchChance, Duration timeLimit) {
+    this.timeLimit = timeLimit.toNanos();
     this.random = new SplittableRandom(seed);
     this.origin = random.nextLong();
     this.switchChance = switchChance;
@@ -72,10 +74,12 @@ public final class World {
    *
    * @param switchChance how likely a thread loses its turn before it uses shared data. It is then
    *     sometimes delayed for up to 20 ms, as on a busy machine
+   * @param timeLimit the simulated time after which the run fails
    * @return a hash of which thread ran when
    */
-  public static synchronized long run(long seed, double switchChance, Task task) throws Throwable {
-    World world = new World(seed, switchChance);
+  public static synchronized long run(long seed, double switchChance, Duration timeLimit, Task task)
+      throws Throwable {
+    World world = new World(seed, switchChance, timeLimit);
     Thread first = new Thread(() -> world.runToTheEnd(task), "scenario");
     world.turn = world.add(first);
     active = world;
@@ -228,7 +232,7 @@ public final class World {
     if (ready.isEmpty()) {
       now = Math.max(now, waiting.first().wakeAt);
     }
-    if (now > TIME_LIMIT) {
+    if (now > timeLimit) {
       end(problem(now == NEVER ? "all threads wait for ever" : "the scenario does not end"));
     } else {
       giveTurnToAReadyThread();

@@ -2,6 +2,7 @@ package io.floatvalve.simulation.broker;
 
 import io.floatvalve.Message;
 import io.floatvalve.internal.spi.Broker;
+import io.floatvalve.internal.spi.BrokerLimits;
 import io.floatvalve.internal.spi.Observation;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * The channel of one consumer. As on RabbitMQ, the broker sends messages up to a limit on the
@@ -29,13 +31,16 @@ final class ConsumerLink implements ReceiveLink {
   private final ReceiveLink atBroker;
   private final Connection connection;
   private final Connection copyConnection;
+  private final ConsumerTimeout consumerTimeout;
   private final Deque<Arrived> waiting = new ArrayDeque<>();
   private final List<RepublishListener> unconfirmedCopies = new ArrayList<>();
   private int prefetch;
   private int engineLimit = Integer.MAX_VALUE;
+  private int limitAtBroker; // 0 before the consumer has subscribed
   private int held; // arrived, and neither acknowledged nor requeued
   private int answersOnTheirWay;
   private long received;
+  private boolean polledARetry;
   private boolean stopped;
 
   ConsumerLink(Network network, Broker.ReceiveRequest request, ReceiveListener listener) {
@@ -44,6 +49,7 @@ final class ConsumerLink implements ReceiveLink {
     this.listener = listener;
     connection = new Connection(network, this::onCut);
     copyConnection = new Connection(network, connection::cut);
+    consumerTimeout = new ConsumerTimeout(broker, connection);
     atBroker = broker.queues.subscribe(request, new Sender());
   }
 
@@ -54,7 +60,22 @@ final class ConsumerLink implements ReceiveLink {
   @Override
   public Traits traits() {
     boolean unordered = request.ordering() == Ordering.NONE;
-    return new Traits(true, Duration.ZERO, 0, unordered, unordered, "");
+    QueueRules rules = broker.rules;
+    return new Traits(
+        !rules.singleActive(),
+        Duration.ZERO,
+        0,
+        unordered,
+        unordered && rules.retryQueue(),
+        "",
+        Duration.ofDays(1),
+        rules.deliveryLimit() != QueueRules.NO_LIMIT,
+        rules.singleActive());
+  }
+
+  @Override
+  public BrokerLimits limits() {
+    return consumerTimeout;
   }
 
   // --- what the client may hold ---
@@ -84,9 +105,19 @@ final class ConsumerLink implements ReceiveLink {
     if (prefetch > 0) {
       connection.toBroker(
           () -> {
-            atBroker.limitUnacknowledged(limit);
-            atBroker.setPrefetch(limit, 0);
+            if (limitAtBroker == 0) {
+              broker.subscribed.add(this);
+            }
+            limitAtBroker = limit;
+            deliverUnlessStandby();
           });
+    }
+  }
+
+  private void deliverUnlessStandby() {
+    if (!broker.rules.singleActive() || broker.subscribed.indexOf(this) == 0) {
+      atBroker.limitUnacknowledged(limitAtBroker);
+      atBroker.setPrefetch(limitAtBroker, 0);
     }
   }
 
@@ -121,10 +152,21 @@ final class ConsumerLink implements ReceiveLink {
     listener.messageAvailable();
   }
 
+  /** As the adapter does, lets new messages and the retries of an outage take turns. */
   @Override
   public Received poll() {
     synchronized (broker) {
-      return waiting.poll();
+      for (var each = waiting.iterator(); polledARetry && each.hasNext(); ) {
+        Arrived message = each.next();
+        if (message.outageFailure() == null) {
+          each.remove();
+          polledARetry = false;
+          return message;
+        }
+      }
+      Arrived next = waiting.poll();
+      polledARetry = next != null && next.outageFailure() != null;
+      return next;
     }
   }
 
@@ -156,17 +198,18 @@ final class ConsumerLink implements ReceiveLink {
 
   @Override
   public boolean ack(Received message) {
-    return settle(() -> atBroker.ack(((Arrived) message).sent));
+    return settle(message, atBroker::ack);
   }
 
   @Override
   public void requeue(List<Received> messages) {
     if (traits().requeues()) {
-      messages.forEach(each -> settle(() -> atBroker.requeue(List.of(((Arrived) each).sent))));
+      messages.forEach(each -> settle(each, sent -> atBroker.requeue(List.of(sent))));
     }
   }
 
-  private boolean settle(Runnable answer) {
+  private boolean settle(Received message, Consumer<Received> answer) {
+    Received sent = ((Arrived) message).sent;
     synchronized (broker) {
       if (connection.isOpen()) {
         held--;
@@ -174,7 +217,8 @@ final class ConsumerLink implements ReceiveLink {
         connection.toBroker(
             () -> {
               answersOnTheirWay--;
-              answer.run();
+              consumerTimeout.settled(sent);
+              answer.accept(sent);
             });
       }
       return connection.isOpen();
@@ -265,6 +309,8 @@ final class ConsumerLink implements ReceiveLink {
       copyConnection.close();
       waiting.clear();
       atBroker.close(Duration.ZERO);
+      broker.subscribed.remove(this);
+      broker.subscribed.forEach(ConsumerLink::deliverUnlessStandby);
       for (RepublishListener each : unconfirmedCopies) {
         broker.runAt(World.seconds(), () -> finish(each, "the channel is closed"));
       }
@@ -278,6 +324,7 @@ final class ConsumerLink implements ReceiveLink {
       synchronized (broker) {
         for (Received next = atBroker.poll(); next != null; next = atBroker.poll()) {
           Received message = next;
+          consumerTimeout.sent(message);
           connection.toClient(message.size(), () -> arrive(message));
         }
       }

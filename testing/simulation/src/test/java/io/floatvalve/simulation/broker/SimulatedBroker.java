@@ -42,9 +42,21 @@ public final class SimulatedBroker implements AutoCloseable {
   Style style = Style.RABBITMQ;
   int partitions = 1;
   boolean full;
+  QueueRules rules = QueueRules.USUAL;
+  private int consumerTimeouts;
+  private int mostDeliveriesAtATimeout;
+
+  /** The subscribed consumers. If there is a single active consumer, it is the first one. */
+  final List<ConsumerLink> subscribed = new ArrayList<>();
 
   public SimulatedBroker style(Style style) {
     this.style = style;
+    return this;
+  }
+
+  /** Must be called before the first consumer starts. */
+  public SimulatedBroker rules(QueueRules rules) {
+    this.rules = rules;
     return this;
   }
 
@@ -79,6 +91,20 @@ public final class SimulatedBroker implements AutoCloseable {
   /** Returns the messages of a queue that are not acknowledged, also its retries. */
   public List<Message> messages(String queue) {
     return queues.messages(queue);
+  }
+
+  /** Returns the highest delivery count of a message that a consumer timeout has requeued. */
+  public synchronized int mostDeliveriesAtATimeout() {
+    return mostDeliveriesAtATimeout;
+  }
+
+  public synchronized int consumerTimeouts() {
+    return consumerTimeouts;
+  }
+
+  void countTimeout(int mostDeliveries) {
+    consumerTimeouts++;
+    mostDeliveriesAtATimeout = Math.max(mostDeliveriesAtATimeout, mostDeliveries);
   }
 
   /** Delays the confirms of the messages that arrive from now on, as a slow disk does. */

@@ -1,0 +1,170 @@
+package io.floatvalve.simulation;
+
+import static io.floatvalve.simulation.Shop.Answer.DONE;
+import static io.floatvalve.simulation.Shop.Answer.REFUSED;
+import static io.floatvalve.simulation.broker.QueueRules.DEFAULT_TIMEOUT;
+import static io.floatvalve.simulation.broker.QueueRules.NO_LIMIT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.Message;
+import io.floatvalve.simulation.Shop.Answer;
+import io.floatvalve.simulation.broker.Instance;
+import io.floatvalve.simulation.broker.QueueRules;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Every fifth of a hundred customers has a dead host, whose failures match {@code backOffOn}. */
+final class DeadHostsTest {
+  @RegisterExtension final SimulatedTime time = new SimulatedTime();
+  private final Shop shop = new Shop(time.broker);
+
+  DeadHostsTest() {
+    shop.service = (instance, message) -> answer(message);
+  }
+
+  private static Answer answer(int message) {
+    return message % 5 == 4 ? REFUSED : DONE;
+  }
+
+  private Instance start(boolean ordered) {
+    return shop.start(each -> (ordered ? each.orderedBy(Message::key) : each).maxAttempts(100));
+  }
+
+  /** Returns the share of the good messages that is handled when a time of traffic ends. */
+  private double handledShare(int seconds) {
+    int before = shop.handled.size();
+    shop.publish(20 * seconds, 20);
+    return (shop.handled.size() - before) / (16.0 * seconds);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void otherCustomers_areNotDelayed_alsoAfterAQuietTime(boolean ordered) {
+    start(ordered);
+    assertThat(handledShare(10)).isEqualTo(1);
+    assertThat(shop.refusals).isLessThan(200);
+
+    shop.service = (instance, message) -> message < 200 ? answer(message) : DONE;
+    shop.publish(100, 20);
+    Time.sleep(120);
+
+    assertThat(handledShare(1)).isGreaterThanOrEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void message_waitsTwiceAsLongEachTime_upTo30Seconds(boolean ordered) {
+    List<Double> calls = new ArrayList<>();
+    shop.service =
+        (instance, message) -> {
+          if (message == 79) {
+            calls.add(Time.now());
+          }
+          return answer(message);
+        };
+    start(ordered);
+    shop.publish(102, 20);
+    Time.sleep(95);
+
+    List<Long> waits = new ArrayList<>();
+    for (int i = 1; i < calls.size(); i++) {
+      waits.add(Math.round(calls.get(i) - calls.get(i - 1)));
+    }
+    assertThat(waits).containsSequence(1L, 2L, 4L).endsWith(30L, 30L).hasSizeLessThan(9);
+
+    shop.service = (instance, message) -> DONE;
+    assertThat(Time.within(31, () -> shop.handled.size() == 102)).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 0.5", "true, 2", "false, 2"})
+  void slowCalls_areNotOutrunByTheFailures(boolean ordered, double seconds) {
+    shop.service = (instance, message) -> message % 10 == 9 ? REFUSED : Answer.doneAfter(seconds);
+    start(ordered);
+
+    shop.publish(1_000, 10 / seconds);
+
+    assertThat(shop.handled).hasSizeGreaterThan(880);
+    assertThat(shop.refusals).isLessThan(ordered ? 200 : 1_000);
+  }
+
+  @Test
+  void overloadBesideThem_letsNoMessageWaitForTheWholeBacklog() {
+    shop.start(
+        each -> each.orderedBy(message -> new String(message.payload(), UTF_8)).maxAttempts(100));
+    shop.publish(100, 20);
+    shop.service =
+        (instance, message) ->
+            (message < 100 && !answer(message).succeeds()) || shop.accepted >= 2 ? REFUSED : DONE;
+
+    shop.publish(4_000);
+    Time.sleep(25);
+
+    assertThat(shop.handled).filteredOn(message -> message >= 100 && message < 800).hasSize(700);
+  }
+
+  @Test
+  void redeliveredMessages_areNoOutage() {
+    time.broker.rules(new QueueRules(DEFAULT_TIMEOUT, QueueRules.DEFAULT_LIMIT, true, false));
+    Instance instance = start(true);
+    shop.publish(200, 20);
+
+    instance.network.cut(0);
+
+    assertThat(handledShare(2)).isEqualTo(1);
+  }
+
+  @Test
+  void instanceThatTakesOver_findsTheGoodMessages() {
+    time.broker.rules(new QueueRules(DEFAULT_TIMEOUT, NO_LIMIT, true, false));
+    Instance first = start(true);
+    shop.publish(200, 20);
+    start(true);
+
+    first.close();
+
+    assertThat(handledShare(15)).isEqualTo(1);
+  }
+
+  @Test
+  void instancesThatEachKeepABadMessageInMemory_stillReceiveOthers() {
+    time.broker.rules(new QueueRules(DEFAULT_TIMEOUT, NO_LIMIT, false, false));
+    shop.service = (instance, message) -> message < 2 ? REFUSED : DONE;
+    start(false);
+    start(false);
+    Time.sleep(1);
+    shop.publish(2);
+    Time.sleep(60);
+
+    shop.publish(1);
+
+    assertThat(Time.within(6, () -> shop.handled.size() == 1)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void realOutage_stillGetsFewCalls_andEndsSoon(boolean ordered) {
+    start(ordered);
+    shop.publish(200, 20);
+    List<Integer> calls = new ArrayList<>();
+    shop.service =
+        (instance, message) -> {
+          if (answer(message).succeeds()) {
+            calls.add(message);
+          }
+          return REFUSED;
+        };
+    shop.publish(300, 5);
+
+    shop.service = (instance, message) -> answer(message);
+
+    assertThat(calls).hasSizeBetween(10, 35);
+    assertThat(Time.within(20, () -> shop.handled.size() == 400)).isTrue();
+  }
+}

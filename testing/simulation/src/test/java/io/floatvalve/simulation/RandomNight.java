@@ -1,0 +1,251 @@
+package io.floatvalve.simulation;
+
+import static io.floatvalve.simulation.broker.QueueRules.DEFAULT_LIMIT;
+import static io.floatvalve.simulation.broker.QueueRules.DEFAULT_TIMEOUT;
+import static io.floatvalve.simulation.broker.QueueRules.NO_LIMIT;
+
+import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.Delivery;
+import io.floatvalve.Message;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.MessagingException;
+import io.floatvalve.PullConsumer;
+import io.floatvalve.simulation.Customers.Trouble;
+import io.floatvalve.simulation.broker.Instance;
+import io.floatvalve.simulation.broker.QueueRules;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalDouble;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Something stays broken for a few {@link Customers} for twelve hours. The others must make {@link
+ * Progress} until a limit of the manual is due. After the repair, all messages must be handled.
+ *
+ * <p>Each message costs real time, so the traffic is light, except in the first and the last
+ * minutes, and around the first two consumer timeouts.
+ */
+final class RandomNight extends RandomSetUp {
+  private static final double MINUTE = 60;
+  private static final double NIGHT = 12 * 60 * MINUTE;
+  private static final double LONGEST_DELAY = 30; // of a message whose host stays dead
+  private static final double LONGEST_PAUSE = 5; // of a consumer that assumes an outage
+  private static final double MISTAKEN_OUTAGE = 10 * MINUTE;
+  private static final int HANDLERS = 16;
+  private static final int BATCH_SIZE = 5;
+
+  private enum Handler {
+    BLOCKING,
+    NON_BLOCKING,
+    BATCH,
+    PULL
+  }
+
+  private final Trouble trouble = note("trouble", oneOf(Trouble.values()));
+  private final Handler handler = note("handler", drawHandler());
+  private final boolean ordered = draw("orderedBy", 2);
+  private final int prefetch = note("prefetch", oneOf(0, 0, 0, 250, 2_000));
+  private final boolean bursty = draw("bursts", 3);
+  private final QueueRules rules =
+      new QueueRules(
+          DEFAULT_TIMEOUT,
+          draw("delivery limit", 2) ? DEFAULT_LIMIT : NO_LIMIT,
+          ordered,
+          !ordered && !draw("retries in memory", 3));
+  private final int deadPercent =
+      trouble.affectsHosts() ? note("dead hosts in %", oneOf(1, 5, 10, 10, 30)) : 0;
+  private final Customers customers = new Customers(trouble, deadPercent, ordered, this);
+
+  private final List<Instance> instances = new ArrayList<>();
+  private final List<MessageConsumer> consumers = new ArrayList<>();
+  private int cuts;
+  private int lostChannels;
+  private double takeoverEnd;
+  private String limit; // the limit of the manual that is due, or null
+  private boolean closed;
+
+  RandomNight(long seed) {
+    super(seed);
+  }
+
+  /** {@code pull()} has no {@code backOffOn}. */
+  private Handler drawHandler() {
+    Handler drawn = oneOf(Handler.values());
+    return drawn == Handler.PULL && trouble.affectsHosts() ? Handler.BLOCKING : drawn;
+  }
+
+  @Override
+  String searchOption() {
+    return "--night ";
+  }
+
+  @Override
+  Duration timeLimit() {
+    return Time.seconds(NIGHT).plusHours(2);
+  }
+
+  @Override
+  double chanceOfDelays() {
+    return 0;
+  }
+
+  @Override
+  void play() {
+    broker.rules(rules);
+    for (int i = note("instances", oneOf(1, 2)); i > 0; i--) {
+      startInstance();
+    }
+    publishAllNight();
+    customers.progress.violation().ifPresent(text -> require(false, text));
+    judged = !customers.progress.isEmpty();
+    require(
+        broker.mostDeliveriesAtATimeout() <= rules.deliveryLimit(),
+        "the consumer pauses before the delivery limit");
+
+    customers.repair();
+    consumers.forEach(MessageConsumer::resume);
+    require(
+        Time.within(10 * MINUTE, () -> customers.areAllHandled() && broker.messages("q").isEmpty()),
+        "all messages are handled after the repair");
+    closed = true;
+  }
+
+  private void publishAllNight() {
+    double cut = random.nextBoolean() ? random.nextDouble(NIGHT) : NIGHT;
+    while (Time.now() < NIGHT) {
+      if (Time.now() > cut && cuts == 0) {
+        cuts++;
+        instances.get(0).network.cut(happens("cut", 1));
+      }
+      double rate = rate(Time.now());
+      int messages = bursty ? (int) Math.ceil(10 * rate) : 1;
+      for (int i = 0; i < messages; i++) {
+        broker.store("q", customers.nextMessage(allowedDelay()));
+      }
+      Time.sleep(messages / rate * random.nextDouble(0.9, 1.1));
+    }
+    Time.sleep(10 + allowedDelay().orElse(MISTAKEN_OUTAGE));
+  }
+
+  /** Returns the messages per second. Without an order, each bad one is retried all night. */
+  private double rate(double time) {
+    boolean busy =
+        time < 3 * MINUTE
+            || Math.abs(time - DEFAULT_TIMEOUT) < MINUTE
+            || Math.abs(time - 2 * DEFAULT_TIMEOUT) < MINUTE;
+    double share = trouble.affectsHosts() && !ordered ? 0.2 : 1;
+    return time > NIGHT - 3 * MINUTE ? 25 : busy ? 5 * share : 1 / MINUTE;
+  }
+
+  // --- the limits that docs/guarantees.md and docs/outages.md name ---
+
+  private OptionalDouble allowedDelay() {
+    return isLimitDue() || Time.now() < MINUTE
+        ? OptionalDouble.empty()
+        : OptionalDouble.of(trouble.affectsHosts() ? delayByMistake() + delayByTakeover() : 0);
+  }
+
+  /** Many failed calls look like an outage, and so do those at the end of a burst. */
+  private double delayByMistake() {
+    return deadPercent > 10 || handler == Handler.BATCH || bursty ? MISTAKEN_OUTAGE : 0;
+  }
+
+  /** Another instance must try each failing message, and may pause after each. */
+  private double delayByTakeover() {
+    int lost = cuts + broker.consumerTimeouts();
+    if (lost > lostChannels && instances.size() > 1) {
+      boolean looksAhead = ordered && rules.deliveryLimit() == NO_LIMIT;
+      double pauses = looksAhead ? 0 : customers.failingMessages() * LONGEST_PAUSE;
+      takeoverEnd = Time.now() + LONGEST_DELAY + 2 * customers.secondsOfFailingCalls() + pauses;
+    }
+    lostChannels = lost;
+    return Math.max(0, takeoverEnd - Time.now());
+  }
+
+  private boolean isLimitDue() {
+    if (limit == null) {
+      limit = dueLimit();
+      if (limit != null) {
+        happens(limit);
+      }
+    }
+    return limit != null;
+  }
+
+  /** The traffic is too light for the blocked messages to fill {@code memoryLimit}. */
+  private String dueLimit() {
+    if (ordered && prefetch > 0 && customers.blockedMessages() >= prefetch) {
+      return "blocked messages fill the prefetch";
+    }
+    if (staysUnacknowledged() && Time.now() > (rules.nearLimit() - cuts) * DEFAULT_TIMEOUT) {
+      return "the delivery limit is near";
+    }
+    if (customers.secondsOfFailingCalls() > HANDLERS * LONGEST_DELAY / 2) {
+      return "failing calls occupy half of the handlers";
+    }
+    if (handler == Handler.BATCH && Math.pow(1 - deadPercent / 100.0, BATCH_SIZE) < 0.5) {
+      return "most calls fail";
+    }
+    return null;
+  }
+
+  private boolean staysUnacknowledged() {
+    return switch (trouble) {
+      case HUNG_CALL -> ordered;
+      case HANGING_MESSAGE -> true;
+      default -> !rules.retryQueue();
+    };
+  }
+
+  // --- the application ---
+
+  private void startInstance() {
+    Instance instance = broker.connect();
+    instances.add(instance);
+    ConsumerBuilder<byte[]> builder = instance.consumer("q");
+    if (ordered) {
+      builder.orderedBy(Message::key);
+    }
+    if (prefetch > 0) {
+      builder.prefetch(prefetch);
+    }
+    if (trouble.affectsHosts()) {
+      builder.backOffOn(RejectedExecutionException.class);
+    }
+    consumers.add(start(builder));
+  }
+
+  private MessageConsumer start(ConsumerBuilder<byte[]> builder) {
+    return switch (handler) {
+      case BLOCKING -> builder.start(each -> customers.call(List.of(each)));
+      case NON_BLOCKING -> builder.startNonBlocking(this::callAsync);
+      case BATCH -> builder.startBatch(BATCH_SIZE, Time.seconds(0.1), customers::call);
+      case PULL -> {
+        PullConsumer<byte[]> source = builder.pull();
+        Time.inBackground(() -> poll(source));
+        yield source;
+      }
+    };
+  }
+
+  private CompletableFuture<?> callAsync(Delivery<?> delivery) {
+    return customers.callAsync(List.of(delivery));
+  }
+
+  private void poll(PullConsumer<?> source) {
+    try {
+      while (!closed) {
+        Delivery<?> delivery = source.poll(Time.seconds(30));
+        if (delivery != null) {
+          var unused =
+              callAsync(delivery)
+                  .handle((result, failure) -> failure == null ? delivery.ack() : delivery.retry());
+        }
+      }
+    } catch (InterruptedException | MessagingException e) {
+      require(closed, "poll() works until close(), but has thrown " + e);
+    }
+  }
+}
