@@ -1,5 +1,7 @@
 package io.floatvalve.simulation;
 
+import java.util.Deque;
+import java.util.ArrayDeque;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.floatvalve.Delivery;
@@ -33,6 +35,9 @@ final class Customers {
     }
   }
 
+  static final double LONGEST_DELAY = 30; // of a message whose host stays dead
+
+  private static final int CALLS_WITH_SHORTER_DELAYS = 5;
   private static final int COUNT = 1_000;
   private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
@@ -51,6 +56,7 @@ final class Customers {
   private final BitSet handled = new BitSet();
   private final BitSet blockedCustomers = new BitSet();
   private final CompletableFuture<Void> repaired = new CompletableFuture<>();
+  private final Deque<Double> recentFirstFailures = new ArrayDeque<>();
   private int blockedMessages;
   private boolean hasHung;
 
@@ -81,6 +87,9 @@ final class Customers {
   }
 
   private void block(int number) {
+    if (!ordered || !blockedCustomers.get(orders.get(number).customer)) {
+      recentFirstFailures.add(Time.now());
+    }
     blockedCustomers.set(orders.get(number).customer);
     blockedMessages++;
   }
@@ -105,6 +114,13 @@ final class Customers {
   /** Returns how long one handler needs to try each failing message once. */
   double secondsOfFailingCalls() {
     return failingMessages() * failureMillis() / 1e3;
+  }
+
+  /** Returns how many handlers the failing messages keep busy on average, by the manual. */
+  double handlersInFailingCalls() {
+    recentFirstFailures.removeIf(time -> Time.now() - time > LONGEST_DELAY);
+    int calls = failingMessages() + CALLS_WITH_SHORTER_DELAYS * recentFirstFailures.size();
+    return calls * failureMillis() / 1e3 / LONGEST_DELAY;
   }
 
   private int failureMillis() {

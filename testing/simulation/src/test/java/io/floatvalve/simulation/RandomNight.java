@@ -30,7 +30,6 @@ import java.util.concurrent.RejectedExecutionException;
 final class RandomNight extends RandomSetUp {
   private static final double MINUTE = 60;
   private static final double NIGHT = 12 * 60 * MINUTE;
-  private static final double LONGEST_DELAY = 30; // of a message whose host stays dead
   private static final double LONGEST_PAUSE = 5; // of a consumer that assumes an outage
   private static final double MISTAKEN_OUTAGE = 10 * MINUTE;
   private static final int HANDLERS = 16;
@@ -142,7 +141,7 @@ final class RandomNight extends RandomSetUp {
   // --- the limits that docs/guarantees.md and docs/outages.md name ---
 
   private OptionalDouble allowedDelay() {
-    return isLimitDue() || Time.now() < MINUTE
+    return isLimitDue() || customers.handlersInFailingCalls() > HANDLERS / 2.0 || Time.now() < MINUTE
         ? OptionalDouble.empty()
         : OptionalDouble.of(trouble.affectsHosts() ? delayByMistake() + delayByTakeover() : 0);
   }
@@ -158,7 +157,7 @@ final class RandomNight extends RandomSetUp {
     if (lost > lostChannels && instances.size() > 1) {
       boolean looksAhead = ordered && rules.deliveryLimit() == NO_LIMIT;
       double pauses = looksAhead ? 0 : customers.failingMessages() * LONGEST_PAUSE;
-      takeoverEnd = Time.now() + LONGEST_DELAY + 2 * customers.secondsOfFailingCalls() + pauses;
+      takeoverEnd = Time.now() + Customers.LONGEST_DELAY + 2 * customers.secondsOfFailingCalls() + pauses;
     }
     lostChannels = lost;
     return Math.max(0, takeoverEnd - Time.now());
@@ -181,9 +180,6 @@ final class RandomNight extends RandomSetUp {
     }
     if (staysUnacknowledged() && Time.now() > (rules.nearLimit() - cuts) * DEFAULT_TIMEOUT) {
       return "the delivery limit is near";
-    }
-    if (customers.secondsOfFailingCalls() > HANDLERS * LONGEST_DELAY / 2) {
-      return "failing calls occupy half of the handlers";
     }
     if (handler == Handler.BATCH && Math.pow(1 - deadPercent / 100.0, BATCH_SIZE) < 0.5) {
       return "most calls fail";
