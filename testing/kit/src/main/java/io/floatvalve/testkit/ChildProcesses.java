@@ -45,9 +45,18 @@ public final class ChildProcesses {
   }
 
   private static boolean allThreadsStopped(long pid) throws IOException {
+    if (!Files.isDirectory(Path.of("/proc/self/task"))) {
+      return stateFromPs(pid).startsWith("T"); // macOS has no /proc
+    }
     try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
       return threads.allMatch(ChildProcesses::isStopped);
     }
+  }
+
+  private static String stateFromPs(long pid) throws IOException {
+    Process ps = new ProcessBuilder("ps", "-o", "state=", "-p", Long.toString(pid)).start();
+    awaitEnd(ps);
+    return new String(ps.getInputStream().readAllBytes(), ISO_8859_1).strip();
   }
 
   private static boolean isStopped(Path thread) {
