@@ -20,8 +20,9 @@ public final class BatchInsert {
   private static final CountDownLatch inserted = new CountDownLatch(1_000);
 
   public static void main(String[] args) throws Exception {
+    String uri = args.length > 0 ? args[0] : "amqp://localhost";
     try (var database = DriverManager.getConnection("jdbc:h2:mem:shop");
-        var messaging = RabbitMessaging.create(args[0])) {
+        var messaging = RabbitMessaging.create(uri)) {
       database.createStatement().execute("create table orders (id int primary key, product text)");
       messaging.declare("order-rows");
       messaging

@@ -12,8 +12,9 @@ public final class ConsumeOnPulsar {
   record Order(int id, String product) {}
 
   public static void main(String[] args) throws Exception {
+    String uri = args.length > 0 ? args[0] : "pulsar://localhost:6650";
     var done = new CountDownLatch(3);
-    try (var messaging = PulsarMessaging.create(args[0])) {
+    try (var messaging = PulsarMessaging.create(uri)) {
       messaging
           .consumer("orders", JsonCodec.of(Order.class))
           .subscription("billing")

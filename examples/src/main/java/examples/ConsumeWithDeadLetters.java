@@ -13,7 +13,8 @@ public final class ConsumeWithDeadLetters {
   record Order(int id, String customer) {}
 
   public static void main(String[] args) throws Exception {
-    try (var messaging = RabbitMessaging.create(args[0])) {
+    String uri = args.length > 0 ? args[0] : "amqp://localhost";
+    try (var messaging = RabbitMessaging.create(uri)) {
       messaging.declare("orders");
       messaging
           .consumer("orders", JsonCodec.of(Order.class))

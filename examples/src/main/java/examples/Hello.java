@@ -7,7 +7,8 @@ import java.util.concurrent.CountDownLatch;
 /** Publishes one message and receives it. */
 public final class Hello {
   public static void main(String[] args) throws Exception {
-    try (var messaging = RabbitMessaging.create(args[0])) {
+    String uri = args.length > 0 ? args[0] : "amqp://localhost";
+    try (var messaging = RabbitMessaging.create(uri)) {
       messaging.declare("hello"); // creates the queue if it does not exist
       var received = new CountDownLatch(1);
       messaging

@@ -7,7 +7,8 @@ import java.util.List;
 /** Moves dead letters back to their queue, for example after a bug was fixed. */
 public final class MoveDeadLettersBack {
   public static void main(String[] args) throws Exception {
-    try (var messaging = RabbitMessaging.create(args[0])) {
+    String uri = args.length > 0 ? args[0] : "amqp://localhost";
+    try (var messaging = RabbitMessaging.create(uri)) {
       messaging.declare("invoices");
       messaging.declare("invoices.dead");
       messaging

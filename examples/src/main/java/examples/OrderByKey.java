@@ -12,8 +12,9 @@ public final class OrderByKey {
   record Booking(String account, int number) {}
 
   public static void main(String[] args) throws Exception {
+    String uri = args.length > 0 ? args[0] : "amqp://localhost";
     var done = new CountDownLatch(9);
-    try (var messaging = RabbitMessaging.create(args[0])) {
+    try (var messaging = RabbitMessaging.create(uri)) {
       messaging.declare("bookings");
       var bookings = messaging.publisher("bookings", JsonCodec.of(Booking.class)).open();
       for (int number = 1; number <= 3; number++) {

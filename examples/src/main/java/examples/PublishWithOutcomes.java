@@ -12,7 +12,8 @@ public final class PublishWithOutcomes {
 
   @SuppressWarnings("FutureReturnValueIgnored") // close() waits until all outcomes were reported
   public static void main(String[] args) {
-    try (var messaging = RabbitMessaging.create(args[0])) {
+    String uri = args.length > 0 ? args[0] : "amqp://localhost";
+    try (var messaging = RabbitMessaging.create(uri)) {
       messaging.declareExchange("shop", "direct");
       messaging.declare(
           RabbitQueue.quorum("shop-orders").withoutDeliveryLimit().bind("shop", "order"));

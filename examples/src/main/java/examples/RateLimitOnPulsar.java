@@ -16,7 +16,8 @@ import java.util.Collections;
  */
 public final class RateLimitOnPulsar {
   public static void main(String[] args) {
-    try (var messaging = PulsarMessaging.create(args[0])) {
+    String uri = args.length > 0 ? args[0] : "pulsar://localhost:6650";
+    try (var messaging = PulsarMessaging.create(uri)) {
       publishAndPrintLatencies("without", messaging.publisher("limited", Codec.text()).open());
       publishAndPrintLatencies(
           "with",

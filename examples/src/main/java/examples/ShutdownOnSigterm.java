@@ -6,7 +6,8 @@ import io.floatvalve.rabbitmq.RabbitMessaging;
 /** Finishes running handlers when the process is stopped by Ctrl-C, Docker or Kubernetes. */
 public final class ShutdownOnSigterm {
   public static void main(String[] args) {
-    var messaging = RabbitMessaging.create(args[0]);
+    String uri = args.length > 0 ? args[0] : "amqp://localhost";
+    var messaging = RabbitMessaging.create(uri);
     Runtime.getRuntime().addShutdownHook(new Thread(messaging::close));
 
     messaging.declare("slow");

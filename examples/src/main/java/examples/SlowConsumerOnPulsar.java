@@ -7,7 +7,8 @@ import java.util.Collections;
 /** A slow consumer prefetches only a few messages, so that other consumers receive the rest. */
 public final class SlowConsumerOnPulsar {
   public static void main(String[] args) throws Exception {
-    try (var messaging = PulsarMessaging.create(args[0])) {
+    String uri = args.length > 0 ? args[0] : "pulsar://localhost:6650";
+    try (var messaging = PulsarMessaging.create(uri)) {
       messaging.declareSubscription("images", "resize");
       messaging
           .publisher("images", Codec.text())

@@ -18,9 +18,10 @@ public final class SlowInstance {
   private static final long INTERVAL_MILLIS = 5;
 
   public static void main(String[] args) throws Exception {
+    String uri = args.length > 0 ? args[0] : "amqp://localhost";
     System.out.println("Four instances share 200 messages a second. Three need 20 ms, one 400 ms.");
-    run(args[0], "Adaptive prefetch", consumer -> consumer);
-    run(args[0], "Prefetch of 250", consumer -> consumer.prefetch(250));
+    run(uri, "Adaptive prefetch", consumer -> consumer);
+    run(uri, "Prefetch of 250", consumer -> consumer.prefetch(250));
   }
 
   private static void run(String uri, String name, UnaryOperator<ConsumerBuilder<String>> setting)

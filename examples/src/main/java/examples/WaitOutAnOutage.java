@@ -15,7 +15,8 @@ public final class WaitOutAnOutage {
   private static volatile boolean down;
 
   public static void main(String[] args) throws Exception {
-    try (var messaging = RabbitMessaging.create(args[0])) {
+    String uri = args.length > 0 ? args[0] : "amqp://localhost";
+    try (var messaging = RabbitMessaging.create(uri)) {
       messaging.declare("parcels");
       var parcels = IntStream.range(0, 1_000).mapToObj(i -> "parcel " + i).toList();
       messaging.publisher("parcels", Codec.text()).open().publishAll(parcels);

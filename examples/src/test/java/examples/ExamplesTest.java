@@ -182,6 +182,24 @@ final class ExamplesTest {
     }
   }
 
+  /** Reads the sources, because a broker on the default port would not belong to this test. */
+  @Test
+  void examples_useLocalhostWithoutAnArgument() throws Exception {
+    try (Stream<Path> files = Files.list(SOURCES).filter(Files::isRegularFile)) {
+      assertThat(files)
+          .isNotEmpty()
+          .allSatisfy(
+              file -> {
+                boolean pulsar = file.toString().endsWith("OnPulsar.java");
+                String uri = pulsar ? "pulsar://localhost:6650" : "amqp://localhost";
+                assertThat(file)
+                    .content()
+                    .containsOnlyOnce("args[0]")
+                    .contains("args.length > 0 ? args[0] : \"" + uri + "\"");
+              });
+    }
+  }
+
   private String run(String name, RabbitNode node) throws Exception {
     Path output = folder.resolve("output");
     int exitCode = RunExample.run(name, node.uri(), Redirect.to(output.toFile()));

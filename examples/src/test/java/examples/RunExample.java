@@ -21,7 +21,7 @@ final class RunExample {
 
   /**
    * The arguments are the name of an example and the address of a broker. Without an address,
-   * starts a broker.
+   * starts a broker, or uses the RabbitMQ that {@code FLOATVALVE_RABBIT} names.
    */
   public static void main(String[] args) throws Exception {
     int exitCode;
@@ -32,7 +32,7 @@ final class RunExample {
         exitCode = run(args[0], node, Redirect.INHERIT);
       }
     } else {
-      try (RabbitNode node = RabbitNode.start()) {
+      try (RabbitNode node = RabbitNode.findOrStart()) {
         exitCode = run(args[0], node.uri(), Redirect.INHERIT);
       }
     }
