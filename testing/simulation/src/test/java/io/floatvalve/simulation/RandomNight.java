@@ -1,5 +1,6 @@
 package io.floatvalve.simulation;
 
+import io.floatvalve.simulation.time.World;
 import static io.floatvalve.simulation.broker.QueueRules.DEFAULT_LIMIT;
 import static io.floatvalve.simulation.broker.QueueRules.DEFAULT_TIMEOUT;
 import static io.floatvalve.simulation.broker.QueueRules.NO_LIMIT;
@@ -35,6 +36,9 @@ final class RandomNight extends RandomSetUp {
   private static final int HANDLERS = 16;
   private static final int BATCH_SIZE = 5;
 
+  /** Saves most ticks of the quiet hours, and is too short to count as a pause of the process. */
+  private static final Duration LATE_TICKS = Duration.ofMillis(240);
+
   private enum Handler {
     BLOCKING,
     NON_BLOCKING,
@@ -54,7 +58,7 @@ final class RandomNight extends RandomSetUp {
           ordered,
           !ordered && !draw("retries in memory", 3));
   private final int deadPercent =
-      trouble.affectsHosts() ? note("dead hosts in %", oneOf(1, 5, 10, 10, 30)) : 0;
+      trouble.affectsHosts() ? note("dead hosts in %", drawDeadPercent()) : 0;
   private final Customers customers = new Customers(trouble, deadPercent, ordered, this);
 
   private final List<Instance> instances = new ArrayList<>();
@@ -73,6 +77,11 @@ final class RandomNight extends RandomSetUp {
   private Handler drawHandler() {
     Handler drawn = oneOf(Handler.values());
     return drawn == Handler.PULL && trouble.affectsHosts() ? Handler.BLOCKING : drawn;
+  }
+
+  /** With 30 %, most batches would fail, and the manual promises no progress. */
+  private int drawDeadPercent() {
+    return oneOf(1, 5, 10, 10, handler == Handler.BATCH ? 10 : 30);
   }
 
   @Override
@@ -119,6 +128,7 @@ final class RandomNight extends RandomSetUp {
         instances.get(0).network.cut(happens("cut", 1));
       }
       double rate = rate(Time.now());
+      World.wakeLate("floatvalve-consumers", rate < 1 ? LATE_TICKS : Duration.ZERO);
       int messages = bursty ? (int) Math.ceil(10 * rate) : 1;
       for (int i = 0; i < messages; i++) {
         broker.store("q", customers.nextMessage(allowedDelay()));
@@ -178,13 +188,17 @@ final class RandomNight extends RandomSetUp {
     if (ordered && prefetch > 0 && customers.blockedMessages() >= prefetch) {
       return "blocked messages fill the prefetch";
     }
-    if (staysUnacknowledged() && Time.now() > (rules.nearLimit() - cuts) * DEFAULT_TIMEOUT) {
+    if (staysUnacknowledged() && isDeliveryLimitNear()) {
       return "the delivery limit is near";
     }
-    if (handler == Handler.BATCH && Math.pow(1 - deadPercent / 100.0, BATCH_SIZE) < 0.5) {
-      return "most calls fail";
-    }
     return null;
+  }
+
+  /** A message that moves between active instances can meet the timeouts of each. */
+  private boolean isDeliveryLimitNear() {
+    int active = ordered ? 1 : instances.size();
+    return Time.now() > (rules.nearLimit() - cuts) * DEFAULT_TIMEOUT / active
+        && broker.mostDeliveriesAtATimeout() >= rules.nearLimit();
   }
 
   private boolean staysUnacknowledged() {

@@ -57,6 +57,8 @@ public final class World {
   private volatile @Nullable Member turn;
   private @Nullable Throwable failure;
   private long now;
+  private String lateThreads = "";
+  private long lateNanos;
   private long turnBegan;
   private long fingerprint;
 
@@ -93,11 +95,22 @@ public final class World {
 
   /** Returns the simulated seconds since the world of this thread began. */
   public static double seconds() {
+    return ofThisThread().now / 1e9;
+  }
+
+  /** From now on, the threads with this name wake up late from each wait that runs out. */
+  public static void wakeLate(String threadName, Duration delay) {
+    World world = ofThisThread();
+    world.lateThreads = threadName;
+    world.lateNanos = delay.toNanos();
+  }
+
+  private static World ofThisThread() {
     Member me = current();
     if (me == null) {
       throw new IllegalStateException("this thread does not run in simulated time");
     }
-    return me.world.now / 1e9;
+    return me.world;
   }
 
   private void runToTheEnd(Task task) {
@@ -199,7 +212,8 @@ public final class World {
   /** Lets others run until this time, or until one of them wakes this thread. */
   void waitUntil(Member me, long time) {
     me.state = Thread.State.TIMED_WAITING;
-    me.wakeAt = time;
+    boolean late = time < timeLimit && me.thread.getName().equals(lateThreads);
+    me.wakeAt = late ? time + lateNanos : time;
     waiting.add(me);
     passTurn(me);
   }
