@@ -247,7 +247,8 @@ final class BackOffController {
         + " handlers may run";
   }
 
-  Optional<Finding> finding(long now) {
+  /** {@code prefetchRemedy} is null unless messages that keep failing may fill the prefetch. */
+  Optional<Finding> finding(long now, @Nullable String prefetchRemedy) {
     Throwable failure = lastFailure;
     if (!reported || failure == null) {
       return Optional.empty();
@@ -260,6 +261,10 @@ final class BackOffController {
                 "the last error: " + failure.getClass().getName(),
                 "a failure counts towards maxAttempts only while other messages succeed",
                 "backing off for " + time(Duration.ofNanos(now - normalNanos))),
-            "check the database or service. The consumer returns to full speed by itself"));
+            "check the database or service. The consumer returns to full speed by itself"
+                + (prefetchRemedy == null
+                    ? ""
+                    : ". If only some hosts are down, their messages may fill the prefetch. Then "
+                        + prefetchRemedy)));
   }
 }

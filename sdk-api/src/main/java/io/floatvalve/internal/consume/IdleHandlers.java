@@ -41,7 +41,7 @@ final class IdleHandlers {
 
   /** Records how many handlers could start now, and how many messages wait in the channel. */
   void sample(long now, int freeHandlers, int buffered, @Nullable String prefetchRemedy) {
-    this.prefetchRemedy = settings.prefetch() > 0 ? "set a higher prefetch" : prefetchRemedy;
+    this.prefetchRemedy = prefetchRemedy;
     if (free == 0) {
       sinceNanos = now;
     }

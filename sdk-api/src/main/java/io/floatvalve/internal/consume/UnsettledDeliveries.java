@@ -237,6 +237,16 @@ final class UnsettledDeliveries {
     return first;
   }
 
+  /** Returns whether a message waits in memory that {@link InboundDelivery#keepsFailing}. */
+  boolean anyKeepsFailing() {
+    for (InboundDelivery d = first; d != null; d = d.next()) {
+      if (d.stage() == Stage.DELAYED && d.keepsFailing()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   int count(Stage stage) {
     return counts[stage.ordinal()];
   }

@@ -160,12 +160,14 @@ public final class BackOffRule {
 
   /** Returns an outage failure at this time, for a message whose last one was {@code earlier}. */
   public OutageFailure failureAt(long now, @Nullable OutageFailure earlier) {
-    long message = earlier == null ? random.nextLong() | 1 : earlier.message;
-    if (earlier == null || !keepsFailing(earlier, now)) {
-      return new OutageFailure(message, now, false, nanosForAnotherCall());
+    if (earlier == null) {
+      return new OutageFailure(random.nextLong() | 1, now, false, 0);
+    }
+    if (!keepsFailing(earlier, now)) {
+      return new OutageFailure(earlier.message, now, false, nanosForAnotherCall());
     }
     long doubled = Math.max(MIN_DELAY_NANOS, 2 * (now - earlier.nanos));
-    return new OutageFailure(message, now, true, Math.min(MAX_DELAY_NANOS, doubled));
+    return new OutageFailure(earlier.message, now, true, Math.min(MAX_DELAY_NANOS, doubled));
   }
 
   private boolean keepsFailing(OutageFailure earlier, long now) {
@@ -174,7 +176,8 @@ public final class BackOffRule {
 
   /** If a message came again sooner, no other call could start and succeed between its failures. */
   private long nanosForAnotherCall() {
-    return running == 0 || isOutage() ? 0 : Math.min(MAX_DELAY_NANOS, 2 * successTookNanos);
+    boolean worthWaiting = running > 0 && !isOutage() && repeated.onlyNewMessagesSucceed();
+    return worthWaiting ? Math.min(MAX_DELAY_NANOS, 2 * successTookNanos) : 0;
   }
 
   public void callStarted(long now) {

@@ -1,13 +1,13 @@
 package io.floatvalve.simulation;
 
-import java.util.Deque;
-import java.util.ArrayDeque;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

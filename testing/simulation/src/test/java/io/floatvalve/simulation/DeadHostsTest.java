@@ -110,6 +110,45 @@ final class DeadHostsTest {
   }
 
   @Test
+  void firstFailureBesideSlowCalls_isRetriedSoon() {
+    List<Double> calls = new ArrayList<>();
+    shop.service =
+        (instance, message) -> {
+          if (message == 30) {
+            calls.add(Time.now());
+          }
+          return message == 30 && calls.size() == 1 ? REFUSED : Answer.doneAfter(10);
+        };
+    start(false);
+
+    shop.publish(60, 1);
+
+    assertThat(calls.get(1) - calls.get(0)).isLessThan(3);
+  }
+
+  @Test
+  void assumedOutage_advisesAHigherPrefetch_onlyBesideDeadHosts() {
+    Instance instance =
+        shop.start(each -> each.orderedBy(Message::key).prefetch(64).maxAttempts(100));
+    shop.publish(5);
+    Time.sleep(10);
+    assertThat(adviceWhileBackingOff(instance)).doesNotContain("prefetch");
+
+    shop.publish(95, 10);
+    Time.sleep(10);
+
+    assertThat(adviceWhileBackingOff(instance)).contains("set a higher prefetch");
+  }
+
+  private static String adviceWhileBackingOff(Instance instance) {
+    return instance.health().findings().stream()
+        .filter(each -> each.code().equals("backing-off"))
+        .findFirst()
+        .orElseThrow()
+        .advice();
+  }
+
+  @Test
   void redeliveredMessages_areNoOutage() {
     time.broker.rules(new QueueRules(DEFAULT_TIMEOUT, QueueRules.DEFAULT_LIMIT, true, false));
     Instance instance = start(true);
@@ -149,7 +188,7 @@ final class DeadHostsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void realOutage_stillGetsFewCalls_andEndsSoon(boolean ordered) {
+  void realOutage_makesFewCallsToTheOtherHosts_andEndsSoon(boolean ordered) {
     start(ordered);
     shop.publish(200, 20);
     List<Integer> calls = new ArrayList<>();

@@ -1,6 +1,5 @@
 package io.floatvalve.simulation;
 
-import io.floatvalve.simulation.time.World;
 import static io.floatvalve.simulation.broker.QueueRules.DEFAULT_LIMIT;
 import static io.floatvalve.simulation.broker.QueueRules.DEFAULT_TIMEOUT;
 import static io.floatvalve.simulation.broker.QueueRules.NO_LIMIT;
@@ -14,6 +13,7 @@ import io.floatvalve.PullConsumer;
 import io.floatvalve.simulation.Customers.Trouble;
 import io.floatvalve.simulation.broker.Instance;
 import io.floatvalve.simulation.broker.QueueRules;
+import io.floatvalve.simulation.time.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -151,7 +151,9 @@ final class RandomNight extends RandomSetUp {
   // --- the limits that docs/guarantees.md and docs/outages.md name ---
 
   private OptionalDouble allowedDelay() {
-    return isLimitDue() || customers.handlersInFailingCalls() > HANDLERS / 2.0 || Time.now() < MINUTE
+    return isLimitDue()
+            || customers.handlersInFailingCalls() > HANDLERS / 2.0
+            || Time.now() < MINUTE
         ? OptionalDouble.empty()
         : OptionalDouble.of(trouble.affectsHosts() ? delayByMistake() + delayByTakeover() : 0);
   }
@@ -167,7 +169,8 @@ final class RandomNight extends RandomSetUp {
     if (lost > lostChannels && instances.size() > 1) {
       boolean looksAhead = ordered && rules.deliveryLimit() == NO_LIMIT;
       double pauses = looksAhead ? 0 : customers.failingMessages() * LONGEST_PAUSE;
-      takeoverEnd = Time.now() + Customers.LONGEST_DELAY + 2 * customers.secondsOfFailingCalls() + pauses;
+      takeoverEnd =
+          Time.now() + Customers.LONGEST_DELAY + 2 * customers.secondsOfFailingCalls() + pauses;
     }
     lostChannels = lost;
     return Math.max(0, takeoverEnd - Time.now());
