@@ -480,8 +480,9 @@ final class MessageSelector {
     engine.memory.record(size);
     engine.prefetch.received(received, size, link.waiting(), now);
     engine.arrived(received);
-    var attempts = engine.recovery.earlierAttempts().remove(received, now);
-    return new InboundDelivery(engine.settler, channel, received, size, attempts, now);
+    var earlier = engine.recovery.earlierAttempts().remove(received, now);
+    return new InboundDelivery(
+        engine.settler, channel, received, size, earlier.count(), earlier.lastOutageFailure(), now);
   }
 
   /** Returns true if a message may be handled now. Otherwise it waits for an earlier message. */

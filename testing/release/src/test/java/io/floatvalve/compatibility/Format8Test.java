@@ -38,6 +38,6 @@ final class Format8Test {
     assertThat(AfterUpgrade.countLatencies(folder))
         .containsEntry("billing.decoding_failures", (long) Orders.COUNT);
     assertThat(Main.run(Map.of(), "report", folder.toString(), "--out=" + page)).isZero();
-    assertThat(page).content(UTF_8).contains("could not be decoded");
+    assertThat(page).content(UTF_8).contains("billing: decoding failures");
   }
 }

@@ -24,9 +24,10 @@ final class RandomSetUpTest {
     LongStream.range(first, first + 250).forEach(RandomSetUp::run);
   }
 
+  /** Among these seeds are a blocked key, a hung call and dead hosts. */
   @Tag("slow")
   @ParameterizedTest
-  @ValueSource(longs = {1, 3, 11, 39})
+  @ValueSource(longs = {1, 3, 11, 39, 41})
   void goodMessages_flowAllNight(long seed) {
     RandomNight night = new RandomNight(seed);
 
