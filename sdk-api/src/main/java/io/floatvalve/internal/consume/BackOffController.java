@@ -158,11 +158,8 @@ final class BackOffController {
     if (!skipped && now - dueNanos(first) < 0) {
       return false;
     }
-    if (first.keepsFailing()
-        && !alone
-        && rule.isReduced(now)
-        && !rule.succeededSince(polledNanos)) {
-      return false; // without taking turns, slow calls to dead hosts would fill the few handlers
+    if (first.keepsFailing() && !alone && !rule.succeededSince(polledNanos)) {
+      return false; // without taking turns, slow calls to dead hosts would fill all handlers
     }
     return rule.othersSucceededSince(first.lastOutageFailure())
         || (alone && (skipped || (now - lastFailedNanos >= ALONE_NANOS && !awaitsNewMessage(now))));
