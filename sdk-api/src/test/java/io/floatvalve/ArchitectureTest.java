@@ -92,6 +92,7 @@ final class ArchitectureTest {
           // The watches, and other parts that do not know the engine.
           Set.of(
               "BackOffController",
+              "BlockedKeys",
               "ConsumerHistory",
               "ConsumerLatency",
               "ConsumerMetricsSource",

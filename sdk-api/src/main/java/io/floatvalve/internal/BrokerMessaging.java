@@ -13,7 +13,6 @@ import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.consume.ConsumerMetricsSource;
 import io.floatvalve.internal.consume.Consumers;
 import io.floatvalve.internal.event.Events;
-import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.latency.LatencyView;
@@ -302,16 +301,7 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
     statistics.recordUse();
     List<Explanation> all = new ArrayList<>(publishers.explain());
     all.addAll(consumers.explainWithStacks());
-    StringBuilder text = new StringBuilder(Explanation.text(broker.describe(), all));
-    for (Health.Finding each : ownFindings()) {
-      text.append(Printable.text(each.source()))
-          .append(":\n  PROBLEM: ")
-          .append(Printable.text(each.problem()))
-          .append("\n    What to do: ")
-          .append(Printable.text(each.advice()))
-          .append('\n');
-    }
-    return text.toString();
+    return Explanation.text(broker.describe(), ownFindings(), all);
   }
 
   @Override

@@ -178,11 +178,15 @@ final class EngineMetrics {
         "floatvalve.consumer.disconnected",
         s.state() == ConsumerStatus.State.RECOVERING ? 1 : 0,
         tags);
+    list.gauge(
+        "floatvalve.consumer.round.trip.seconds",
+        s.channel().roundTrip().isZero() ? Double.NaN : seconds(s.channel().roundTrip()),
+        tags);
     list.gauge("floatvalve.consumer.prefetch", s.buffer().prefetch(), tags);
     list.gauge("floatvalve.consumer.waiting", s.unsettled().waiting(), tags);
     list.gauge("floatvalve.consumer.waiting.bytes", s.buffer().bytes(), tags);
     list.gauge("floatvalve.consumer.retries.waiting", s.waitingRetries(), tags);
-    list.gauge("floatvalve.consumer.handlers.busy", s.inHandlers(), tags);
+    list.gauge("floatvalve.consumer.handlers.busy", s.handlers().calls(), tags);
     list.gauge("floatvalve.consumer.handlers.limit", s.handlers().limit(), tags);
     list.gauge(
         "floatvalve.consumer.unacknowledged",

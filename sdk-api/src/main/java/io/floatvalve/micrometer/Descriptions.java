@@ -24,11 +24,12 @@ final class Descriptions {
       case "received" -> "Messages that were received";
       case "redelivered" -> "Received messages that may have been delivered before";
       case "unreadable" -> "Messages or batches that the client library could not read";
+      case "round.trip.seconds" -> "Round trip to the broker, which the prefetch allows for";
       case "prefetch" -> "Messages that may wait in memory for a handler";
       case "waiting" -> "Messages that wait in memory for a handler";
       case "waiting.bytes" -> "Size of the messages that wait in the client library";
       case "retries.waiting" -> "Failed messages that wait in memory for their next attempt";
-      case "handlers.busy" -> "Messages that are in handlers";
+      case "handlers.busy" -> "Calls of the handler that are running";
       case "handlers.limit" -> "Handlers that may run at once";
       case "unacknowledged" -> "Received messages that are not acknowledged yet";
       case "unacknowledged.bytes" -> "Size of the received messages that are not acknowledged yet";

@@ -130,6 +130,7 @@ final class ConsumerHistory {
   boolean isIdle(long now, Duration time) {
     return last.state() == ConsumerStatus.State.RUNNING
         && !hadWork
+        && last.handlers().calls() == 0
         && Math.min(now - settledNanos, now - openedNanos) >= time.toNanos();
   }
 

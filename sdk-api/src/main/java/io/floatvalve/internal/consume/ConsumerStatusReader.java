@@ -17,7 +17,6 @@ import io.floatvalve.internal.health.Timing;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.rate.Usage;
 import io.floatvalve.internal.spi.Address;
-import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.Observation;
 import io.floatvalve.internal.spi.ReceiveLink;
 import java.time.Duration;
@@ -45,16 +44,14 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
 
   private final ConsumerEngine engine;
   private final ConsumerSettings settings;
-  private final Broker broker;
   private final ConsumerTimer timer;
 
   private final ConsumerHistory history;
   private volatile boolean hadNoFindings;
 
-  ConsumerStatusReader(ConsumerEngine engine, Broker broker, ConsumerTimer timer, long now) {
+  ConsumerStatusReader(ConsumerEngine engine, ConsumerTimer timer, long now) {
     this.engine = engine;
     this.settings = engine.settings;
-    this.broker = broker;
     this.timer = timer;
 
     this.history = new ConsumerHistory(engine.statistics.status(null, null), now);
@@ -233,6 +230,7 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
     boolean pulls = receiver == null || engine.isPullConsumer();
     var limits =
         new Limits(
+            settings.concurrency(),
             engine.maxInHandlers,
             pulls,
             engine.memory.bytes(),
@@ -256,7 +254,6 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
     }
     return new ConsumerSnapshot(
         engine.name(),
-        broker.describe(),
         limits,
         status,
         history.earlierStatus(now),

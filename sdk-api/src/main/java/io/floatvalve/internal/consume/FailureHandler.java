@@ -114,6 +114,9 @@ final class FailureHandler {
       case POSTPONE -> engine.settler.prepareRetry(d, decision.kind());
       case BACK_OFF -> {
         reportFailure(d, decision, "backOffOn applies, so it does not count towards maxAttempts");
+        if (d.keepsFailing()) { // in an outage, no single key is the cause
+          recordBlockedKey(d, decision, d.outageDelayNanos());
+        }
         retryUncounted(d, Objects.requireNonNullElse(decision.delay(), Duration.ZERO));
       }
       case GIVE_UP -> giveUp(d, decision, "not retried: " + decision.reason());
@@ -137,6 +140,17 @@ final class FailureHandler {
     engine.statistics.countFailedAttempt(delayOf(d, decision).toNanos(), source, decision.cause());
   }
 
+  private void recordBlockedKey(InboundDelivery d, FailureDecision decision, long delayNanos) {
+    KeyOrder.Key key = d.key();
+    if (key != null) {
+      long now = System.nanoTime();
+      String error = decision.cause() == null ? null : decision.cause().getClass().getName();
+      var failure =
+          new BlockedKeys.Failure(d.received.describe(), d.attempt(), error, now + delayNanos);
+      engine.runLocked(() -> engine.blockedKeys.failed(key, failure, now));
+    }
+  }
+
   private Duration delayOf(InboundDelivery d, FailureDecision decision) {
     return Objects.requireNonNullElse(decision.delay(), settings.delayAfter(d.attempt()));
   }
@@ -150,6 +164,7 @@ final class FailureHandler {
     if (attempt < settings.maxAttempts()) {
       Duration delay = delayOf(d, decision);
       reportFailure(d, decision, "the next attempt starts in " + TextFormat.time(delay));
+      recordBlockedKey(d, decision, delay.toNanos());
       retryAfter(d, delay, decision.reason());
       return;
     }

@@ -3,6 +3,7 @@ package io.floatvalve.internal.consume;
 import static io.floatvalve.internal.health.TextFormat.count;
 import static io.floatvalve.internal.health.TextFormat.time;
 
+import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
@@ -18,22 +19,30 @@ import org.jspecify.annotations.Nullable;
  * <p>It is reported when at least a quarter of the handlers have been free for 3 seconds for one of
  * these reasons. For example, with {@code orderedBy} and 16 handlers, a backlog that has only two
  * keys leaves 14 handlers free. It is not reported with {@code ordered()}, for a pull consumer, or
- * while the consumer is paused or backs off.
+ * while the consumer is paused or backs off. Waits for retries are normal for up to a minute,
+ * unless they fill a limit.
  *
  * <p>Guarded by the engine's lock.
  */
 final class IdleHandlers {
   private static final long LASTING_NANOS = 3_000_000_000L;
+  private static final long LONG_WAIT_NANOS = 60_000_000_000L;
   private static final int MANY_BLOCKED = 10;
 
   private final ConsumerSettings settings;
   private final MessageSelector selector;
   private final KeyOrder keys;
+  private final UnsettledDeliveries unsettled;
   private @Nullable String prefetchRemedy;
   private long sinceNanos;
   private int free; // 0 if the handlers are not idle
 
-  IdleHandlers(ConsumerSettings settings, MessageSelector selector, KeyOrder keys) {
+  IdleHandlers(
+      ConsumerSettings settings,
+      MessageSelector selector,
+      KeyOrder keys,
+      UnsettledDeliveries unsettled) {
+    this.unsettled = unsettled;
     this.settings = settings;
     this.selector = selector;
     this.keys = keys;
@@ -53,8 +62,10 @@ final class IdleHandlers {
     free = messagesWait && 4 * freeHandlers >= settings.concurrency() ? freeHandlers : 0;
   }
 
-  Optional<Finding> finding(long now) {
-    if (free == 0 || now - sinceNanos < LASTING_NANOS) {
+  Optional<Finding> finding(long now, boolean isKeyBlocked) {
+    if (free == 0
+        || now - sinceNanos < LASTING_NANOS
+        || (!isKeyBlocked && areOnlyRetriesWaiting(now))) {
       return Optional.empty();
     }
 
@@ -67,6 +78,16 @@ final class IdleHandlers {
     String problem =
         free + " of " + settings.concurrency() + " handlers are free, because " + cause.text;
     return Optional.of(new Finding("handlers-idle", problem, evidence, cause.remedy));
+  }
+
+  private boolean areOnlyRetriesWaiting(long now) {
+    InboundDelivery oldest = unsettled.oldest();
+    boolean waitsLong = oldest != null && now - oldest.receivedNanos >= LONG_WAIT_NANOS;
+    return areMostBehindFailures() && !waitsLong && !selector.isAtLimit();
+  }
+
+  private boolean areMostBehindFailures() {
+    return 2 * unsettled.count(Stage.DELAYED) > selector.blocked();
   }
 
   private record Cause(String text, String remedy) {}
@@ -85,7 +106,8 @@ final class IdleHandlers {
     return new Cause(
         selector.blocked() + " messages wait behind " + count(busyKeys, "key"),
         (prefetchRemedy != null ? prefetchRemedy + ", so that other keys can pass; or " : "")
-            + "make the handler faster for these keys, dead-letter a message that keeps failing, or"
-            + " use finer keys");
+            + (areMostBehindFailures()
+                ? "remove the cause of the failures, dead-letter a message that keeps failing, or use finer keys"
+                : "make the handler faster for these keys, or use finer keys"));
   }
 }

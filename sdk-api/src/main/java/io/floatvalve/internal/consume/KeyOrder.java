@@ -141,6 +141,12 @@ final class KeyOrder {
     return release(d);
   }
 
+  /** Returns how many messages own a key or wait for it. */
+  int messagesOf(String name) {
+    Key key = keys.get(name);
+    return key == null ? 0 : key.owners + key.waiting.size();
+  }
+
   int withWaitingMessages() {
     return (int) keys.values().stream().filter(key -> !key.waiting.isEmpty()).count();
   }

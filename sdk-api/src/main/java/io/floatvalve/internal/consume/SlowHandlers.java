@@ -1,6 +1,7 @@
 package io.floatvalve.internal.consume;
 
 import io.floatvalve.internal.consume.UnsettledDeliveries.Stage;
+import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.health.ConsumerSnapshot.Overdue;
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.util.ThreadNames;
@@ -61,7 +62,8 @@ final class SlowHandlers {
     int count = 0;
     InboundDelivery oldest = null;
     for (InboundDelivery d = unsettled.oldest(); d != null; d = d.next()) {
-      if (d.stage() == Stage.HANDLING && now - d.startedNanos() >= limit.toNanos()) {
+      if (isRunning(d) && hasLasted(d, now, limit)) {
+        d.overdue = true;
         count++;
         if (oldest == null) {
           oldest = d;
@@ -76,9 +78,23 @@ final class SlowHandlers {
         count,
         limit,
         oldest.received.describe(),
-        oldest.key() == null ? "" : oldest.key().name(),
+        oldest.key() == null ? "" : Printable.shortText(oldest.key().name()),
         Duration.ofNanos(now - oldest.startedNanos()),
         thread == null ? "" : ThreadNames.of(thread));
+  }
+
+  /**
+   * A call can outlast its channel or its acknowledgement. {@link HandlerTimeout} reports the
+   * abandoned ones, and an acknowledged message without a thread is not {@code not-acknowledged}.
+   */
+  private static boolean isRunning(InboundDelivery d) {
+    return d.stage() == Stage.HANDLING
+        || (d.inHandler() && !d.abandoned && (d.thread() != null || d.channel.isLost()));
+  }
+
+  /** A call stays overdue when the limit rises, as it does when another hung call ends. */
+  private static boolean hasLasted(InboundDelivery d, long now, Duration limit) {
+    return d.overdue || now - d.startedNanos() >= limit.toNanos();
   }
 
   /** Returns a few threads whose calls have lasted for the limit. */
@@ -88,7 +104,7 @@ final class SlowHandlers {
         d != null && threads.size() < MAX_SAMPLES;
         d = d.next()) {
       Thread thread = d.thread();
-      if (thread != null && now - d.startedNanos() >= limit.toNanos()) {
+      if (thread != null && hasLasted(d, now, limit)) {
         threads.add(thread);
       }
     }

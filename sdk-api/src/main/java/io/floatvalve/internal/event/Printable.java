@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class Printable {
   private static final int MAX_CAUSES = 16;
   private static final int MAX_COPIES = 100;
+  private static final int SHORT_LENGTH = 100;
 
   /** An indented line cannot pass for a log entry. Jackson and PostgreSQL's driver write them. */
   private static final Pattern HARMLESS_LINE_FEED = Pattern.compile("\\n(?:[ \\t]+|\\z)");
@@ -23,6 +24,13 @@ public final class Printable {
   /** Escapes control characters and line separators: a line feed becomes {@code \n}. */
   public static String text(String text) {
     return escape(text, false);
+  }
+
+  /** Like {@link #text}, but cuts the text after 100 characters. */
+  public static String shortText(String text) {
+    return text.codePointCount(0, text.length()) <= SHORT_LENGTH
+        ? text(text)
+        : text(text.substring(0, text.offsetByCodePoints(0, SHORT_LENGTH))) + "...";
   }
 
   /** Like {@link #text}, but keeps line feeds. */

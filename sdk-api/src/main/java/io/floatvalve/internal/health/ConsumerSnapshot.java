@@ -2,6 +2,7 @@ package io.floatvalve.internal.health;
 
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  * The state and the measurements of a consumer at one moment, for {@link ConsumerRules}.
  *
  * @param displayName the name for health reports, such as {@code consumer 'orders'}
- * @param broker the broker's product name and address
  * @param earlier the status at the start of {@code recent}
  * @param handlingBefore the earlier handling times, without those of the last seconds
  * @param overdue messages that have been in handlers for much longer than usual
@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record ConsumerSnapshot(
     String displayName,
-    String broker,
     Limits limits,
     ConsumerStatus status,
     ConsumerStatus earlier,
@@ -47,14 +46,20 @@ public record ConsumerSnapshot(
   /**
    * The settings of a consumer.
    *
-   * @param maxHandlers how many handlers may run at once
+   * @param concurrency how many calls may run at once
+   * @param maxHandlers how many messages may be in handlers at once
    * @param pulls whether the application polls for messages, instead of setting a handler
    * @param maxBytes the limit on the payload bytes that wait for a handler, and also on the payload
    *     bytes in handlers
    * @param note a feature that does not work with this broker or client library, or empty
    */
   public record Limits(
-      int maxHandlers, boolean pulls, long maxBytes, Ordering ordering, String note) {}
+      int concurrency,
+      int maxHandlers,
+      boolean pulls,
+      long maxBytes,
+      Ordering ordering,
+      String note) {}
 
   /**
    * The time since the last occurrence of an event. If the event never occurred, the time since the
@@ -143,17 +148,20 @@ public record ConsumerSnapshot(
   private static final long MIN_SAMPLES = 20;
   private static final Duration MIN_OVERDUE = Duration.ofSeconds(3);
 
+  /** A call that has hung all night must not hide the next one. */
+  private static final Duration MAX_OUTLIER = Duration.ofMinutes(10);
+
   /**
    * Returns the time after which a message in a handler is {@link Overdue}. It is the largest of
-   * three values: ten times the 99th percentile, three times the maximum, and 3 s. With fewer than
-   * 20 samples, it is {@code handlerWarning}.
+   * three values: ten times the 99th percentile, three times the maximum but at most 30 minutes,
+   * and 3 s. With fewer than 20 samples, it is {@code handlerWarning}.
    */
   public static Duration overdueLimit(Timing handling, Duration handlerWarning) {
     if (handling.count() < MIN_SAMPLES) {
       return handlerWarning;
     }
     Duration tail = handling.p99().multipliedBy(10);
-    Duration longest = handling.max().multipliedBy(3);
+    Duration longest = Collections.min(List.of(handling.max(), MAX_OUTLIER)).multipliedBy(3);
     Duration largest = tail.compareTo(longest) > 0 ? tail : longest;
     return largest.compareTo(MIN_OVERDUE) > 0 ? largest : MIN_OVERDUE;
   }
@@ -188,7 +196,7 @@ public record ConsumerSnapshot(
   boolean looksIdle(Duration silence) {
     return status.state() == ConsumerStatus.State.RUNNING
         && status.allWaiting() == 0
-        && status.inHandlers() == 0
+        && status.handlers().calls() == 0
         && hasLasted(since.arrived(), silence)
         && hasLasted(since.opened(), silence);
   }

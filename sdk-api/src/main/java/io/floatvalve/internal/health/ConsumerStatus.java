@@ -65,14 +65,16 @@ public record ConsumerStatus(
   /**
    * The work of the handlers.
    *
-   * @param messages how many messages are in handlers. For a pull consumer, how many messages that
-   *     {@code poll} has returned are unacknowledged
+   * @param messages how many unacknowledged messages are in handlers. For a pull consumer, how many
+   *     messages that {@code poll} has returned are unacknowledged
+   * @param calls how many calls are running, also if their messages are settled. For a pull
+   *     consumer, the same as {@code messages}
    * @param limit how many calls of the handler may run at once now
    * @param busyNanos the total running time of all handlers
    * @param pollLimited whether {@code poll} has recently returned null because too many messages
    *     were unacknowledged
    */
-  public record Handlers(int messages, int limit, long busyNanos, boolean pollLimited) {}
+  public record Handlers(int messages, int calls, int limit, long busyNanos, boolean pollLimited) {}
 
   /**
    * The handling of failed messages.

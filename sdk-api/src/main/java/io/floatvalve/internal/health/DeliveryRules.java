@@ -48,6 +48,7 @@ final class DeliveryRules {
     if (s.status().state() != State.RUNNING
         || status.buffer().prefetch() <= 0
         || status.allWaiting() > 0
+        || (!s.limits().pulls() && status.handlers().calls() >= s.limits().concurrency())
         || status.inHandlers() + status.republishing() >= s.limits().maxHandlers()
         || !s.hasLasted(s.since().arrived(), MIN_SILENCE)
         || (status.buffer().unusedPrefetch() > 0 && !isUsedUp)

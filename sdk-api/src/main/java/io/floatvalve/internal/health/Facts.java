@@ -35,7 +35,8 @@ final class Facts {
         limits.pulls()
             ? new Fact("received", status.inHandlers() + " of " + limits.maxHandlers() + " allowed")
             : new Fact(
-                "handlers", status.inHandlers() + " of " + limits.maxHandlers() + " are busy"));
+                "handlers",
+                status.handlers().calls() + " of " + limits.concurrency() + " are busy"));
     facts.add(
         new Fact(
             "waiting",

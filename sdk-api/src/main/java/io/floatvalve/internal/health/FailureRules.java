@@ -122,7 +122,8 @@ final class FailureRules {
     if (s.status().state() != State.RUNNING
         || status.allWaitingInEngine() == 0
         || s.isReported("replies-waiting")
-        || status.inHandlers() + status.republishing() > 0
+        || s.isReported("waiting-for-retry")
+        || status.handlers().calls() + status.republishing() > 0
         || !s.hasStoodStill(MIN_SILENCE)) {
       return Optional.empty();
     }

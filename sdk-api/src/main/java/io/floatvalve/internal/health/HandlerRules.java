@@ -91,9 +91,9 @@ final class HandlerRules {
                     + (isSlower(s) ? ", was " + time(s.handlingBefore().p50()) + " before" : "")
                 : overdue.message() + " has been in its handler for " + time(overdue.age()),
             List.of(
-                s.status().inHandlers()
+                s.status().handlers().calls()
                     + " of "
-                    + s.limits().maxHandlers()
+                    + s.limits().concurrency()
                     + " handlers are busy, messages that wait in memory: "
                     + s.status().allWaiting()
                     + ", at the broker: "
@@ -142,7 +142,7 @@ final class HandlerRules {
         new Finding(
             "handlers-busy",
             "all "
-                + s.limits().maxHandlers()
+                + s.limits().concurrency()
                 + " handlers are busy ("
                 + percent(s.busyShare())
                 + " of the time) at "

@@ -161,7 +161,7 @@ final class ConsumerExplanationTest {
         .flatExtracting(Explanation::findings)
         .extracting(Finding::code)
         .containsExactly("handlers-busy", "not-acknowledged");
-    assertThat(Explanation.text("a broker", all))
+    assertThat(Explanation.text("a broker", List.of(), all))
         .startsWith("a broker\n")
         .contains("Orders as 'g'", all.get(0).text(), all.get(1).text());
   }

@@ -101,8 +101,8 @@ final class ConsumerSnapshotBuilder {
   ConsumerSnapshot snapshot() {
     return new ConsumerSnapshot(
         "orders as 'g'",
-        "a broker at localhost",
-        new ConsumerSnapshot.Limits(maxHandlers, pulls, maxBytes, ordering, note),
+        new ConsumerSnapshot.Limits(
+            /* concurrency= */ maxHandlers, maxHandlers, pulls, maxBytes, ordering, note),
         status(1),
         status(0),
         new ConsumerSnapshot.Since(opened, arrived, settled, queueEmpty, withoutWork),
@@ -141,7 +141,8 @@ final class ConsumerSnapshotBuilder {
         new ConsumerStatus.Buffer(
             prefetch, unusedPrefetch, bufferedBytes, /* retries= */ 0, partlyAcked),
         new ConsumerStatus.Unsettled(waiting, waitingInEngine, unsettledBytes, Duration.ZERO),
-        new ConsumerStatus.Handlers(inHandlers, maxHandlers, busyNanos, pollLimited),
+        new ConsumerStatus.Handlers(
+            inHandlers, /* calls= */ inHandlers, maxHandlers, busyNanos, pollLimited),
         new ConsumerStatus.Failures(
             republishing, /* delayed= */ 0, /* localRetries= */ 0, periods * notRepublished),
         new ConsumerStatus.Totals(polled, polled, repeated, repeated, periods * broken),

@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,12 @@ final class Customers {
     HANGING_MESSAGE,
     REFUSING_HOSTS,
     /** Calls fail after a connect timeout. */
-    SILENT_HOSTS;
+    SILENT_HOSTS,
+    NONE;
+
+    static Trouble[] allButNone() {
+      return EnumSet.complementOf(EnumSet.of(NONE)).toArray(Trouble[]::new);
+    }
 
     boolean affectsHosts() {
       return this == REFUSING_HOSTS || this == SILENT_HOSTS;
@@ -97,6 +103,7 @@ final class Customers {
   private boolean isBad(int number) {
     return switch (trouble) {
       case BAD_MESSAGE, HANGING_MESSAGE -> number == 0;
+      case NONE -> false;
       case HUNG_CALL -> number == 0 && !hasHung;
       case BAD_KEY -> orders.get(number).customer == 0;
       case REFUSING_HOSTS, SILENT_HOSTS -> orders.get(number).customer < deadHosts;

@@ -23,7 +23,8 @@ import java.util.concurrent.RejectedExecutionException;
 
 /**
  * Something stays broken for a few {@link Customers} for twelve hours. The others must make {@link
- * Progress} until a limit of the manual is due. After the repair, all messages must be handled.
+ * Progress} until a limit of the manual is due, and the {@link Diagnosis} must name the cause.
+ * After the repair, all messages must be handled.
  *
  * <p>Each message costs real time, so the traffic is light, except in the first and the last
  * minutes, and around the first two consumer timeouts.
@@ -46,7 +47,7 @@ final class RandomNight extends RandomSetUp {
     PULL
   }
 
-  private final Trouble trouble = note("trouble", oneOf(Trouble.values()));
+  private final Trouble trouble = note("trouble", drawTrouble());
   private final Handler handler = note("handler", drawHandler());
   private final boolean ordered = draw("orderedBy", 2);
   private final int prefetch = note("prefetch", oneOf(0, 0, 0, 250, 2_000));
@@ -63,6 +64,7 @@ final class RandomNight extends RandomSetUp {
 
   private final List<Instance> instances = new ArrayList<>();
   private final List<MessageConsumer> consumers = new ArrayList<>();
+  private final Diagnosis diagnosis = new Diagnosis(instances, this);
   private int cuts;
   private int lostChannels;
   private double takeoverEnd;
@@ -71,6 +73,12 @@ final class RandomNight extends RandomSetUp {
 
   RandomNight(long seed) {
     super(seed);
+  }
+
+  /** Every tenth night is healthy. */
+  private Trouble drawTrouble() {
+    Trouble drawn = oneOf(Trouble.allButNone());
+    return seed % 10 == 0 ? Trouble.NONE : drawn;
   }
 
   /** {@code pull()} has no {@code backOffOn}. */
@@ -117,6 +125,7 @@ final class RandomNight extends RandomSetUp {
     require(
         Time.within(10 * MINUTE, () -> customers.areAllHandled() && broker.messages("q").isEmpty()),
         "all messages are handled after the repair");
+    diagnosis.requireEnd();
     closed = true;
   }
 
@@ -134,8 +143,31 @@ final class RandomNight extends RandomSetUp {
         broker.store("q", customers.nextMessage(allowedDelay()));
       }
       Time.sleep(messages / rate * random.nextDouble(0.9, 1.1));
+      checkFindings();
     }
     Time.sleep(10 + allowedDelay().orElse(MISTAKEN_OUTAGE));
+  }
+
+  private void checkFindings() {
+    if (!diagnosis.isDue(cuts + broker.consumerTimeouts())) {
+      return;
+    }
+    switch (trouble) {
+      case NONE -> diagnosis.requireNone();
+      case BAD_MESSAGE, BAD_KEY -> {
+        if (ordered && !isDeliveryLimitNear()) {
+          diagnosis.require("waiting-for-retry", "'c0'");
+        }
+      }
+      case HUNG_CALL, HANGING_MESSAGE -> {
+        // A pull consumer knows nothing of a call once its message is redelivered.
+        if (handler != Handler.PULL) {
+          diagnosis.require(
+              handler == Handler.NON_BLOCKING ? "not-acknowledged" : "handler-slow", "");
+        }
+      }
+      case REFUSING_HOSTS, SILENT_HOSTS -> {}
+    }
   }
 
   /** Returns the messages per second. Without an order, each bad one is retried all night. */
@@ -206,6 +238,7 @@ final class RandomNight extends RandomSetUp {
 
   private boolean staysUnacknowledged() {
     return switch (trouble) {
+      case NONE -> false;
       case HUNG_CALL -> ordered;
       case HANGING_MESSAGE -> true;
       default -> !rules.retryQueue();

@@ -19,7 +19,7 @@ abstract class RandomSetUp {
   final SimulatedBroker broker = new SimulatedBroker();
   final SplittableRandom random;
   private final List<String> story = new ArrayList<>();
-  private final long seed;
+  final long seed;
   private AssertionError broken;
 
   /** False if the set-up has turned out to be one for which the manual promises nothing. */

@@ -24,10 +24,10 @@ final class RandomSetUpTest {
     LongStream.range(first, first + 250).forEach(RandomSetUp::run);
   }
 
-  /** Among these seeds are a blocked key, a hung call and dead hosts. */
+  /** Among these seeds are a blocked key, a hung call, dead hosts and a healthy night. */
   @Tag("slow")
   @ParameterizedTest
-  @ValueSource(longs = {1, 3, 11, 39, 41})
+  @ValueSource(longs = {1, 3, 10, 11, 39, 41})
   void goodMessages_flowAllNight(long seed) {
     RandomNight night = new RandomNight(seed);
 

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToDoubleFunction;
 
 /** One instance of the consuming application, with its own connection. */
@@ -32,6 +33,7 @@ final class Application implements AutoCloseable {
   private final Messaging messaging;
   private final HandledMessages messages;
   private final List<CompletableFuture<Void>> pollers = new ArrayList<>();
+  private final AtomicInteger inHandlers = new AtomicInteger(); // messages
   private volatile boolean closed;
 
   Application(FlowCase flowCase, Address address, String queue, HandledMessages messages) {
@@ -96,11 +98,13 @@ final class Application implements AutoCloseable {
   }
 
   private HandledMessages.Call begin(List<Delivery<byte[]>> deliveries) {
+    inHandlers.addAndGet(deliveries.size());
     return messages.begin(deliveries.stream().map(each -> Job.numberOf(each.value())).toList());
   }
 
   private void end(HandledMessages.Call call, List<Delivery<byte[]>> deliveries) {
     messages.end(call);
+    inHandlers.addAndGet(-deliveries.size());
     for (Delivery<byte[]> each : deliveries) {
       if (!call.succeeding().contains(Job.numberOf(each.value()))) {
         each.retry();
@@ -149,7 +153,7 @@ final class Application implements AutoCloseable {
     return (int)
         Math.max(
             gauge.applyAsDouble("unacknowledged"),
-            gauge.applyAsDouble("waiting") + gauge.applyAsDouble("handlers.busy"));
+            gauge.applyAsDouble("waiting") + inHandlers.get());
   }
 
   List<String> findings() {

@@ -9,7 +9,9 @@ import io.floatvalve.faults.run.ConsumerKind;
 import io.floatvalve.faults.run.Draw;
 import io.floatvalve.faults.run.Scenario;
 import io.floatvalve.faults.run.Waiting;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -41,10 +43,17 @@ public final class SteadyScenario extends Scenario {
 
   @Override
   public void runEpisode(String name, Draw draw, Ledger ledger) throws InterruptedException {
+    Path logs =
+        Path.of(
+            System.getProperty("floatvalve.scratch", "target"),
+            "steady-" + System.currentTimeMillis());
+    System.out.println("The latency logs are in " + logs);
     RabbitBroker rabbitBroker = own(RabbitBroker.start(1));
     try (Messaging rabbit = rabbitBroker.connect();
         Messaging pulsar = own(PulsarBroker.start()).connect()) {
       try {
+        rabbit.logLatencies(logs.resolve("rabbit"));
+        pulsar.logLatencies(logs.resolve("pulsar"));
         start(rabbit, "rabbit", ledger);
         start(pulsar, "pulsar", ledger);
         startTrouble(rabbit, "rabbit", rabbitBroker.node().version().startsWith("4.2."), ledger);
@@ -92,9 +101,14 @@ public final class SteadyScenario extends Scenario {
     ledger.reserve(rounds * (int) (inBurst + besideTrouble));
     Growth growth = new Growth(rounds);
     for (int round = 1; round <= rounds; round++) {
-      boolean warmingUp = round <= rounds / 4;
-      burst(warmingUp);
-      silence(warmingUp);
+      int healthyRounds = healthyMinutes() * ROUNDS_PER_MINUTE;
+      if (round == healthyRounds + 1) {
+        System.out.println("The trouble begins at " + Instant.now());
+      }
+      // Bad messages stay in memory, so after the warm-up they would look like a leak.
+      boolean addsBadMessages = round > healthyRounds && round <= rounds / 4;
+      burst(addsBadMessages);
+      silence(addsBadMessages);
       Growth.Level level = Growth.Level.now();
       growth.add(level);
       if (round % ROUNDS_PER_MINUTE == 0) {
@@ -112,12 +126,17 @@ public final class SteadyScenario extends Scenario {
     growth.violations().forEach(ledger::violation);
   }
 
-  /** In the first minute, a consumer still learns which messages keep failing. */
+  /** A report of the latency logs needs some healthy time, to show when the trouble began. */
+  private int healthyMinutes() {
+    return minutes / 20;
+  }
+
+  /** In the first minute of the trouble, a consumer still learns which messages keep failing. */
   private Punctuality.Result judgeProgress(int minute, Ledger ledger) {
     var total = new Punctuality.Result(0, 0);
     for (TroubledQueue queue : troubled) {
       Punctuality.Result result = queue.punctuality.endPeriod(System.nanoTime());
-      if (minute > 1 && !result.isEnough()) {
+      if (minute != healthyMinutes() + 1 && !result.isEnough()) {
         String text = "in minute %d, '%s' has handled %s".formatted(minute, queue.name, result);
         System.out.println(text);
         ledger.violation(text);
@@ -128,21 +147,21 @@ public final class SteadyScenario extends Scenario {
   }
 
   /** Only the queues with trouble get messages, because their traffic must be steady. */
-  private void silence(boolean warmingUp) throws InterruptedException {
+  private void silence(boolean addsBadMessages) throws InterruptedException {
     for (long steps = SILENCE.dividedBy(STEP); steps > 0; steps--) {
-      troubled.forEach(queue -> queue.publish(warmingUp));
+      troubled.forEach(queue -> queue.publish(addsBadMessages));
       TimeUnit.MILLISECONDS.sleep(STEP.toMillis());
     }
   }
 
   /** In each step, one queue is closed with messages in flight, and gets a backlog. */
-  private void burst(boolean warmingUp) throws InterruptedException {
+  private void burst(boolean addsBadMessages) throws InterruptedException {
     long end = System.nanoTime() + BURST.toNanos();
     while (end - System.nanoTime() > 0) {
       long next = System.nanoTime() + STEP.toNanos();
       SteadyQueue chosen = restarted.get(restarts++ % restarted.size());
       queues.forEach(queue -> queue.publish(MESSAGES_PER_STEP));
-      troubled.forEach(queue -> queue.publish(warmingUp));
+      troubled.forEach(queue -> queue.publish(addsBadMessages));
       chosen.stopConsumer();
       chosen.publish(MESSAGES_PER_STEP);
       chosen.restartPublisher();

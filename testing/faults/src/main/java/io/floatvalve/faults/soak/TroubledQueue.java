@@ -81,11 +81,12 @@ final class TroubledQueue {
     builder.start(this::handle);
   }
 
-  /** Bad messages stay in memory, so after the warm-up they would look like a leak. */
-  void publish(boolean warmingUp) {
+  void publish(boolean addsBadMessages) {
     int number = ledger.total(Ledger.PUBLISHED); // One thread publishes to all queues.
     String key = "good " + published % GOOD_CUSTOMERS;
-    if (published++ % MESSAGES_PER_BAD_ONE == 0 && warmingUp && badMessages < MAX_BAD_MESSAGES) {
+    if (published++ % MESSAGES_PER_BAD_ONE == 0
+        && addsBadMessages
+        && badMessages < MAX_BAD_MESSAGES) {
       key = BAD + badMessages++ % trouble.badCustomers;
     } else {
       punctuality.published(number, System.nanoTime());

@@ -5,6 +5,7 @@ import static io.floatvalve.testkit.contract.Waits.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.Latency;
@@ -56,6 +57,33 @@ interface MonitoringContract {
     fixture.waitUntil(() -> fixture.consumerMetrics().waiting() == 0);
     assertThat(fixture.consumerMetrics().reconnects()).isZero();
     assertThat(fixture.events(Event.Type.CONNECTION_LOST)).isEmpty();
+    fixture.closeAndAssertAllAcknowledged(consumer);
+  }
+
+  @Test
+  default void batchThatRunsAfterItsAcknowledgement_isOneBusyHandler(Fixture fixture)
+      throws Exception {
+    fixture.publish("m", 5);
+    Semaphore end = new Semaphore(0);
+    MessageConsumer consumer =
+        fixture
+            .consumer()
+            .concurrency(2)
+            .prefetch(10)
+            .startBatch(
+                5,
+                LIMIT,
+                batch -> {
+                  batch.forEach(Delivery::ack);
+                  assertThat(end.tryAcquire(LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+                });
+    fixture.waitUntil(() -> fixture.consumerMetrics().acknowledged() == 5);
+
+    assertThat(fixture.consumerMetrics().inHandlers()).isEqualTo(1);
+    assertThat(fixture.messaging().explain())
+        .contains("1 of 2 are busy")
+        .containsPattern("unacknowledged +0 messages");
+    end.release();
     fixture.closeAndAssertAllAcknowledged(consumer);
   }
 
