@@ -25,27 +25,18 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("slow")
 final class RecordedRunsTest {
   private static final Map<String, String> CAUSES =
-      Map.of(
-          "the handler became slower",
-          "handler",
-          "the handler failed",
-          "failures",
-          "no queue was bound",
-          "binding",
-          "more messages arrived",
-          "traffic",
-          "the broker or the network",
-          "broker",
-          "was probably paused",
-          "pause",
-          "was probably restarted",
-          "restart",
-          "behind a few keys",
-          "keys",
-          "fewer instances",
-          "instances",
-          "there was no connection",
-          "connection");
+      Map.ofEntries(
+          Map.entry("the handler became slower", "handler"),
+          Map.entry("the handler failed", "failures"),
+          Map.entry("no queue was bound", "binding"),
+          Map.entry("more messages arrived", "traffic"),
+          Map.entry("the broker or the network", "broker"),
+          Map.entry("was probably paused", "pause"),
+          Map.entry("was probably restarted", "restart"),
+          Map.entry("behind a few keys", "keys"),
+          Map.entry("fewer instances", "instances"),
+          Map.entry("there was no connection", "connection"),
+          Map.entry("retry of a failed message", "keys"));
 
   private final Logs logs;
 

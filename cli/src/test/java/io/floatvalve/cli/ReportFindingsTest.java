@@ -157,13 +157,51 @@ final class ReportFindingsTest {
 
   @ParameterizedTest
   @CsvSource({"handler-slow, hung", "waiting-for-retry, retry of a failed message"})
-  void standstillUntilTheEnd_isAnIncident_unlessOtherMessagesPass(String code, String cause)
-      throws IOException {
+  void standstillUntilTheEnd_isAnIncident(String code, String cause) throws IOException {
     String lasting = finding(code, 303, 600);
 
     assertThat(only(logs.output(log("a", at -> at < 300 ? calls(at, 5) : "", lasting))).cause())
         .contains(cause);
-    assertThat(logs.output(log("a", at -> calls(at, 5), lasting))).contains("No incident");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "handler-slow, 303, 100, No incident",
+    "handler-slow, 200, 100, for 6.7 min: a call of the handler hung",
+    "not-acknowledged, 200, 100, for 6.7 min: a call of the handler hung",
+    "handler-slow, 200, 60000, No incident",
+    "waiting-for-retry, 580, 100, No incident",
+    "waiting-for-retry, 0, 100, for 10 min: messages waited for the retry"
+  })
+  void stuckMessageThatOthersPass_isAnIncidentIfItLasts(
+      String code, int from, int callMillis, String verdict) throws IOException {
+    assertThat(logs.output(log("a", at -> foreignCalls(at, callMillis), finding(code, from, 600))))
+        .contains(verdict);
+  }
+
+  @Test
+  void blockedKey_isOneIncident_fromItsFirstFailure_alsoAcrossATakeover() throws IOException {
+    String first =
+        log(
+            "a",
+            at -> calls(at, 5) + (at == 100 ? line("failed_calls", at, 1, 2) : ""),
+            finding("waiting-for-retry", 132, 300));
+    String second =
+        log("b", at -> calls(at, at == 520 ? 415_000 : 5), finding("waiting-for-retry", 332, 520));
+
+    String output = logs.output(first, second);
+
+    assertThat(only(output).start()).isEqualTo(START + 100);
+    assertThat(output).contains("for 7 min: messages waited for the retry", "up to 6.9 min");
+  }
+
+  @Test
+  void outageBesideABlockedKey_staysAnIncidentOfItsOwn() throws IOException {
+    IntFunction<String> outage =
+        at -> at >= 300 && at < 340 ? line("handler", at, 1, 3) + failures(at, 3) : calls(at, 5);
+
+    assertThat(logs.output(log("a", outage, finding("waiting-for-retry", 100, 600))))
+        .contains("2 incidents", "because of an outage", "retry of a failed message");
   }
 
   @ParameterizedTest
@@ -332,10 +370,11 @@ final class ReportFindingsTest {
   }
 
   @Test
-  void findingOfTheWholeLog_isOnlyANote() throws IOException {
+  void findingOfTheWholeLog_isNoIncident_butIsNotedAndDrawn() throws IOException {
     assertThat(logs.output(log("a", at -> foreignCalls(at, 100), finding("handlers-busy", 4, 600))))
         .contains(
             "No incident", "Findings that last the whole log: handlers-busy of billing in a.");
+    assertThat(logs.page()).contains("<li>handlers-busy of billing<svg");
   }
 
   @Test

@@ -69,6 +69,7 @@ record FindingTexts(Recording run, Findings findings) {
   /** If there are too many, those of the incidents are preferred. */
   List<Summary.Band> bands(List<Incident> incidents) {
     List<List<Occurrence>> all = new ArrayList<>(byCode(findings.during(run.span()), run.span()));
+    all.addAll(byCode(findings.permanent(), run.span()));
     Set<Finding> ofIncidents =
         incidents.stream()
             .flatMap(each -> findings.of(each).stream())

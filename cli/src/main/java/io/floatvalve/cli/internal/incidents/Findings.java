@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Tells when each finding of a run was present, and in which instances. */
 final class Findings {
@@ -58,14 +59,14 @@ final class Findings {
         periods.stream()
             .collect(Collectors.groupingBy(each -> instances.nameOf(each.log())))
             .values()) {
-      List<Occurrence> times = join(own);
+      List<Occurrence> times = join(own, FindingPeriods.MAX_BREAK_SECONDS);
       if (fill(times, logged)) {
         permanent.addAll(times);
       } else {
         rest.addAll(own);
       }
     }
-    List<Occurrence> times = joinBusyTimes(join(rest));
+    List<Occurrence> times = joinBusyTimes(join(rest, FindingPeriods.MAX_BREAK_SECONDS));
     (fill(times, logged) ? permanent : temporary).addAll(times);
   }
 
@@ -87,14 +88,14 @@ final class Findings {
                 each -> each.span.start() <= inner.start() + Math.min(60, inner.seconds() / 100));
   }
 
-  private static List<Occurrence> join(List<Period> periods) {
+  private static List<Occurrence> join(List<Period> periods, double maxBreakSeconds) {
     periods.sort(Comparator.comparingDouble(each -> each.span().start()));
     List<Occurrence> joined = new ArrayList<>();
     for (int next = 0; next < periods.size(); ) {
       int first = next++;
       Span span = periods.get(first).span();
       while (next < periods.size()
-          && periods.get(next).span().start() < span.end() + FindingPeriods.MAX_BREAK_SECONDS) {
+          && periods.get(next).span().start() < span.end() + maxBreakSeconds) {
         span = span.including(periods.get(next++).span());
       }
       joined.add(
@@ -138,6 +139,19 @@ final class Findings {
 
   List<Occurrence> of(Incident incident) {
     return temporary.stream().filter(each -> each.belongsTo(incident)).toList();
+  }
+
+  /** Returns the long times of a code in the run, also the permanent ones, joined across breaks. */
+  List<Occurrence> lasting(String code, double minSeconds, double maxBreakSeconds) {
+    return Stream.concat(temporary.stream(), permanent.stream())
+        .filter(each -> each.finding.code().equals(code) && each.span.seconds() >= minSeconds)
+        .flatMap(each -> each.parts.stream())
+        .collect(Collectors.groupingBy(Period::finding))
+        .values()
+        .stream()
+        .flatMap(periods -> join(periods, maxBreakSeconds).stream())
+        .filter(each -> each.span.overlaps(run.span()))
+        .toList();
   }
 
   /** Returns those that last the whole log. */

@@ -189,14 +189,18 @@ final class Incidents {
   /** Returns the incidents in the order of time. */
   List<Incident> list(Findings findings) {
     FindingCause fromFindings = new FindingCause(run, instances, findings);
-    return new UnmeasuredBacklogs(run, instances, findings)
-        .addTo(joinSigns(fromFindings)).stream()
-            .map(
-                each ->
-                    each.kind().hasFailedCalls()
-                        ? new Failures(run::timeline, instances, each.owner()).withCount(each)
-                        : each)
-            .map(fromFindings::explain)
+    List<Incident> explained =
+        new UnmeasuredBacklogs(run, instances, findings)
+            .addTo(joinSigns(fromFindings)).stream()
+                .map(
+                    each ->
+                        each.kind().hasFailedCalls()
+                            ? new Failures(run::timeline, instances, each.owner()).withCount(each)
+                            : each)
+                .map(fromFindings::explain)
+                .toList();
+    return new StuckMessages(run, instances, findings)
+        .addTo(explained).stream()
             .sorted(Comparator.comparingDouble(each -> each.span().start()))
             .toList();
   }

@@ -1,0 +1,144 @@
+package io.floatvalve.cli.internal.incidents;
+
+import io.floatvalve.cli.internal.incidents.Findings.Occurrence;
+import io.floatvalve.cli.internal.incidents.Incident.Kind;
+import io.floatvalve.cli.internal.series.Recording;
+import io.floatvalve.cli.internal.series.SeriesName;
+import io.floatvalve.cli.internal.series.Span;
+import io.floatvalve.cli.internal.series.Timeline;
+import io.floatvalve.cli.internal.series.Timeline.Step;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Makes an incident of a key that stays blocked, and of a call that hangs. Other messages pass, so
+ * the latencies show at most a few failures at the start, and long waits at the end. The finding
+ * gives the whole duration, and its incident replaces those parts.
+ */
+record StuckMessages(Recording run, Instances instances, Findings findings) {
+  private static final double MIN_BLOCKED_SECONDS = 30;
+  private static final double MIN_HUNG_SECONDS = 300;
+  private static final double MIN_USUAL_CALLS = 100;
+
+  /** How long a consumer takes to report a blocked key, and its log to notice that. */
+  private static final double NOTICE_SECONDS = 35;
+
+  /** A takeover interrupts a finding for up to this time. */
+  private static final double NEAR_SECONDS = 60;
+
+  List<Incident> addTo(List<Incident> known) {
+    List<Incident> all = new ArrayList<>(known);
+    findings
+        .lasting("waiting-for-retry", MIN_BLOCKED_SECONDS, NEAR_SECONDS)
+        .forEach(time -> addBlockedKey(all, time));
+    for (String code : List.of("handler-slow", "not-acknowledged")) {
+      findings.lasting(code, MIN_HUNG_SECONDS, NEAR_SECONDS).stream()
+          .filter(this::exceedsUsualCalls)
+          .forEach(time -> addHungCall(all, time));
+    }
+    return all;
+  }
+
+  /** If other failures fill the same time, their incident is enough. */
+  private void addBlockedKey(List<Incident> all, Occurrence time) {
+    Incident found = incident(time, sinceFirstFailure(time), FindingMeaning.WAITING_FOR_RETRY);
+    Predicate<Incident> firstFailures =
+        each ->
+            each.kind().hasFailedCalls() && beginTogether(each, found) && !doMostCallsFail(each);
+    if (all.stream()
+        .filter(each -> each.concerns(time.finding()) && each.kind().hasFailedCalls())
+        .filter(each -> each.span().sharedSeconds(found.span()) > 0.9 * found.span().seconds())
+        .allMatch(firstFailures)) {
+      replace(all, found, firstFailures);
+    }
+  }
+
+  /** {@code handler-slow} also means that all calls are slower, which the latencies show. */
+  private void addHungCall(List<Incident> all, Occurrence time) {
+    Incident found = incident(time, sinceStartOfCall(time), FindingMeaning.HANDLER_SLOW);
+    if (longestCallSeconds(time) >= time.span().seconds() / 2
+        || all.stream()
+            .filter(each -> each.concerns(time.finding()) && each.kind() != Kind.UNKNOWN)
+            .noneMatch(each -> each.covers(found.span()))) {
+      replace(all, found, each -> each.kind() == Kind.HANDLER && endTogether(each, found));
+    }
+  }
+
+  private Incident incident(Occurrence time, Span whole, FindingMeaning meaning) {
+    SeriesName owner = time.finding().owner();
+    Span span = whole.within(run.span());
+    List<String> affected = findings.instancesOf(List.of(time), span);
+    boolean lastsToTheEnd = span.end() >= run.span().end() - Incidents.SAME_TROUBLE_SECONDS;
+    return new Incident(
+            Kind.UNKNOWN,
+            owner,
+            span,
+            lastsToTheEnd ? "it lasted until the logs end" : "it ended before the logs do")
+        .causedBy(meaning.cause, meaning.advice)
+        .in(affected.size() < instances.during(owner, span).size() ? affected : List.of());
+  }
+
+  private static void replace(List<Incident> all, Incident found, Predicate<Incident> isPart) {
+    List<Incident> parts =
+        all.stream()
+            .filter(each -> each.owner().hasSameOwner(found.owner()))
+            .filter(each -> each.span().start() > found.span().start() - NEAR_SECONDS)
+            .filter(each -> isPart.test(each) || isItsBacklog(each, found))
+            .toList();
+    all.removeAll(parts);
+    double wait = parts.stream().mapToDouble(Incident::waitMillis).max().orElse(0);
+    all.add(found.withWait(found.owner(), wait));
+  }
+
+  private static boolean isItsBacklog(Incident other, Incident found) {
+    return (other.kind() == Kind.UNKNOWN || other.kind() == Kind.TRAFFIC)
+        && other.span().overlaps(found.span())
+        && (other.cause().equals(found.cause())
+            || other.cause().equals(FindingMeaning.HANDLERS_IDLE.cause)
+            || (other.waitMillis() > 0 && beginTogether(other, found)));
+  }
+
+  private static boolean beginTogether(Incident a, Incident b) {
+    return Math.abs(a.span().start() - b.span().start()) < NEAR_SECONDS;
+  }
+
+  private static boolean endTogether(Incident a, Incident b) {
+    return Math.abs(a.span().end() - b.span().end()) < NEAR_SECONDS;
+  }
+
+  /** Then no single key is the cause. */
+  private boolean doMostCallsFail(Incident failures) {
+    SeriesName owner = failures.owner();
+    return 2 * run.timeline(owner.failures()).count(failures.span())
+        > run.timeline(owner).count(failures.span());
+  }
+
+  private Span sinceFirstFailure(Occurrence time) {
+    Span before = new Span(time.span().start() - NOTICE_SECONDS, time.span().start());
+    return run.timeline(time.finding().owner().failures()).steps(before).stream()
+        .map(step -> step.span().within(before))
+        .reduce(time.span(), Span::including);
+  }
+
+  private Span sinceStartOfCall(Occurrence time) {
+    Span span = time.span();
+    double certain = 0.99 * longestCallSeconds(time); // a histogram rounds up
+    return span.including(new Span(span.end() - certain, span.end()));
+  }
+
+  /** A call is logged only when it ends. */
+  private double longestCallSeconds(Occurrence time) {
+    Span end = new Span(time.span().end(), time.span().end());
+    Timeline calls = run.timeline(time.finding().owner());
+    return calls.maxMillis(end.widenedBy(Incidents.SAME_TROUBLE_SECONDS)) / 1e3;
+  }
+
+  /** A consumer of long jobs reports its first calls, until it knows their usual time. */
+  private boolean exceedsUsualCalls(Occurrence time) {
+    List<Step> steps = run.timeline(time.finding().owner()).steps();
+    return !steps.isEmpty()
+        && 1e3 * time.span().seconds()
+            > MIN_USUAL_CALLS * Timeline.quantile(steps, Step::maxMillis, 0.5);
+  }
+}
