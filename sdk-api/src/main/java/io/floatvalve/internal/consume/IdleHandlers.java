@@ -82,7 +82,10 @@ final class IdleHandlers {
 
   private boolean areOnlyRetriesWaiting(long now) {
     InboundDelivery oldest = unsettled.oldest();
-    boolean waitsLong = oldest != null && now - oldest.receivedNanos >= LONG_WAIT_NANOS;
+    boolean waitsLong =
+        keys.withWaitingMessages() > 0
+            && oldest != null
+            && now - oldest.receivedNanos >= LONG_WAIT_NANOS;
     return areMostBehindFailures() && !waitsLong && !selector.isAtLimit();
   }
 

@@ -102,11 +102,12 @@ final class BlockedKeyFindingTest {
   }
 
   @Test
-  void failingMessageWithNoneBehindIt_isNoFinding() {
+  void failingMessagesWithNoneBehindThem_areNoFinding() {
+    fails = each -> number(each) < 60 && number(each) % 5 == 0;
     keyOf = number -> "order-" + number;
     byKey().start(this::handle);
 
-    assertThat(firstFindings(60)).containsOnly("");
+    assertThat(firstFindings(90)).containsOnly("");
   }
 
   @Test

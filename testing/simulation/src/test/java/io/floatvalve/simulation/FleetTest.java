@@ -55,6 +55,19 @@ final class FleetTest {
   }
 
   @Test
+  void roundTrip_isAGauge() {
+    Instance far = time.broker.connect();
+    far.network.setRoundTrip(0.3);
+    far.consumer("other").start(each -> {});
+    Time.sleep(10);
+
+    assertThat(far.metrics())
+        .filteredOn(each -> each.name().equals("floatvalve.consumer.round.trip.seconds"))
+        .singleElement()
+        .satisfies(gauge -> assertThat(gauge.value()).isBetween(0.29, 0.35));
+  }
+
+  @Test
   void slowInstance_keepsTheWorkOfHalfASecond() {
     assertThat(mostHeldAfterAChangeTo(Answer.doneAfter(0.4))).isBetween(4, 4 + 5);
   }
