@@ -59,7 +59,10 @@ final class FleetTest {
     Instance far = time.broker.connect();
     far.network.setRoundTrip(0.3);
     far.consumer("other").start(each -> {});
-    Time.sleep(10);
+    for (int i = 0; i < 500; i++) {
+      time.broker.store("other", Message.builder(new byte[1]).build());
+      Time.sleep(0.01);
+    }
 
     assertThat(far.metrics())
         .filteredOn(each -> each.name().equals("floatvalve.consumer.round.trip.seconds"))

@@ -19,6 +19,7 @@ import java.util.function.Predicate;
 record StuckMessages(Recording run, Instances instances, Findings findings) {
   private static final double MIN_BLOCKED_SECONDS = 30;
   private static final double MIN_HUNG_SECONDS = 300;
+  private static final double MOST = 0.9;
   private static final double MIN_USUAL_CALLS = 100;
 
   /** How long a consumer takes to report a blocked key, and its log to notice that. */
@@ -40,18 +41,30 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
     return all;
   }
 
-  /** If other failures fill the same time, their incident is enough. */
+  /** If many messages fail at the same time, their incident has the better cause. */
   private void addBlockedKey(List<Incident> all, Occurrence time) {
     Incident found = incident(time, sinceFirstFailure(time), FindingMeaning.WAITING_FOR_RETRY);
-    Predicate<Incident> firstFailures =
-        each ->
-            each.kind().hasFailedCalls() && beginTogether(each, found) && !doMostCallsFail(each);
-    if (all.stream()
-        .filter(each -> each.concerns(time.finding()) && each.kind().hasFailedCalls())
-        .filter(each -> each.span().sharedSeconds(found.span()) > 0.9 * found.span().seconds())
-        .allMatch(firstFailures)) {
-      replace(all, found, firstFailures);
+    for (int i = 0; i < all.size(); i++) {
+      Incident known = all.get(i);
+      if (known.concerns(time.finding()) && known.kind().hasFailedCalls() && causes(known, found)) {
+        Span whole = new Span(known.span().start(), found.span().end());
+        all.set(i, known.with(new Incident(known.kind(), known.owner(), whole, "").in(known.instances())));
+        return;
+      }
     }
+    replace(
+        all,
+        found,
+        each -> each.kind() == Kind.FAILURES && beginTogether(each, found) && !doMostCallsFail(each));
+  }
+
+  private boolean causes(Incident failures, Incident blocked) {
+    if (!beginTogether(failures, blocked)) {
+      return failures.span().sharedSeconds(blocked.span()) > MOST * blocked.span().seconds();
+    }
+    return failures.kind() == Kind.UNDECODABLE
+        || doMostCallsFail(blocked)
+        || (doMostCallsFail(failures) && failures.covers(blocked.span()));
   }
 
   /** {@code handler-slow} also means that all calls are slower, which the latencies show. */
@@ -107,11 +120,10 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
     return Math.abs(a.span().end() - b.span().end()) < NEAR_SECONDS;
   }
 
-  /** Then no single key is the cause. */
-  private boolean doMostCallsFail(Incident failures) {
-    SeriesName owner = failures.owner();
-    return 2 * run.timeline(owner.failures()).count(failures.span())
-        > run.timeline(owner).count(failures.span());
+  private boolean doMostCallsFail(Incident incident) {
+    SeriesName owner = incident.owner();
+    return 2 * run.timeline(owner.failures()).count(incident.span())
+        > run.timeline(owner).count(incident.span());
   }
 
   private Span sinceFirstFailure(Occurrence time) {
