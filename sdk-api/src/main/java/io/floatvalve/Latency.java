@@ -4,7 +4,7 @@ import org.HdrHistogram.Histogram;
 
 /**
  * The latencies of a publisher or consumer since it was opened. {@code toString} returns them as a
- * table.
+ * table. The error of a value is at most 1 % or 1 µs. A latency above 30 days counts as 30 days.
  */
 public interface Latency {
   /** The stages of publishing and consuming that are measured. */

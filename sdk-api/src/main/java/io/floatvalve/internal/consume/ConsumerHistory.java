@@ -6,6 +6,7 @@ import io.floatvalve.internal.health.ConsumerStatus;
 import io.floatvalve.internal.health.LastSeconds;
 import io.floatvalve.internal.health.StallDetector;
 import io.floatvalve.internal.health.Timing;
+import io.floatvalve.internal.latency.Distribution;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.latency.LatencyView;
 import io.floatvalve.internal.spi.Observation;
@@ -23,7 +24,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConsumerHistory {
   private record Sample(
-      long nanos, ConsumerStatus status, long arrived, long broken, LatencySnapshot latencies) {}
+      long nanos, ConsumerStatus status, long arrived, long broken, LatencySnapshot latencies) {
+    Timing until(LatencySnapshot later, String stage) {
+      return Timing.of(later.stageOrEmpty(stage).since(latencies.stageOrEmpty(stage)));
+    }
+  }
 
   private static final int LAST_CALLS = 20;
 
@@ -37,8 +42,8 @@ final class ConsumerHistory {
   private long openedNanos;
 
   // At least `LAST_CALLS` lie between these two, once there have been so many.
-  private LatencySnapshot olderMark = LatencySnapshot.empty();
-  private LatencySnapshot newerMark = olderMark;
+  private Distribution olderMark = Distribution.EMPTY;
+  private Distribution newerMark = olderMark;
 
   private long arrivedNanos;
   private long settledNanos;
@@ -115,15 +120,16 @@ final class ConsumerHistory {
           last.polled() == newest.status.polled() && last.settled() == newest.status.settled();
       samples.add(
           now, new Sample(now, last, arrived, broken, same ? newest.latencies : latencies.get()));
-      if (!same && calls(samples.newest().latencies) >= calls(newerMark) + LAST_CALLS) {
+      Distribution calls = calls(samples.newest().latencies);
+      if (calls.count() >= newerMark.count() + LAST_CALLS) {
         olderMark = newerMark;
-        newerMark = samples.newest().latencies;
+        newerMark = calls;
       }
     }
   }
 
-  private static long calls(LatencySnapshot latencies) {
-    return latencies.stage("started-handled").map(LatencySnapshot.Stage::count).orElse(0L);
+  private static Distribution calls(LatencySnapshot latencies) {
+    return latencies.stageOrEmpty("started-handled");
   }
 
   /** Returns whether the consumer runs, has no messages, and has not changed for this time. */
@@ -149,17 +155,16 @@ final class ConsumerHistory {
 
   Recent recent(long now, LatencySnapshot all) {
     Sample base = samples.twoSecondsAgo(now);
-    LatencySnapshot recent = all.since(base.latencies);
-    Timing age = Timing.of(recent, "stored-arrived");
+    Timing age = base.until(all, "stored-arrived");
     return new Recent(
         Duration.ofNanos(Math.max(1, now - base.nanos)),
         arrived - base.arrived,
         Math.max(0, broken - base.broken),
-        Timing.of(recent, "started-handled"),
-        Timing.of(all.since(samples.oneSecondAgo(now).latencies), "started-handled"),
-        Timing.of(all.since(olderMark), "started-handled"),
-        Timing.of(recent, "arrived-started"),
-        age.count() > 0 ? age : Timing.of(recent, "published-arrived"));
+        base.until(all, "started-handled"),
+        samples.oneSecondAgo(now).until(all, "started-handled"),
+        Timing.of(calls(all).since(olderMark)),
+        base.until(all, "arrived-started"),
+        age.count() > 0 ? age : base.until(all, "published-arrived"));
   }
 
   Since since(long now) {

@@ -1,10 +1,8 @@
 package io.floatvalve.internal.health;
 
+import io.floatvalve.internal.latency.Distribution;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import java.time.Duration;
-import java.util.Optional;
-import org.HdrHistogram.Histogram;
-import org.HdrHistogram.HistogramIterationValue;
 
 /**
  * The percentiles of one latency, such as the confirm time, as the health rules use them. All are
@@ -17,43 +15,25 @@ public record Timing(
 
   /** Returns the percentiles of a stage, or {@link #NONE} if it has no samples. */
   public static Timing of(LatencySnapshot latencies, String stage) {
-    Optional<LatencySnapshot.Stage> found = latencies.stage(stage);
-    if (found.isEmpty() || found.get().count() == 0) {
+    return of(latencies.stageOrEmpty(stage));
+  }
+
+  public static Timing of(Distribution latencies) {
+    if (latencies.count() == 0) {
       return NONE;
     }
-    return of(found.get().histogram());
+    return new Timing(
+        latencies.count(),
+        Duration.ofNanos(latencies.nanosAt(0)),
+        Duration.ofNanos(latencies.nanosAt(50)),
+        Duration.ofNanos(latencies.nanosAt(99)),
+        Duration.ofNanos(latencies.nanosAt(100)),
+        Duration.ofNanos((long) (latencies.sumNanos() / latencies.count())));
   }
 
   /** Returns the percentiles of those samples of a stage that are not also in another one. */
   public static Timing without(LatencySnapshot latencies, String stage, String subset) {
-    Optional<LatencySnapshot.Stage> all = latencies.stage(stage);
-    Optional<LatencySnapshot.Stage> some = latencies.stage(subset);
-    if (all.isEmpty() || some.isEmpty()) {
-      return of(latencies, stage);
-    }
-    Histogram whole = all.get().histogram();
-    Histogram leftOut = some.get().histogram();
-    Histogram rest = new Histogram(whole);
-    // The two are not read at the same instant, so Histogram.subtract could throw.
-    for (HistogramIterationValue each : whole.recordedValues()) {
-      long value = each.getValueIteratedTo();
-      long count =
-          each.getCountAtValueIteratedTo()
-              - (value > leftOut.getMaxValue() ? 0 : leftOut.getCountAtValue(value));
-      if (count > 0) {
-        rest.recordValueWithCount(value, count);
-      }
-    }
-    return of(rest);
-  }
-
-  private static Timing of(Histogram recorded) {
-    return new Timing(
-        recorded.getTotalCount(),
-        Duration.ofNanos(recorded.getValueAtPercentile(0)),
-        Duration.ofNanos(recorded.getValueAtPercentile(50)),
-        Duration.ofNanos(recorded.getValueAtPercentile(99)),
-        Duration.ofNanos(recorded.getMaxValue()),
-        Duration.ofNanos((long) recorded.getMean()));
+    // The two are not read at the same instant, so the subset can have samples of its own.
+    return of(latencies.stageOrEmpty(stage).without(latencies.stageOrEmpty(subset)));
   }
 }

@@ -4,7 +4,6 @@ import io.floatvalve.Latency;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -55,12 +54,15 @@ public record LatencyView(LatencySnapshot snapshot, Map<Latency.Stage, String> n
     return new LatencyView(snapshot, CONSUMER_STAGES);
   }
 
+  public Distribution distribution(Stage stage) {
+    String name = names.get(stage);
+    return name == null ? Distribution.EMPTY : snapshot.stageOrEmpty(name);
+  }
+
   @Override
   public Histogram histogram(Stage stage) {
-    return Optional.ofNullable(names.get(stage))
-        .flatMap(snapshot::stage)
-        .map(LatencySnapshot.Stage::histogram)
-        .orElseGet(() -> new Histogram(2));
+    Distribution latencies = distribution(stage);
+    return latencies.count() == 0 ? new Histogram(2) : latencies.histogram();
   }
 
   @Override
@@ -100,7 +102,12 @@ public record LatencyView(LatencySnapshot snapshot, Map<Latency.Stage, String> n
 
   private static String time(long nanos) {
     double millis = nanos / 1e6;
-    if (millis >= 1_000) {
+    double hours = millis / 3_600_000;
+    if (hours >= 48) {
+      return String.format(Locale.ROOT, "%.1f days", hours / 24);
+    } else if (hours >= 1) {
+      return String.format(Locale.ROOT, "%.2f h", hours);
+    } else if (millis >= 1_000) {
       return String.format(Locale.ROOT, "%.1f s", millis / 1_000);
     }
     return String.format(Locale.ROOT, millis < 10 ? "%.2f ms" : "%.0f ms", millis);

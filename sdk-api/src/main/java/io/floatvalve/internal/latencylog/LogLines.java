@@ -3,6 +3,7 @@ package io.floatvalve.internal.latencylog;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.floatvalve.Latency;
+import io.floatvalve.internal.latency.Distribution;
 import io.floatvalve.internal.latency.LatencyView;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,6 +29,9 @@ public final class LogLines {
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private final HistogramLogWriter writer =
       new HistogramLogWriter(new PrintStream(bytes, true, UTF_8));
+
+  /** Each new histogram would allocate its own buffers for encoding. */
+  private final Histogram reused = Distribution.EMPTY.histogram();
 
   /** Returns the lines with which a file begins. */
   public static byte[] header(long startMillis) {
@@ -64,7 +68,9 @@ public final class LogLines {
     for (Latency.Stage stage : Latency.Stage.values()) {
       add(
           name + "." + stage.name().toLowerCase(Locale.ROOT),
-          interval.histogram(stage),
+          interval instanceof LatencyView view
+              ? histogramOf(view.distribution(stage))
+              : interval.histogram(stage),
           startMillis,
           endMillis);
     }
@@ -79,9 +85,14 @@ public final class LogLines {
               LatencyView.RETURNED)) {
         view.snapshot()
             .stage(series)
-            .ifPresent(each -> add(name + "." + series, each.histogram(), startMillis, endMillis));
+            .ifPresent(each -> add(name + "." + series, histogramOf(each), startMillis, endMillis));
       }
     }
+  }
+
+  private Histogram histogramOf(Distribution latencies) {
+    reused.reset();
+    return latencies.addTo(reused);
   }
 
   private void add(String tag, Histogram histogram, long startMillis, long endMillis) {

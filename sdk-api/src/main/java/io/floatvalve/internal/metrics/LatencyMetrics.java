@@ -1,11 +1,10 @@
 package io.floatvalve.internal.metrics;
 
 import io.floatvalve.Latency;
+import io.floatvalve.internal.latency.Distribution;
 import io.floatvalve.internal.latency.LatencyView;
 import java.util.List;
 import java.util.Locale;
-import org.HdrHistogram.Histogram;
-import org.HdrHistogram.HistogramIterationValue;
 
 /** Turns latency histograms into metrics. This happens when they are read, not for each message. */
 public final class LatencyMetrics {
@@ -30,12 +29,12 @@ public final class LatencyMetrics {
   /** Adds gauges. They are NaN for a stage without latencies. */
   public void addPercentiles(MetricList list, String name, LatencyView recent) {
     for (Latency.Stage stage : recent.names().keySet()) {
-      Histogram histogram = recent.histogram(stage);
+      Distribution latencies = recent.distribution(stage);
       for (String percentile : PERCENTILES) {
         double seconds =
-            histogram.getTotalCount() == 0
+            latencies.count() == 0
                 ? Double.NaN
-                : histogram.getValueAtPercentile(Double.parseDouble(percentile)) / NANOS_PER_SECOND;
+                : latencies.nanosAt(Double.parseDouble(percentile)) / NANOS_PER_SECOND;
         list.gauge(
             prefix + "seconds",
             seconds,
@@ -52,37 +51,30 @@ public final class LatencyMetrics {
   /** Adds the buckets, the count and the sum of each stage. */
   public void addCounters(MetricList list, String name, LatencyView all) {
     for (Latency.Stage stage : all.names().keySet()) {
-      addCounters(list, name, word(stage), all.histogram(stage));
+      addCounters(list, name, word(stage), all.distribution(stage));
     }
   }
 
-  private void addCounters(MetricList list, String name, String stage, Histogram histogram) {
+  private void addCounters(MetricList list, String name, String stage, Distribution latencies) {
     // Not "bucket": Prometheus reserves that suffix for the histograms of its own client.
     String buckets = prefix + "buckets";
     for (String bound : BOUNDS) {
-      list.counter(buckets, countUpTo(histogram, bound), role, name, "stage", stage, "le", bound);
+      list.counter(buckets, countUpTo(latencies, bound), role, name, "stage", stage, "le", bound);
     }
-    long count = histogram.getTotalCount();
+    long count = latencies.count();
     list.counter(buckets, count, role, name, "stage", stage, "le", "+Inf");
     list.counter(prefix + "count", count, role, name, "stage", stage);
-    list.counter(prefix + "sum.seconds", sumSeconds(histogram), role, name, "stage", stage);
+    list.counter(
+        prefix + "sum.seconds",
+        latencies.sumNanos() / NANOS_PER_SECOND,
+        role,
+        name,
+        "stage",
+        stage);
   }
 
-  private static long countUpTo(Histogram histogram, String seconds) {
-    long nanos = Math.round(Double.parseDouble(seconds) * NANOS_PER_SECOND);
-    return nanos >= histogram.getMaxValue()
-        ? histogram.getTotalCount()
-        : histogram.getCountBetweenValues(0, nanos);
-  }
-
-  private static double sumSeconds(Histogram histogram) {
-    double nanos = 0;
-    for (HistogramIterationValue each : histogram.recordedValues()) {
-      nanos +=
-          (double) histogram.medianEquivalentValue(each.getValueIteratedTo())
-              * each.getCountAtValueIteratedTo();
-    }
-    return nanos / NANOS_PER_SECOND;
+  private static long countUpTo(Distribution latencies, String seconds) {
+    return latencies.countUpTo(Math.round(Double.parseDouble(seconds) * NANOS_PER_SECOND));
   }
 
   private static String word(Latency.Stage stage) {

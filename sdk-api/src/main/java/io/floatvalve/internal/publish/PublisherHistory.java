@@ -11,7 +11,7 @@ import io.floatvalve.internal.health.PublisherStatus;
 import io.floatvalve.internal.health.StallDetector;
 import io.floatvalve.internal.health.Throttle;
 import io.floatvalve.internal.health.Timing;
-import io.floatvalve.internal.latency.LatencySnapshot;
+import io.floatvalve.internal.latency.Distribution;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -34,7 +34,7 @@ final class PublisherHistory {
     }
   }
 
-  private record Sample(Outcomes outcomes, long responses, LatencySnapshot latencies) {}
+  private record Sample(Outcomes outcomes, long responses, Distribution confirms) {}
 
   private final PublishLatency latency;
   private final long stallNanos;
@@ -52,7 +52,7 @@ final class PublisherHistory {
     respondedNanos = now;
     windowNotFullNanos = now;
     Outcomes none = new Outcomes(now, Map.of());
-    samples = new LastSeconds<>(now, new Sample(none, 0, LatencySnapshot.empty()));
+    samples = new LastSeconds<>(now, new Sample(none, 0, Distribution.EMPTY));
     lastMinute.add(none);
   }
 
@@ -71,8 +71,7 @@ final class PublisherHistory {
       Sample newest = samples.newest();
       boolean same = responses == newest.responses;
       samples.add(
-          status.nanos(),
-          new Sample(outcomes, responses, same ? newest.latencies : latency.snapshot()));
+          status.nanos(), new Sample(outcomes, responses, same ? newest.confirms : confirmTimes()));
     }
     if (status.nanos() - lastMinute.getLast().nanos >= MINUTE_NANOS / 6) {
       lastMinute.add(outcomes);
@@ -117,8 +116,7 @@ final class PublisherHistory {
     long now = status.nanos();
     Sample base = samples.twoSecondsAgo(now);
     Outcomes minute = lastMinute.getFirst();
-    LatencySnapshot all = latency.snapshot();
-    LatencySnapshot recent = all.since(base.latencies);
+    Distribution confirms = confirmTimes();
     return new PublisherSnapshot(
         displayName,
         status,
@@ -134,12 +132,17 @@ final class PublisherHistory {
             minute.addedUntil(status, Kind.RETURNED) + minute.addedUntil(status, Kind.NACKED),
             minute.addedUntil(status, Kind.UNKNOWN),
             minute.addedUntil(status, Kind.NOT_SENT),
-            Timing.of(recent, "sent-confirmed")),
-        Timing.of(all, "sent-confirmed"),
+            Timing.of(confirms.since(base.confirms))),
+        Timing.of(confirms),
         Duration.ofNanos(longestPause),
         throttle,
         peaks,
         view);
+  }
+
+  /** Takes a snapshot of all stages, because that also frees the memory of their recorders. */
+  private Distribution confirmTimes() {
+    return latency.snapshot().stageOrEmpty("sent-confirmed");
   }
 
   private static Duration sinceNanos(long now, long then) {

@@ -1,6 +1,7 @@
 package io.floatvalve.internal.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 import static org.awaitility.Awaitility.await;
 
 import io.floatvalve.Codec;
@@ -48,6 +49,20 @@ final class ConsumerLatencyTest extends ConsumerFixture {
                   assertThat(count(consumer.latency(), stage))
                       .as("%s", stage)
                       .isEqualTo(measured.contains(stage) ? 100 : 0));
+    }
+  }
+
+  @Test
+  void messageThatWasPublishedDaysAgo_hasThatLatency() throws Exception {
+    Duration age = Duration.ofDays(3);
+    broker.publisherClockAheadMillis = -age.toMillis();
+    PullConsumer<byte[]> consumer = consumer().pull();
+    broker.publish(1);
+    next(consumer).ack();
+
+    for (Stage stage : Set.of(Stage.TRANSIT, Stage.END_TO_END)) {
+      assertThat(consumer.latency().histogram(stage).getMaxValue())
+          .isCloseTo(age.toNanos(), withinPercentage(1));
     }
   }
 

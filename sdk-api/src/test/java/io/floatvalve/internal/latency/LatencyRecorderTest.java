@@ -3,6 +3,7 @@ package io.floatvalve.internal.latency;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,9 +18,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LatencyRecorderTest {
+  private static final long THIRTY_DAYS = Duration.ofDays(30).toNanos();
+
   private final Lock lock = new ReentrantLock();
 
-  private static LatencySnapshot.Stage stage(LatencyRecorder recorder) {
+  private static Distribution stage(LatencyRecorder recorder) {
     return LatencyRecorder.snapshot(List.of(recorder)).stage("s").orElseThrow();
   }
 
@@ -38,15 +41,14 @@ class LatencyRecorderTest {
   @Test
   void valuesAboveTheMaximum_areCountedAsTheMaximum() {
     var recorder = new LatencyRecorder("s", lock);
-    for (long value :
-        new long[] {3_600_000_000_001L, 3_600_000_000_000_000L, Long.MAX_VALUE, 0, 1}) {
+    for (long value : new long[] {THIRTY_DAYS + 1, 1_000 * THIRTY_DAYS, Long.MAX_VALUE, 0, 1}) {
       recorder.record(value);
     }
-    recorder.record(3_600_000_000_000L);
+    recorder.record(THIRTY_DAYS);
 
     assertThat(stage(recorder).count()).isEqualTo(6);
     assertThat(stage(recorder).histogram().getMaxValue())
-        .isCloseTo(3_600_000_000_000L, Percentage.withPercentage(1));
+        .isCloseTo(THIRTY_DAYS, Percentage.withPercentage(1));
   }
 
   /** Latencies are negative if the clocks of two machines differ. */
@@ -74,17 +76,15 @@ class LatencyRecorderTest {
   @Test
   void percentiles_equalThoseOfHdrHistogram() {
     var recorder = new LatencyRecorder("s", lock);
-    Histogram own =
-        new Histogram(
-            LatencyRecorder.LOWEST_NANOS, LatencyRecorder.HIGHEST_NANOS, LatencyRecorder.DIGITS);
-    for (long base = 1; base < LatencyRecorder.HIGHEST_NANOS; base = base * 5 / 4 + 1) {
+    Histogram own = new Histogram(1_000, THIRTY_DAYS, 2);
+    for (long base = 1; base < THIRTY_DAYS; base = base * 5 / 4 + 1) {
       for (long value = base - 1; value <= base + 1; value++) {
         recorder.record(value);
         own.recordValue(value);
       }
     }
-    own.recordValue(LatencyRecorder.HIGHEST_NANOS);
-    recorder.record(LatencyRecorder.HIGHEST_NANOS);
+    own.recordValue(THIRTY_DAYS);
+    recorder.record(THIRTY_DAYS);
 
     Histogram copy = stage(recorder).histogram();
     assertThat(copy.getTotalCount()).isEqualTo(own.getTotalCount());
@@ -120,10 +120,8 @@ class LatencyRecorderTest {
   @Test
   void latencies_areComplete_afterSeveralSnapshots() {
     var recorder = new LatencyRecorder("s", lock);
-    Histogram own =
-        new Histogram(
-            LatencyRecorder.LOWEST_NANOS, LatencyRecorder.HIGHEST_NANOS, LatencyRecorder.DIGITS);
-    for (long nanos : new long[] {5_000_000, 1, 3_600_000_000_000L, 5_000_000, 700_000, 0}) {
+    Histogram own = new Histogram(1_000, THIRTY_DAYS, 2);
+    for (long nanos : new long[] {5_000_000, 1, THIRTY_DAYS, 5_000_000, 700_000, 0}) {
       recorder.record(nanos);
       own.recordValue(nanos);
       assertThat(stage(recorder).histogram()).isEqualTo(own);
@@ -152,9 +150,7 @@ class LatencyRecorderTest {
       threads.add(thread);
     }
     threads.forEach(Thread::start);
-    Histogram sum =
-        new Histogram(
-            LatencyRecorder.LOWEST_NANOS, LatencyRecorder.HIGHEST_NANOS, LatencyRecorder.DIGITS);
+    Histogram sum = new Histogram(1_000, THIRTY_DAYS, 2);
     LatencySnapshot before = new LatencySnapshot(Map.of());
     boolean alive = true;
     while (alive) {

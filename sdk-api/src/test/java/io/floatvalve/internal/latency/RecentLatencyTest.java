@@ -18,7 +18,7 @@ final class RecentLatencyTest {
 
   private long countAt(long now) {
     LatencySnapshot all = LatencyRecorder.snapshot(List.of(recorder));
-    return recent.at(now, all).stage("s").map(LatencySnapshot.Stage::count).orElse(0L);
+    return recent.at(now, all).stage("s").map(Distribution::count).orElse(0L);
   }
 
   @Test

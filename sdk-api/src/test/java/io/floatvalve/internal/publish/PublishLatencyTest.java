@@ -107,17 +107,17 @@ class PublishLatencyTest {
    * nevertheless.
    */
   @Test
-  void latencyOfADay_isCountedAsTheMaximum() throws Exception {
+  void latencyOf60Days_isCountedAsTheMaximum() throws Exception {
     broker.confirmImmediately = true;
     var publisher = builder().open();
     long day = TimeUnit.DAYS.toNanos(1);
 
     PublishOutcome outcome =
-        publisher.publishAsync(MESSAGE, System.nanoTime() - day).get(30, TimeUnit.SECONDS);
+        publisher.publishAsync(MESSAGE, System.nanoTime() - 60 * day).get(30, TimeUnit.SECONDS);
 
     assertThat(outcome.kind()).isEqualTo(Kind.CONFIRMED);
     assertThat(publisher.latency().histogram(Stage.PUBLISH).getMaxValue())
-        .isCloseTo(day / 24, within(day / 1_000));
+        .isCloseTo(30 * day, within(30 * day / 100));
   }
 
   /**

@@ -27,10 +27,12 @@ public final class Durations {
       return Html.axisNumber(millis) + " ms";
     } else if (millis < 60e3) {
       return Html.axisNumber(millis / 1e3) + " s";
+    } else if (millis < 3600e3) {
+      return Html.axisNumber(millis / 60e3) + " min";
     }
-    return millis < 3600e3
-        ? Html.axisNumber(millis / 60e3) + " min"
-        : Html.axisNumber(millis / 3600e3) + " h";
+    return millis < 48 * 3600e3
+        ? Html.axisNumber(millis / 3600e3) + " h"
+        : Html.axisNumber(millis / 86_400e3) + " days";
   }
 
   private static String number(double value) {

@@ -75,9 +75,9 @@ public record Axis(Scale scale, double min, double max) {
     return ticks;
   }
 
-  /** Replaces 100 s by a minute, and 10,000 s by an hour. */
+  /** Replaces 100 s by a minute, 10,000 s by an hour, and 100,000 s by a day. */
   private static double roundDuration(double millis) {
-    return millis < 1e5 ? millis : millis / 100 * (millis < 1e7 ? 60 : 36);
+    return millis < 1e5 ? millis : millis / 100 * (millis < 1e7 ? 60 : millis < 1e8 ? 36 : 86.4);
   }
 
   private String label(double value, double step) {
