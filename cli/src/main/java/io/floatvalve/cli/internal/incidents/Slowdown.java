@@ -28,15 +28,50 @@ import java.util.stream.Stream;
  * over about six calls or more.
  */
 record Slowdown(Span span, Totals during, Totals usual) {
+  // What a slowdown needs.
   private static final double MIN_HANDLER_MILLIS = 50;
   private static final double MIN_CONFIRM_MILLIS = 200;
+  private static final double MIN_SECONDS = 5;
   private static final double STANDARD_ERRORS = 6;
   private static final double LONGEST_CALLS = 3;
   private static final double SLOW_CALLS = 6;
+
+  // The higher the factor by which the mean has risen, the fewer calls prove it.
+  private static final double MILD_FACTOR = 1.5;
+  private static final double MILD_CONFIRM_FACTOR = 3;
+  private static final int MILD_CALLS = 50;
   private static final double SEVERE_FACTOR = 5;
+  private static final int SEVERE_CALLS = 20;
+  private static final double EXTREME_FACTOR = 50;
+  private static final int EXTREME_CALLS = 5;
+  private static final double EXTREME_MILLIS = 2_000;
+
+  // What counts as usual.
   private static final int LEVEL_SECONDS = 1_800;
   private static final int USUAL_STEPS = 60;
   private static final int USUAL_CALLS = 300;
+  private static final int MIN_BASELINE_CALLS = 10;
+  private static final int MIN_BASELINE_CALL_LENGTHS = 20;
+  private static final int WARM_UP_SECONDS = 120;
+  private static final int QUICK_PERCENTILE = 10;
+  private static final int MEDIAN_SAMPLES = 31;
+  private static final double SEVERE_FACTOR_OF_MEDIAN = 2;
+
+  // Where a slowdown begins and ends. Its steps may be a little quicker than the whole must be.
+  private static final double SLOW_STEP_FACTOR = 1.4;
+  private static final double SEVERE_STEP_SHARE = 0.6;
+  private static final double CLEAR_STEP_FACTOR = 3;
+  private static final int RECOVERY_STEPS = 3;
+  private static final int RECOVERY_CALLS = 100;
+  private static final double MIN_SHARED_TIME = 0.1;
+
+  // A severe slowdown that lasts longer than both of these is not explained by a burst.
+  private static final double BURST_SECONDS = 45;
+  private static final double BURST_CALL_LENGTHS = 5;
+
+  // What the description mentions.
+  private static final double HEALTHY_INSTANCE_FACTOR = 1.25;
+  private static final double NOTABLE_MAX_FACTOR = 10;
 
   private record Sample(Span span, Totals totals) {}
 
@@ -52,16 +87,15 @@ record Slowdown(Span span, Totals during, Totals usual) {
     List<Slowdown> sudden = sudden(samples, least, calls, work);
     Stream<Slowdown> severe =
         severe(samples, least, calls, work).stream()
-            .filter(
-                each ->
-                    sudden.stream()
-                        .noneMatch(
-                            other ->
-                                other.span.sharedSeconds(each.span)
-                                    > Math.max(other.span.seconds(), each.span.seconds()) / 10));
+            .filter(each -> sudden.stream().noneMatch(each::coincidesWith));
     return Stream.concat(sudden.stream(), severe)
         .filter(each -> !each.belongsToABurst(calls))
         .toList();
+  }
+
+  private boolean coincidesWith(Slowdown other) {
+    return span.sharedSeconds(other.span)
+        > MIN_SHARED_TIME * Math.max(span.seconds(), other.span.seconds());
   }
 
   /**
@@ -69,7 +103,8 @@ record Slowdown(Span span, Totals during, Totals usual) {
    */
   private boolean belongsToABurst(Timeline calls) {
     double secondsWithCalls = calls.steps(span).size() * calls.stepSeconds();
-    boolean lasts = secondsWithCalls >= Math.max(45, 5 * during.max() / 1e3);
+    boolean lasts =
+        secondsWithCalls >= Math.max(BURST_SECONDS, BURST_CALL_LENGTHS * during.max() / 1e3);
     return !(lasts && factor() >= SEVERE_FACTOR)
         && calls.isBurst(new Step(span, during.max()).wholeWait());
   }
@@ -89,16 +124,17 @@ record Slowdown(Span span, Totals during, Totals usual) {
     parts.sort(Comparator.comparingDouble(Totals::mean));
     List<Slowdown> found = new ArrayList<>();
     for (int next = 0; next < samples.size() && !parts.isEmpty(); ) {
-      Totals usual = parts.get(parts.size() / 10);
+      Totals usual = parts.get(parts.size() * QUICK_PERCENTILE / 100);
       double limit = Math.max(least, SEVERE_FACTOR * usual.mean());
-      List<Sample> slow = above(0.6 * limit, samples.subList(next, samples.size()));
+      List<Sample> slow = above(SEVERE_STEP_SHARE * limit, samples.subList(next, samples.size()));
       Slowdown candidate = of(slow, usual);
-      boolean isWarmUp = candidate.span.end() < calls.span().start() + 120;
+      boolean isWarmUp = candidate.span.end() < calls.span().start() + WARM_UP_SECONDS;
       List<Sample> reference =
-          next * calls.stepSeconds() < 120 ? samples : samples.subList(0, next);
+          next * calls.stepSeconds() < WARM_UP_SECONDS ? samples : samples.subList(0, next);
       if (!isWarmUp
           && candidate.isClear(work)
-          && candidate.typicalMillis(calls) >= Math.max(limit, 2 * medianMillis(reference))) {
+          && candidate.typicalMillis(calls)
+              >= Math.max(limit, SEVERE_FACTOR_OF_MEDIAN * medianMillis(reference))) {
         found.add(candidate);
       }
       next += Math.max(1, slow.size());
@@ -113,20 +149,23 @@ record Slowdown(Span span, Totals during, Totals usual) {
     List<Sample> healthy = new ArrayList<>();
     Totals usual = Totals.NONE;
     for (int next = 0; next < samples.size(); ) {
-      double limit = Math.max(least, 1.4 * usual.mean());
+      double limit = Math.max(least, SLOW_STEP_FACTOR * usual.mean());
       if (samples.get(next).totals.mean() > limit) {
         // The end of a few quick minutes is no slowdown.
         int first = Math.max(0, healthy.size() - (int) (LEVEL_SECONDS / calls.stepSeconds()));
-        limit = Math.max(limit, 1.4 * medianMillis(healthy.subList(first, healthy.size())));
+        limit =
+            Math.max(
+                limit, SLOW_STEP_FACTOR * medianMillis(healthy.subList(first, healthy.size())));
       }
       // The first calls to end are the short ones, so a baseline needs the time of many calls.
       boolean hasBaseline =
-          usual.count() >= 10 && 1e3 * next * calls.stepSeconds() >= 20 * usual.mean();
+          usual.count() >= MIN_BASELINE_CALLS
+              && 1e3 * next * calls.stepSeconds() >= MIN_BASELINE_CALL_LENGTHS * usual.mean();
       List<Sample> slow =
           hasBaseline ? above(limit, samples.subList(next, samples.size())) : List.of();
       Slowdown candidate = of(withoutMildEnds(slow, usual), usual);
       int end = next + Math.max(1, slow.size());
-      if (candidate.isClear(work) && candidate.typicalMillis(calls) >= 1.5 * usual.mean()) {
+      if (candidate.isClear(work) && candidate.typicalMillis(calls) >= MILD_FACTOR * usual.mean()) {
         found.add(candidate);
       } else {
         for (Sample each : samples.subList(next, end)) {
@@ -144,7 +183,7 @@ record Slowdown(Span span, Totals during, Totals usual) {
 
   /** Estimates what calls took for most of the time, however many a short burst has added. */
   private static double medianMillis(List<Sample> samples) {
-    int count = Math.min(31, samples.size());
+    int count = Math.min(MEDIAN_SAMPLES, samples.size());
     return IntStream.range(0, count)
         .mapToDouble(i -> samples.get(i * samples.size() / count).totals.mean())
         .sorted()
@@ -159,7 +198,11 @@ record Slowdown(Span span, Totals during, Totals usual) {
     double highest = 0;
     double callsSince = 0;
     int end = 0;
-    for (int i = 0; i < samples.size() && excess >= 0 && (i - end <= 3 || callsSince < 100); i++) {
+    for (int i = 0;
+        i < samples.size()
+            && excess >= 0
+            && (i - end <= RECOVERY_STEPS || callsSince < RECOVERY_CALLS);
+        i++) {
       Totals totals = samples.get(i).totals;
       excess += totals.sum() - limit * totals.count();
       callsSince += totals.count();
@@ -175,7 +218,9 @@ record Slowdown(Span span, Totals during, Totals usual) {
   /** Chance makes some steps next to an incident a little slow, which would blur its time. */
   private static List<Sample> withoutMildEnds(List<Sample> slow, Totals usual) {
     double limit =
-        Math.min(3 * usual.mean(), Math.sqrt(usual.mean() * of(slow, usual).during.mean()));
+        Math.min(
+            CLEAR_STEP_FACTOR * usual.mean(),
+            Math.sqrt(usual.mean() * of(slow, usual).during.mean()));
     int[] clear =
         IntStream.range(0, slow.size()).filter(i -> slow.get(i).totals.mean() >= limit).toArray();
     return clear.length == 0 ? List.of() : slow.subList(clear[0], clear[clear.length - 1] + 1);
@@ -210,22 +255,42 @@ record Slowdown(Span span, Totals during, Totals usual) {
   }
 
   boolean isClear(SeriesName work) {
-    double count = during.count();
+    return span.seconds() >= MIN_SECONDS
+        && (isExtreme() || (isSpread() && (isSevere() || isAtLeastMild(work))))
+        && riseMillis() >= STANDARD_ERRORS * standardError()
+        && addedMillis() >= LONGEST_CALLS * during.max();
+  }
+
+  private boolean isExtreme() {
+    return during.count() >= EXTREME_CALLS
+        && factor() >= EXTREME_FACTOR
+        && during.mean() >= EXTREME_MILLIS;
+  }
+
+  private boolean isSevere() {
+    return during.count() >= SEVERE_CALLS && factor() >= SEVERE_FACTOR;
+  }
+
+  private boolean isAtLeastMild(SeriesName work) {
+    return Math.min(during.count(), usual.count()) >= MILD_CALLS
+        && factor() >= (work.isOfPublisher() ? MILD_CONFIRM_FACTOR : MILD_FACTOR);
+  }
+
+  private boolean isSpread() {
+    return Math.pow(addedMillis(), 2) >= SLOW_CALLS * during.squares();
+  }
+
+  private double addedMillis() {
+    return riseMillis() * during.count();
+  }
+
+  private double standardError() {
     // A short baseline can lack the rare long calls, and so have too low a deviation.
     double deviation =
         Math.max(
             usual.deviation(), usual.count() < USUAL_CALLS ? during.deviation() / factor() : 0);
-    double error =
-        Math.hypot(usual.deviation() / Math.sqrt(count), deviation / Math.sqrt(usual.count()));
-    boolean isSpread = Math.pow(riseMillis() * count, 2) >= SLOW_CALLS * during.squares();
-    return span.seconds() >= 5
-        && ((count >= 5 && factor() >= 50 && during.mean() >= 2_000)
-            || (isSpread && count >= 20 && factor() >= SEVERE_FACTOR)
-            || (isSpread
-                && Math.min(count, usual.count()) >= 50
-                && factor() >= (work.isOfPublisher() ? 3 : 1.5)))
-        && riseMillis() >= STANDARD_ERRORS * error
-        && riseMillis() * count >= LONGEST_CALLS * during.max();
+    return Math.hypot(
+        usual.deviation() / Math.sqrt(during.count()), deviation / Math.sqrt(usual.count()));
   }
 
   /** A handler that publishes is as slow as the broker's confirms. */
@@ -244,13 +309,13 @@ record Slowdown(Span span, Totals during, Totals usual) {
   }
 
   Incident describe(SeriesName work, Timeline calls, Instances instances) {
-    double limit = usual.mean() * Math.max(1.5, Math.sqrt(factor()));
+    double limit = usual.mean() * Math.max(MILD_FACTOR, Math.sqrt(factor()));
     List<String> affected =
         instances.affected(
             work,
             span,
             row -> row.meanMillis() >= limit,
-            row -> row.meanMillis() < 1.25 * usual.mean());
+            row -> row.meanMillis() < HEALTHY_INSTANCE_FACTOR * usual.mean());
     double mean =
         instances.during(work, span).stream()
             .filter(row -> affected.contains(row.instance()))
@@ -262,7 +327,9 @@ record Slowdown(Span span, Totals during, Totals usual) {
     Span whole =
         new Span(span.start() - Math.floor(during.squares() / during.sum() / 1e3), span.end());
     String longest =
-        during.max() > 10 * mean ? ", and up to " + Durations.ofMillis(during.max()) : "";
+        during.max() > NOTABLE_MAX_FACTOR * mean
+            ? ", and up to " + Durations.ofMillis(during.max())
+            : "";
     return new Incident(
             work.isOfPublisher() ? Kind.BROKER : Kind.HANDLER, work, whole, measured + longest)
         .in(affected);

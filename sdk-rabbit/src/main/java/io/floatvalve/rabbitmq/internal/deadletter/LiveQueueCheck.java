@@ -22,13 +22,13 @@ final class LiveQueueCheck {
 
   private final Request request;
   private int consumers;
-  private final boolean republishes;
+  private final boolean isQuorumQueue;
   private final boolean trusted;
 
-  LiveQueueCheck(Request request, int consumers, boolean republishes) {
+  LiveQueueCheck(Request request, int consumers, boolean isQuorumQueue) {
     this.request = request;
     this.consumers = consumers;
-    this.republishes = republishes;
+    this.isQuorumQueue = isQuorumQueue;
     this.trusted = request.anyQueue() || USUAL_NAME.matcher(request.name()).matches();
   }
 
@@ -38,7 +38,7 @@ final class LiveQueueCheck {
    * before reading.
    */
   void awaitEarlierReaders(AmqpConnection connection) throws IOException {
-    for (int i = 0; i < MAX_QUESTIONS && consumers > 0 && republishes && !trusted; i++) {
+    for (int i = 0; i < MAX_QUESTIONS && consumers > 0 && isQuorumQueue && !trusted; i++) {
       LockSupport.parkNanos(PAUSE_NANOS);
       consumers =
           connection.onSpareChannel(c -> c.queueDeclarePassive(request.name())).getConsumerCount();
@@ -56,7 +56,7 @@ final class LiveQueueCheck {
       throw notADeadLetterQueue(
           "it has consumers, and reading it would change the order of their messages");
     }
-    if (republishes && !request.unmarked()) {
+    if (isQuorumQueue && !request.unmarked()) {
       throw notADeadLetterQueue("reading a quorum queue publishes each message again");
     }
   }
