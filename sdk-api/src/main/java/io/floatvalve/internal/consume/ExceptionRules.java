@@ -1,6 +1,6 @@
 package io.floatvalve.internal.consume;
 
-import io.floatvalve.internal.util.DisconnectSigns;
+import io.floatvalve.internal.util.Causes;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -37,9 +37,7 @@ record ExceptionRules(List<Predicate<Throwable>> backOff, List<Predicate<Throwab
     boolean found = false;
     int depth = 0;
     try {
-      for (Throwable each = failure;
-          each != null && !rules.isEmpty();
-          each = DisconnectSigns.causeOf(each)) {
+      for (Throwable each = failure; each != null && !rules.isEmpty(); each = Causes.of(each)) {
         if (++depth > MAX_CAUSES) {
           return false;
         }

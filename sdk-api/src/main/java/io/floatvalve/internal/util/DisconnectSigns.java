@@ -1,7 +1,5 @@
 package io.floatvalve.internal.util;
 
-import io.floatvalve.MessagingException;
-import java.util.Arrays;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -23,18 +21,6 @@ public final class DisconnectSigns {
         : PHRASE
             .matcher(text)
             .replaceAll(found -> found.group(1) == null ? "$2 connection" : "$1 was reset");
-  }
-
-  /** Returns the cause, even if a {@link MessagingException} lists it as suppressed. */
-  public static @Nullable Throwable causeOf(Throwable failure) {
-    Throwable cause = failure.getCause();
-    return cause == null && failure instanceof MessagingException
-        ? Arrays.stream(failure.getSuppressed())
-            .limit(1)
-            .filter(DisconnectSigns::areIn)
-            .findAny()
-            .orElse(null)
-        : cause;
   }
 
   /** Spring looks at the type of each cause, and at the text of the last one. */

@@ -1,6 +1,6 @@
 package io.floatvalve.spring.internal.container;
 
-import io.floatvalve.internal.util.DisconnectSigns;
+import io.floatvalve.internal.util.Causes;
 import java.io.EOFException;
 import java.net.SocketException;
 import java.sql.SQLException;
@@ -21,7 +21,7 @@ final class ListenerFailures {
 
   /** Returns the failure itself, and then its causes. */
   static Stream<Throwable> causes(Throwable failure) {
-    return Stream.iterate(failure, Objects::nonNull, DisconnectSigns::causeOf).limit(MAX_CAUSES);
+    return Stream.iterate(failure, Objects::nonNull, Causes::of).limit(MAX_CAUSES);
   }
 
   private static boolean is(String name, Throwable failure) {
