@@ -82,6 +82,7 @@ final class ArchitectureTest {
               "ConsumerStatistics",
               "ConsumerTestControl",
               "DeliverySettler",
+              "ExcessRequeuer",
               "FailureHandler",
               "HandlerTimeout",
               "HandlerWaits",

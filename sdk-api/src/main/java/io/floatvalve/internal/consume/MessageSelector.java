@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>It polls no new messages while too many wait for their key, their retry, the confirm of their
  * reply or a {@link RepublishWindow}. It drops messages that the broker may have given to another
  * consumer meanwhile. In a pause or an outage, it gives up the messages that no handler has
- * started, when the {@link PrefetchController} asks for that.
+ * started, when the {@link ExcessRequeuer} asks for that.
  *
  * <p>Guarded by the engine's lock.
  */
