@@ -79,6 +79,7 @@ final class RabbitBroker implements Broker {
     this.temporaryConnections =
         new TemporaryConnections(() -> new SharedConnection(settings, name + " (checks)", 0));
     this.declarations = new Declarations(consumeConnection, temporaryConnections);
+    Threads.retain(this);
   }
 
   /**
@@ -229,6 +230,7 @@ final class RabbitBroker implements Broker {
   @Override
   public void close(Duration timeout) {
     closed = true;
+    Threads.release(this);
     List<Thread> closing = new ArrayList<>();
     for (SharedConnection each :
         List.of(publishConnection, retryConnection, commandConnection, deadLetterConnection)) {
