@@ -13,11 +13,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The one timer thread that all consumers of a {@code Messaging} object share. It runs the periodic
- * checks of each consumer every 50 ms, or every second while the consumer is idle. These checks
- * adapt the prefetch, start retries whose delay has expired, and look for slow handlers. The thread
- * also runs short delayed tasks. For health checks, this class also provides the broker's
- * statistics, and the length of recent pauses of the whole JVM, such as those of the garbage
- * collector.
+ * checks of each consumer every 50 ms, and less often while it has no messages. These checks adapt
+ * the prefetch, start retries whose delay has expired, and look for slow handlers. The thread also
+ * runs short delayed tasks. For health checks, this class also provides the broker's statistics,
+ * and the length of recent pauses of the whole JVM, such as those of the garbage collector.
  *
  * <p>Its tasks must not block, and must not call code of the application, because that would delay
  * all consumers. It is not a daemon thread, so it keeps the JVM running in an application that only
@@ -46,6 +45,7 @@ final class ConsumerTimer {
         new Ticker(
             timer,
             Duration.ofMillis(TICK_MILLIS),
+            Duration.ofMillis(250),
             Duration.ofSeconds(1),
             ConsumerTimer::logFailure);
   }

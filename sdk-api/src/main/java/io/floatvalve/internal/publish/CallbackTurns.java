@@ -90,6 +90,11 @@ final class CallbackTurns<T> {
     return blocked;
   }
 
+  /** Returns whether futures wait, or further ticks must show whether the threads stay busy. */
+  boolean needsTick() {
+    return hasWaiting() || (ticksAtLimit > 0 && !isSaturated());
+  }
+
   /** Returns whether all threads were busy at each of the last ticks. Needs no lock. */
   boolean isSaturated() {
     return ticksAtLimit >= SATURATED_TICKS;

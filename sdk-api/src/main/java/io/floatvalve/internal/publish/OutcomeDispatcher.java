@@ -192,11 +192,11 @@ final class OutcomeDispatcher {
    * Called by the timer. If no callback could start since the previous call, another thread
    * continues. If a thread could not be started, this method tries again.
    *
-   * @return whether futures wait
+   * @return whether it must be called again soon
    */
   boolean checkProgress(long now) {
     String warning = null;
-    boolean waiting;
+    boolean again;
     lock.lock();
     try {
       Worker ofQuick = quick.tick();
@@ -207,14 +207,14 @@ final class OutcomeDispatcher {
         warning = blocked.describeBlocking();
       }
       wakeWorkerIfNeeded();
-      waiting = quick.hasWaiting() || slow.hasWaiting();
+      again = quick.needsTick() || slow.needsTick();
     } finally {
       lock.unlock();
     }
     if (warning != null) {
       onBlocked.accept(warning);
     }
-    return waiting;
+    return again;
   }
 
   /** Ends the threads when all futures are complete. */

@@ -23,6 +23,8 @@ public final class DeliveryBurstDetector {
 
   private long arrivedNanos;
   private long busyNanos;
+  private boolean idle; // at the last tick, and ever since
+  private long minIdleNanos;
   private long pausedNanos; // when the consumer had last been idle for long
 
   public DeliveryBurstDetector(long now) {
@@ -33,15 +35,23 @@ public final class DeliveryBurstDetector {
 
   /** {@code idle} says that the consumer has no message, and would take one. */
   public void tick(long now, boolean idle, long roundTripNanos) {
+    this.idle = idle;
+    minIdleNanos = Math.max(MIN_IDLE_NANOS, roundTripNanos + MARGIN_NANOS);
+    measureIdleTime(now);
+  }
+
+  private void measureIdleTime(long now) {
     if (!idle) {
       busyNanos = now;
-    } else if (now - busyNanos > Math.max(MIN_IDLE_NANOS, roundTripNanos + MARGIN_NANOS)) {
+    } else if (now - busyNanos > minIdleNanos) {
       pausedNanos = now;
     }
   }
 
   /** Must be called for each message, with the times at which it arrived and was stored. */
   public boolean wasHeldBack(long arrived, long stored) {
+    measureIdleTime(arrived); // an idle consumer has few ticks
+    idle = false;
     boolean inBurst = arrived - arrivedNanos < MAX_GAP_IN_A_BURST_NANOS;
     arrivedNanos = arrived;
     busyNanos = arrived;

@@ -9,10 +9,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Runs the periodic checks of many publishers or consumers on one thread. A task that has work runs
- * at a short interval. After 3 seconds without work, it runs only at a long interval until it is
- * woken, so that an idle application uses almost no CPU. Publishers, for example, use 20 ms and 5
- * s.
+ * Runs the periodic checks of many publishers or consumers on one thread. A task runs at a short
+ * interval while it has work, and once after it was woken. It then runs at a medium interval,
+ * because its measurements of the last seconds still change. After 3 seconds without work, it runs
+ * only at a long interval, so that an idle application uses almost no CPU. Publishers, for example,
+ * use 20 ms, 250 ms and 5 s.
  *
  * <p>A tick that is at least 250 ms late shows that the process was paused, for example by a
  * garbage collection. Callers use this so that they do not mistake the pause for a slow broker.
@@ -37,18 +38,21 @@ public final class Ticker {
 
   private final ScheduledExecutorService thread;
   private final long tickNanos;
+  private final long quietNanos;
   private final long restNanos;
   private final Consumer<Throwable> onFailure;
   private final Set<Entry> entries = ConcurrentHashMap.newKeySet();
 
   // Guarded by this object. A planned tick is dropped when an earlier one replaces it.
   private long plannedTick;
-  private boolean hurries; // whether the next tick is planned after `tickNanos`
+  private boolean isPlanned;
+  private long plannedNanos;
 
   // Written by the thread only.
   private long allTickedNanos = System.nanoTime();
+  private long awakeTickedNanos = allTickedNanos;
   private boolean late;
-  private boolean anyAwake;
+  private boolean anyWork;
   private long tickedNanos;
   private volatile long pauseNanos;
   private volatile long pauseEndNanos;
@@ -58,17 +62,20 @@ public final class Ticker {
    *
    * @param thread has a single thread. The ticks end when it is shut down
    * @param tick the interval of a task that has work
+   * @param quiet the interval of a task that has had work in the last seconds
    * @param rest the interval of a task that rests
    * @param onFailure gets what a task throws
    */
   public Ticker(
       ScheduledExecutorService thread,
       Duration tick,
+      Duration quiet,
       Duration rest,
       Consumer<Throwable> onFailure) {
     this.onFailure = onFailure;
     this.thread = thread;
     this.tickNanos = tick.toNanos();
+    this.quietNanos = quiet.toNanos();
     this.restNanos = rest.toNanos();
   }
 
@@ -87,31 +94,30 @@ public final class Ticker {
     return late;
   }
 
-  private synchronized void hurry() {
-    if (!hurries) {
-      plan(tickNanos);
-      hurries = true;
-    }
+  private void hurry() {
+    tickWithin(tickNanos, System.nanoTime());
   }
 
-  private synchronized void rest(long now) {
-    if (!hurries && !entries.isEmpty()) {
-      plan(Math.max(tickNanos, allTickedNanos + restNanos - now));
+  /** An overdue tick is never replaced, so it still measures the pause that has delayed it. */
+  private synchronized void tickWithin(long nanos, long from) {
+    long due = from + nanos;
+    if (isPlanned && plannedNanos - due <= 0) {
+      return;
     }
-  }
-
-  private void plan(long nanos) {
-    long number = ++plannedTick;
-    long due = System.nanoTime() + nanos;
+    long number = plannedTick + 1;
     try {
-      var unused = thread.schedule(() -> tick(number, due), nanos, TimeUnit.NANOSECONDS);
+      var unused =
+          thread.schedule(() -> tick(number, due), due - System.nanoTime(), TimeUnit.NANOSECONDS);
+      plannedTick = number;
+      plannedNanos = due;
+      isPlanned = true;
     } catch (RejectedExecutionException e) {
       // The connection was closed, so no further tick is needed.
     }
   }
 
   private synchronized boolean begin(long number) {
-    hurries &= number != plannedTick;
+    isPlanned &= number != plannedTick;
     return number == plannedTick;
   }
 
@@ -121,18 +127,29 @@ public final class Ticker {
     }
     long now = System.nanoTime();
     // A pause can also begin during the previous tick.
-    measurePause(now, now - (anyAwake ? tickedNanos + tickNanos : due));
+    measurePause(now, now - (anyWork ? tickedNanos + tickNanos : due));
     tickedNanos = now;
     boolean all = now - allTickedNanos >= restNanos;
     allTickedNanos = all ? now : allTickedNanos;
-    anyAwake = false;
+    // Tasks without work run together, because waking the thread costs more than a task does.
+    boolean allAwake = all || now - awakeTickedNanos >= quietNanos;
+    awakeTickedNanos = allAwake ? now : awakeTickedNanos;
+    anyWork = false;
+    boolean anyAwake = false;
     for (Entry each : entries) {
-      anyAwake |= each.tick(now, all);
+      each.tick(now, each.awake ? allAwake : all);
+      anyWork |= each.hasWork;
+      anyAwake |= each.awake;
     }
-    if (anyAwake) {
+    planNextTick(now, anyAwake);
+  }
+
+  private void planNextTick(long now, boolean anyAwake) {
+    if (anyWork) {
       hurry();
-    } else {
-      rest(now);
+    } else if (!entries.isEmpty()) {
+      long due = anyAwake ? awakeTickedNanos + quietNanos : allTickedNanos + restNanos;
+      tickWithin(Math.max(tickNanos, due - now), now);
     }
   }
 
@@ -148,7 +165,8 @@ public final class Ticker {
   public final class Entry {
     private final Task task;
     private volatile boolean woken; // since the last tick
-    private boolean awake; // used by the thread only, like the next field
+    private boolean awake; // used by the thread only, like the next fields
+    private boolean hasWork;
     private long workedNanos;
 
     private Entry(Task task) {
@@ -161,7 +179,10 @@ public final class Ticker {
       hurry();
     }
 
-    /** Must be called when work may have begun. Cheap enough for each message, and never blocks. */
+    /**
+     * Must be called when work may have begun: after the task can see it, or under a lock that the
+     * task takes. Cheap enough for each message, and never blocks.
+     */
     public void wake() {
       if (!woken) {
         woken = true;
@@ -173,18 +194,17 @@ public final class Ticker {
       entries.remove(this);
     }
 
-    /** Returns whether the task stays awake. */
-    private boolean tick(long now, boolean evenAtRest) {
+    private void tick(long now, boolean evenWithoutWork) {
       if (woken) {
         woken = false;
-        awake = true;
+        hasWork = true;
         workedNanos = now;
       }
-      if ((evenAtRest || awake) && runSafely(now)) {
-        workedNanos = now;
+      if (hasWork || evenWithoutWork) {
+        hasWork = runSafely(now);
+        workedNanos = hasWork ? now : workedNanos;
       }
       awake = now - workedNanos < AWAKE_NANOS;
-      return awake;
     }
 
     private boolean runSafely(long now) {

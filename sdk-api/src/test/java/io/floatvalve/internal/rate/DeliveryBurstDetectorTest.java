@@ -28,6 +28,16 @@ final class DeliveryBurstDetectorTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"290, false", "310, true"})
+  void idleTime_lastsBeyondTheLastTick(long pause, boolean heldBack) {
+    DeliveryBurstDetector pauses = new DeliveryBurstDetector(0);
+    pauses.tick(100 * MILLI, true, 0);
+    pauses.wasHeldBack(pause * MILLI, -5_000 * MILLI);
+
+    assertThat(pauses.wasHeldBack(pause * MILLI, -5_000 * MILLI)).isEqualTo(heldBack);
+  }
+
+  @ParameterizedTest
   @CsvSource({"the own prefetch, 550, false", "a quota, 900, true"})
   void farAway_onlyAPauseBeyondTheRoundTrip_counts(String cause, long pause, boolean heldBack) {
     DeliveryBurstDetector pauses = new DeliveryBurstDetector(0);

@@ -20,7 +20,8 @@ final class TickerTest {
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
   private final List<Throwable> failures = new CopyOnWriteArrayList<>();
   private final Ticker ticker =
-      new Ticker(thread, Duration.ofMillis(5), Duration.ofDays(1), failures::add);
+      new Ticker(
+          thread, Duration.ofMillis(5), Duration.ofMillis(5), Duration.ofDays(1), failures::add);
   private final Semaphore ticks = new Semaphore(0);
 
   @AfterEach

@@ -115,6 +115,7 @@ final class TopicProducerTest {
         new Ticker(
             scheduler,
             Duration.ofMillis(50),
+            Duration.ofMillis(50),
             Duration.ofMillis(500),
             bug -> reports.add(bug.toString())));
   }
