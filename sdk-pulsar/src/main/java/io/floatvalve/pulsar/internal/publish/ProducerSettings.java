@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar.internal.publish;
 
 import io.floatvalve.pulsar.internal.client.NativeSettings;
+import io.floatvalve.pulsar.internal.client.ProducerLimits;
 import io.floatvalve.pulsar.internal.message.EncodedSchema;
 import java.time.Duration;
 import java.util.Set;
@@ -99,13 +100,7 @@ public final class ProducerSettings {
     boolean chunking = set.get("enableChunking", false);
     // Pulsar's client does not allow chunking together with batching.
     boolean batching = !chunking && set.get("enableBatching", true);
-    // The engine limits the unconfirmed messages, and has its own timeout. So the limits and the
-    // timeout of Pulsar's client are switched off.
-    b.topic(topic)
-        .enableBatching(batching)
-        .blockIfQueueFull(false)
-        .maxPendingMessages(0)
-        .sendTimeout(0, TimeUnit.MILLISECONDS);
+    ProducerLimits.removeFrom(b).topic(topic).enableBatching(batching);
     if (set.has("messageRouter")) {
       return new ConfiguredBuilder(b, null, batching, exclusive, partitions, schemaType());
     }

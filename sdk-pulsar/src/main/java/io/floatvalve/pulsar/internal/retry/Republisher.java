@@ -3,6 +3,7 @@ package io.floatvalve.pulsar.internal.retry;
 import io.floatvalve.internal.spi.RepublishDetails;
 import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
 import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.client.ProducerLimits;
 import io.floatvalve.pulsar.internal.client.TokenSupplier;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.message.EncodedSchema;
@@ -340,12 +341,11 @@ public final class Republisher {
   /** Returns the builder of a producer that republishes messages with this schema, or none. */
   public static ProducerBuilder<byte[]> newProducer(
       PulsarClient client, @Nullable SchemaInfo info) {
-    return client
-        .newProducer(info == null ? EncodedSchema.of((Schema<?>) null) : EncodedSchema.of(info))
+    Schema<byte[]> schema =
+        info == null ? EncodedSchema.of((Schema<?>) null) : EncodedSchema.of(info);
+    return ProducerLimits.removeFrom(client.newProducer(schema))
         .enableBatching(false)
-        .compressionType(CompressionType.LZ4)
-        .maxPendingMessages(0)
-        .sendTimeout(0, TimeUnit.MILLISECONDS);
+        .compressionType(CompressionType.LZ4);
   }
 
   /** Returns a message with the payload, the keys and the event time of the original. */
