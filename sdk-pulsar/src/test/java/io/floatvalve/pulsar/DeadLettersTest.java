@@ -107,6 +107,26 @@ final class DeadLettersTest {
     }
   }
 
+  /** The producer opens, and the broker then rejects each message. */
+  @Test
+  void replayThatTheBrokerRejects_keepsTheDeadLetters(PulsarNode node) throws Exception {
+    for (String name : List.of(topic, dead)) {
+      SubscriptionKeeper.create(BrokerFixture.pulsarClient(node), name, "s").get();
+    }
+    BrokerFixture.send(node, dead, 0, 3);
+    String limit = "persistent/public/default/" + topic + "/maxMessageSize";
+    node.rest().send("POST", limit, "1");
+    eventually().until(() -> node.rest().send("GET", limit, "").equals("1"));
+
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      DeadLetters letters = messaging.deadLetters(dead).subscription("s");
+      assertThatThrownBy(letters.replayTo(topic)::replay).hasMessageContaining("not 3 more");
+    }
+
+    assertThat(BrokerFixture.backlog(node, topic)).isZero();
+    assertThat(BrokerFixture.backlog(node, dead)).isEqualTo(3);
+  }
+
   @Test
   void wrongSubscription_isNotCreated(PulsarNode node) {
     node.rest().createTopic(dead);
