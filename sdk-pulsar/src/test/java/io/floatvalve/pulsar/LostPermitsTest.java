@@ -10,6 +10,7 @@ import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.PulsarTap;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -142,6 +143,28 @@ final class LostPermitsTest {
           ChunkedMessagesTest.sendChunk(producer, "a" + handled.size(), 1);
           ChunkedMessagesTest.sendChunk(producer, "b" + handled.size(), 1);
         });
+  }
+
+  @Test
+  void discardedChunks_returnTheirPermitsOnlyOnce() throws Exception {
+    consumer(SubscriptionType.Exclusive)
+        .prefetch(2)
+        .start(delivery -> handled.add(numberOf(delivery)));
+    for (int i = 0; i < 10; i++) {
+      ChunkedMessagesTest.sendChunk(producer, "m" + i, 1);
+    }
+    BrokerFixture.send(node, topic, 0, 1);
+    eventually().until(() -> handled.contains(0));
+
+    eventually()
+        .during(Duration.ofSeconds(2))
+        .untilAsserted(() -> assertThat(permitsAtTheBroker()).isBetween(1L, 4L));
+  }
+
+  private long permitsAtTheBroker() {
+    return node.rest()
+        .topicStats(topic)
+        .number("subscriptions", "s", "consumers", "0", "availablePermits");
   }
 
   @Test

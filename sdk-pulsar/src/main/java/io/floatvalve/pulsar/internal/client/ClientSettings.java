@@ -166,6 +166,7 @@ public final class ClientSettings {
         || values.has("tlsTrustStorePath")
         || values.has("tlsKeyStorePath")
         || values.has("sslFactoryPlugin")
+        || values.has("tlsFactoryClassName")
         || values.get("allowTlsInsecureConnection", false);
   }
 

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * else shows the chunks that it discards. Thread-safe.
  *
  * <p>The client looks up the message of each chunk. If the first chunk is missing, it removes the
- * absent key and discards the chunk. It then loses one permit for the whole message, that of the
- * last chunk.
+ * absent key and discards the chunk. Before version 5, it then loses one permit for the whole
+ * message, that of the last chunk.
  */
 @SuppressWarnings("serial") // never serialised
 final class IncompleteMessages extends ConcurrentHashMap<String, Object> {
@@ -43,8 +43,8 @@ final class IncompleteMessages extends ConcurrentHashMap<String, Object> {
     return seenChunks;
   }
 
-  /** Returns how many permits are lost, and forgets them. */
-  synchronized int takeLostPermits(long nowNanos) {
+  /** Returns how many messages were discarded, and forgets them. */
+  synchronized int takeDiscarded(long nowNanos) {
     int lost = nowNanos - discardedNanos < QUIET_NANOS ? 0 : discarded.size();
     if (lost > 0) {
       discarded.clear();
