@@ -84,6 +84,19 @@ public record ApplicationFactory(AbstractConnectionFactory spring) {
     return new DirectFieldAccessor(spring).getPropertyValue("addressResolver") != null;
   }
 
+  /**
+   * Returns whether a subclass makes the connections, as in rabbitmq-mock. Floatvalve copies only
+   * the settings, so it could reach another broker than Spring does.
+   */
+  public boolean overridesConnecting() {
+    return Stream.<Class<?>>iterate(
+            spring.getRabbitConnectionFactory().getClass(),
+            type -> type != com.rabbitmq.client.ConnectionFactory.class,
+            Class::getSuperclass)
+        .flatMap(type -> Stream.of(type.getDeclaredMethods()))
+        .anyMatch(method -> method.getName().equals("newConnection"));
+  }
+
   public boolean usesTls() {
     return spring.getRabbitConnectionFactory().isSSL();
   }

@@ -53,6 +53,9 @@ record ApplicationBeans(ApplicationContext context) {
     if (spring == null) {
       return "the settings of its ConnectionFactory cannot be read";
     }
+    if (spring.overridesConnecting()) {
+      return "its ConnectionFactory overrides newConnection, as a mock does";
+    }
     String known = wouldConnectLikeSpring() ? obstacleInSettings(spring) : null;
     return known == null && messagingFor(factory).isEmpty() ? OTHER_BROKER : known;
   }
