@@ -56,7 +56,7 @@ public final class FaultProxy implements AutoCloseable {
      * Called with the next bytes of a connection in one direction.
      *
      * @param connection the number of the connection, from 1 in the order they were accepted
-     * @param bytes valid until this method returns
+     * @param bytes valid until this method returns. The proxy forwards changes to them
      */
     void onBytes(int connection, Direction direction, ByteBuffer bytes);
   }

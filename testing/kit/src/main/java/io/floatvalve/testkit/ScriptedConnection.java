@@ -190,6 +190,8 @@ final class ScriptedConnection {
         Map.of(
             "product",
             "ScriptedAmqpServer",
+            "platform",
+            "Erlang/OTP", // so that clients treat it like RabbitMQ
             "version",
             server.version,
             "capabilities",

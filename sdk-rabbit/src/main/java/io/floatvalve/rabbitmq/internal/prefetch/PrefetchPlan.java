@@ -85,6 +85,9 @@ public record PrefetchPlan(
   }
 
   private static Way usualWay(ConsumedQueue queue) {
+    if (!queue.version().isRabbitMq()) {
+      return Way.NEVER; // each way relies on how RabbitMQ applies a prefetch
+    }
     if (queue.properties().type() == QueueType.UNKNOWN) {
       return Way.NEVER; // a stream would send its messages to both consumers
     }

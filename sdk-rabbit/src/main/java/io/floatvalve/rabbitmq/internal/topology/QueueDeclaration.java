@@ -146,9 +146,14 @@ public record QueueDeclaration(
       connection.onSpareChannel(withoutResult(this::send));
       return true;
     } catch (IOException e) {
+      // Other brokers need not say that the queue differs.
+      boolean mayExist =
+          BrokerErrors.hasCode(e, AMQP.ACCESS_REFUSED)
+              || (BrokerErrors.hasCode(e, AMQP.PRECONDITION_FAILED)
+                  && !connection.version().isRabbitMq());
       if (BrokerErrors.inequivalentArgument(e) != null
           || BrokerErrors.hasCode(e, AMQP.RESOURCE_LOCKED)
-          || (BrokerErrors.hasCode(e, AMQP.ACCESS_REFUSED) && Queues.exists(connection, name))) {
+          || (mayExist && Queues.exists(connection, name))) {
         return false;
       }
       throw e;

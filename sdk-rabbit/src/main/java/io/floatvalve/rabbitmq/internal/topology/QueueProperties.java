@@ -65,6 +65,9 @@ public record QueueProperties(
    * delivery limit and then the TTL after the type, so the questions continue with an invalid TTL.
    */
   public static QueueProperties ask(AmqpConnection connection, String queue) throws IOException {
+    if (!connection.version().isRabbitMq()) {
+      return new QueueProperties(QueueType.UNKNOWN, Answer.UNKNOWN, Answer.UNKNOWN, Map.of());
+    }
     Map<String, Object> found = new HashMap<>();
     boolean durable = true;
     boolean autoDelete = false;

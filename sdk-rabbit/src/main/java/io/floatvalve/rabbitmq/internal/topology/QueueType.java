@@ -14,7 +14,7 @@ public enum QueueType {
   CLASSIC,
   QUORUM,
   STREAM,
-  /** The broker's answers do not show the type. */
+  /** The broker's answers do not show the type, or it is not RabbitMQ. */
   UNKNOWN;
 
   /** The argument that the broker checks first when a classic queue is declared again. */
@@ -43,6 +43,9 @@ public enum QueueType {
    * compares first.
    */
   public static QueueType of(AmqpConnection connection, String queue) throws IOException {
+    if (!connection.version().isRabbitMq()) {
+      return UNKNOWN;
+    }
     String error =
         connection.channelErrorOf(
             c -> c.queueDeclare(queue, true, false, false, DIFFERENT_ARGUMENTS));
