@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
  * as a use.
  *
  * <p>So this class regularly sends a command that does count. For a classic queue, that is a
- * passive declaration every 3 seconds. A quorum queue needs {@link QuorumRenewal}. If the queue
- * does not respond, or its node is down, {@link #unavailability} returns the reason for a health
- * finding.
+ * passive declaration at the start and every 3 seconds. A quorum queue needs {@link QuorumRenewal}.
+ * If the queue does not respond, or its node is down, {@link #unavailability} returns the reason
+ * for a health finding.
  */
 final class QueueLease implements ConnectionTimer.Task {
   private static final Logger LOG = LoggerFactory.getLogger(QueueLease.class);
@@ -72,7 +72,7 @@ final class QueueLease implements ConnectionTimer.Task {
     this.queue = queue;
     this.timer = connection.timer();
     timer.add(this);
-    renewIn(renewal.intervalNanos());
+    renewIn(0); // the queue was declared with nowait, which does not count as a use
   }
 
   static QueueLease ofClassicQueue(AmqpConnection connection, String queue) throws IOException {
