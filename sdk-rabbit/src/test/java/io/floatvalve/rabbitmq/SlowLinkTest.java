@@ -13,9 +13,11 @@ import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -87,6 +89,35 @@ class SlowLinkTest {
     fixture.messaging.consumer(other).start(each -> redelivered.add(each.redelivered()));
 
     assertHandledWithoutALoss(15);
+  }
+
+  /** A delay stands for the messages of other consumers, behind which each response waits. */
+  @Test
+  void connectionThatFillsUp_raisesTheRoundTripOfNoConsumer() throws Exception {
+    String early = fixture.queue("classic");
+    String late = fixture.queue("classic");
+    fixture.publish(early, 0, 3_000);
+    fixture.publish(late, 0, 3_000);
+    fixture.messaging.consumer(early).start(each -> Thread.sleep(300));
+    eventually().until(() -> roundTrips().stream().anyMatch(SlowLinkTest::isShort));
+
+    proxy.delay(FROM_BROKER, Duration.ofMillis(300));
+    fixture.messaging.consumer(late).start(each -> Thread.sleep(300));
+
+    eventually().until(() -> roundTrips().size() == 2);
+    assertThat(roundTrips()).allMatch(SlowLinkTest::isShort);
+  }
+
+  private List<String> roundTrips() {
+    return Pattern.compile("round trip:? +(\\d\\S* \\S?s)")
+        .matcher(fixture.messaging.explain())
+        .results()
+        .map(each -> each.group(1))
+        .toList();
+  }
+
+  private static boolean isShort(String time) {
+    return !time.matches("[3-9]\\d\\d ms|.* s");
   }
 
   @Test

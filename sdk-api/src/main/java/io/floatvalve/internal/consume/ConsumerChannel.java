@@ -100,6 +100,7 @@ final class ConsumerChannel implements ReceiveListener {
 
   @Override
   public void partlyDisconnected(String detail) {
+    roundTrip = roundTrip.restarted(); // the partitions can move to another region one by one
     listener.partlyDisconnected(detail);
   }
 

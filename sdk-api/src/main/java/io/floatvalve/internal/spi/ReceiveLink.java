@@ -92,6 +92,14 @@ public interface ReceiveLink {
   }
 
   /**
+   * Returns the lowest round trip that any channel has measured on this connection; null if it is
+   * unknown. A new channel may never measure it, because the others keep the connection full.
+   */
+  default @Nullable Duration lowestRoundTrip() {
+    return null;
+  }
+
+  /**
    * Returns the current problems that only the adapter knows. Their source is a queue or topic.
    * Causes no request to the broker.
    */

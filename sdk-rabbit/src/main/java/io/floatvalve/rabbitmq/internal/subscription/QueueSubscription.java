@@ -306,6 +306,10 @@ public final class QueueSubscription
     return connection.measureRoundTrip();
   }
 
+  public @Nullable Duration lowestRoundTrip() {
+    return connection.lowestRoundTrip();
+  }
+
   // The following methods set the prefetch.
 
   /** Sets how many messages should wait for a handler. The first call subscribes to the queue. */
