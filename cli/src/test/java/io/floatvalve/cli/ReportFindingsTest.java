@@ -196,6 +196,16 @@ final class ReportFindingsTest {
   }
 
   @Test
+  void longWaitOfOneConsumer_makesNoIncidentOfAShortWaitOfAnother() throws IOException {
+    IntFunction<String> both =
+        at ->
+            calls(at, at == 520 ? 415_000 : 5)
+                + calls(at, at == 300 ? 1_200 : 5).replace("Tag=billing", "Tag=mail");
+
+    assertThat(only(logs.output(log("a", both))).where()).doesNotContain("mail");
+  }
+
+  @Test
   void outageBesideABlockedKey_staysAnIncidentOfItsOwn() throws IOException {
     IntFunction<String> outage =
         at -> at >= 300 && at < 340 ? line("handler", at, 1, 3) + failures(at, 3) : calls(at, 5);

@@ -118,6 +118,7 @@ final class Incidents {
       Incident cause = Cause.of(run, causes, stall);
       boolean isKnown =
           signs.stream()
+              .filter(each -> each.kind().affectsAll() || each.owner().hasSameOwner(cause.owner()))
               .anyMatch(each -> each.kind() == cause.kind() && each.span().overlaps(cause.span()));
       if (isKnown || stall.stage().equals(SeriesName.PLANNED)) {
         signs.add(cause);

@@ -87,7 +87,7 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
             Kind.UNKNOWN,
             owner,
             span,
-            lastsToTheEnd ? "it lasted until the logs end" : "it ended before the logs do")
+            lastsToTheEnd ? "a message is still stuck when the logs end" : "a message was stuck")
         .causedBy(meaning.cause, meaning.advice)
         .in(affected.size() < instances.during(owner, span).size() ? affected : List.of());
   }
