@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  * processed. Not thread-safe.
  */
 final class ConsumerHistory {
-  private record Sample(
-      long nanos, ConsumerStatus status, long arrived, long broken, LatencySnapshot latencies) {
+  private record Sample(long nanos, ConsumerStatus status, long broken, LatencySnapshot latencies) {
     Timing until(LatencySnapshot later, String stage) {
       return Timing.of(later.stageOrEmpty(stage).since(latencies.stageOrEmpty(stage)));
     }
@@ -37,7 +36,6 @@ final class ConsumerHistory {
   private ConsumerStatus last;
   private long generation;
   private long receivedByChannel;
-  private long arrived;
   private long broken; // messages of the current channel that could not be read
   private long openedNanos;
 
@@ -59,7 +57,7 @@ final class ConsumerHistory {
     emptyNanos = now;
     withoutWorkNanos = now;
     last = first;
-    samples = new LastSeconds<>(now, new Sample(now, last, 0, 0, LatencySnapshot.empty()));
+    samples = new LastSeconds<>(now, new Sample(now, last, 0, LatencySnapshot.empty()));
   }
 
   /**
@@ -86,7 +84,6 @@ final class ConsumerHistory {
     if (observation != null) {
       broken = observation.broken();
       if (observation.received() != receivedByChannel) {
-        arrived += Math.max(0, observation.received() - receivedByChannel);
         receivedByChannel = observation.received();
         arrivedNanos = now;
       }
@@ -118,8 +115,7 @@ final class ConsumerHistory {
       Sample newest = samples.newest();
       boolean same =
           last.polled() == newest.status.polled() && last.settled() == newest.status.settled();
-      samples.add(
-          now, new Sample(now, last, arrived, broken, same ? newest.latencies : latencies.get()));
+      samples.add(now, new Sample(now, last, broken, same ? newest.latencies : latencies.get()));
       Distribution calls = calls(samples.newest().latencies);
       if (calls.count() >= newerMark.count() + LAST_CALLS) {
         olderMark = newerMark;
@@ -159,7 +155,6 @@ final class ConsumerHistory {
     Timing age = base.until(all, "stored-arrived");
     return new Recent(
         Duration.ofNanos(Math.max(1, now - base.nanos)),
-        arrived - base.arrived,
         Math.max(0, broken - base.broken),
         base.until(all, "started-handled"),
         samples.oneSecondAgo(now).until(all, "started-handled"),

@@ -149,7 +149,7 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
     if (hadNoFindings
         && isIdle(now)
         && engine.reportedFindings(now, /* asksBroker= */ false).isEmpty()) {
-      return List.of(); // saves copying the histograms
+      return List.of(); // saves a whole diagnosis
     }
     List<String> codes =
         Explanation.findingCodes(snapshot(now, channel, observation, /* asksBroker= */ false));

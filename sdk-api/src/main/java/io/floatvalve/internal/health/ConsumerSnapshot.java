@@ -83,7 +83,6 @@ public record ConsumerSnapshot(
    *
    * @param length the measured period; at least {@link ConsumerSnapshot#LASTING}, except after the
    *     start
-   * @param arrived messages that arrived from the broker
    * @param broken messages that could not be read
    * @param handling how long handlers took
    * @param handlingLastSecond how long handlers took in about the last second
@@ -93,7 +92,6 @@ public record ConsumerSnapshot(
    */
   public record Recent(
       Duration length,
-      long arrived,
       long broken,
       Timing handling,
       Timing handlingLastSecond,

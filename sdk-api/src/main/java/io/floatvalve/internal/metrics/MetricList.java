@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * Collects metrics. If several publishers or consumers have the same name, the list contains the
@@ -43,11 +42,20 @@ public final class MetricList {
   }
 
   private void add(Metric.Type type, String name, double value, String... tags) {
-    Map<String, String> named = new TreeMap<>();
-    for (int i = 0; i < tags.length; i += 2) {
-      named.put(tags[i], tags[i + 1]);
-    }
-    add(new Metric(name, type, Map.copyOf(named), value));
+    add(new Metric(name, type, byName(tags), value));
+  }
+
+  /**
+   * One reading has about a hundred metrics for each consumer, so this builds no other map first.
+   */
+  private static Map<String, String> byName(String... tags) {
+    return switch (tags.length) {
+      case 0 -> Map.of();
+      case 2 -> Map.of(tags[0], tags[1]);
+      case 4 -> Map.of(tags[0], tags[1], tags[2], tags[3]);
+      case 6 -> Map.of(tags[0], tags[1], tags[2], tags[3], tags[4], tags[5]);
+      default -> throw new IllegalArgumentException("a metric can have up to three tags");
+    };
   }
 
   public void add(Metric metric) {

@@ -154,7 +154,7 @@ final class PublisherStatusReader {
   List<String> findingCodes() {
     PublisherStatus.Outcomes idle = outcomesIfIdle();
     if (idle != null && idle.equals(withoutFindings)) {
-      return List.of(); // saves copying the histograms
+      return List.of(); // saves a whole diagnosis
     }
     List<String> codes = explain(null).findings().stream().map(Finding::code).toList();
     withoutFindings = codes.isEmpty() ? idle : null;

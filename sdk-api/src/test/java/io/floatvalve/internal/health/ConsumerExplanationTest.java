@@ -86,7 +86,7 @@ final class ConsumerExplanationTest {
     ConsumerSnapshotBuilder consumer = new ConsumerSnapshotBuilder();
     consumer.view = view();
 
-    assertThat(consumer.explain().facts())
+    assertThat(consumer.explain().facts().get())
         .extracting(Explanation.Fact::name)
         .contains("at the broker")
         .doesNotContain("consumers");

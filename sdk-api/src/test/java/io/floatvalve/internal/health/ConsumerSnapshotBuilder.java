@@ -108,7 +108,6 @@ final class ConsumerSnapshotBuilder {
         new ConsumerSnapshot.Since(opened, arrived, settled, queueEmpty, withoutWork),
         new ConsumerSnapshot.Recent(
             length,
-            messages,
             broken,
             handling,
             latestHandling,
