@@ -1,12 +1,12 @@
 package io.floatvalve.benchmarks.idle;
 
-import static io.floatvalve.benchmarks.idle.IdleService.FLOATVALVE;
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.floatvalve.benchmarks.idle.Clients.FLOATVALVE;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.floatvalve.benchmarks.ResultsSection;
+import io.floatvalve.benchmarks.compare.Release;
 import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.PulsarNode;
 import io.floatvalve.testkit.RabbitNode;
@@ -22,28 +22,42 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Compares an {@link IdleService} that uses Floatvalve with one that uses the plain client. */
+/** Compares idle and quiet services that use Floatvalve with those that use the plain client. */
 @Command(
     name = "idle",
-    description = "Measures the CPU time of idle consumers and publishers, and their start.",
+    description = "Measures the CPU time of idle and quiet services, and their start.",
     mixinStandardHelpOptions = true,
     showDefaultValues = true)
 public final class IdleCommand implements Callable<Integer> {
-  private static final List<String> LIBRARIES = List.of("plain", FLOATVALVE);
+  private static final List<String> LIBRARIES = List.of(Clients.PLAIN, FLOATVALVE);
 
   private enum Row {
     RABBIT_30("RabbitMQ, 30 idle consumers and 30 publishers", 30),
     RABBIT_300("RabbitMQ, 300 of each", 300),
     DEAD_LETTERS("RabbitMQ, 300 of each, with dead-letter queues", 300),
     PULSAR_100("Pulsar, 100 of each", 100),
-    START("starting 300 of each on RabbitMQ: the first time; later", 300);
+    START("starting 300 of each on RabbitMQ: the first time; later", 300),
+    QUIET_RABBIT_10("RabbitMQ, 10 queues, 5 messages a second", 10, 5),
+    QUIET_RABBIT_60("RabbitMQ, 60 queues, 20 a second", 60, 20),
+    QUIET_PULSAR_10("Pulsar, 10 topics, 5 a second", 10, 5),
+    QUIET_PULSAR_60("Pulsar, 60 topics, 20 a second", 60, 20);
 
     final String title;
     final int count;
+    final int perSecond;
 
     Row(String title, int count) {
+      this(title, count, 0);
+    }
+
+    Row(String title, int count, int perSecond) {
       this.title = title;
       this.count = count;
+      this.perSecond = perSecond;
+    }
+
+    String line(List<String> cells) {
+      return "| " + title + " | " + String.join(" | ", cells) + " |\n";
     }
 
     List<String> names(String library) {
@@ -60,7 +74,7 @@ public final class IdleCommand implements Callable<Integer> {
   private int waitSeconds = 90;
 
   @Option(names = "--seconds", description = "How long the CPU time is measured.")
-  private int seconds = 15;
+  private int seconds = 30;
 
   @Option(names = "--threads", description = "Prints the CPU time by thread name.")
   private boolean byThread;
@@ -78,38 +92,66 @@ public final class IdleCommand implements Callable<Integer> {
       System.err.println("--write needs all rows. Leave out --only");
       return 2;
     }
-    StringBuilder table =
-        new StringBuilder("| | plain client | Floatvalve |\n| --- | --- | --- |\n");
+    StringBuilder idle = new StringBuilder();
+    StringBuilder quiet = new StringBuilder();
     for (Row row : only == null ? List.of(Row.values()) : List.of(only)) {
-      List<String> cells = row == Row.PULSAR_100 ? onPulsar(row) : onRabbit(row);
-      table.append("| ").append(row.title).append(" | ");
-      table.append(String.join(" | ", cells)).append(" |\n");
+      if (row.perSecond > 0) {
+        quiet.append(row.line(compareQuiet(row)));
+      } else {
+        idle.append(row.line(row == Row.PULSAR_100 ? onPulsar(row) : onRabbit(row)));
+      }
     }
-    System.out.print(table);
-    if (write) {
-      new ResultsSection("idle").replace(Path.of("docs/benchmarks.md"), table.toString());
-    }
+    show("idle", "| | plain client | Floatvalve |\n| --- | --- | --- |\n", idle);
+    show("idle (quiet services)", QuietComparison.HEADER, quiet);
     return 0;
+  }
+
+  private void show(String section, String header, CharSequence rows) throws IOException {
+    if (!rows.isEmpty()) {
+      System.out.println(header + rows);
+    }
+    if (write) {
+      new ResultsSection(section).replace(Path.of("docs/benchmarks.md"), header + rows);
+    }
+  }
+
+  private List<String> compareQuiet(Row row) throws Exception {
+    var comparison =
+        new QuietComparison(Release.build(Path.of("."), "last"), waitSeconds, seconds, byThread);
+    if (row == Row.QUIET_PULSAR_10 || row == Row.QUIET_PULSAR_60) {
+      try (PulsarNode node = PulsarNode.start()) {
+        return comparison.run(node.serviceUrl(), row.perSecond, row::names);
+      }
+    }
+    try (RabbitNode node = RabbitNode.start()) {
+      return comparison.run(
+          node.uri(),
+          row.perSecond,
+          side -> {
+            declare(node, row.names(side), "quorum");
+            return row.names(side);
+          });
+    }
   }
 
   private List<String> onRabbit(Row row) throws Exception {
     List<String> cells = new ArrayList<>();
     try (RabbitNode node = RabbitNode.start()) {
       for (String library : LIBRARIES) {
-        declare(node, row.names(library));
+        declare(node, row.names(library), "classic");
         cells.add(cell(row, library, node.uri()));
       }
     }
     return cells;
   }
 
-  private static void declare(RabbitNode node, List<String> queues) throws Exception {
+  private static void declare(RabbitNode node, List<String> queues, String type) throws Exception {
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(node.uri());
     try (Connection connection = factory.newConnection();
         Channel channel = connection.createChannel()) {
       for (String queue : queues) {
-        channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", "classic"));
+        channel.queueDeclare(queue, true, false, false, Map.of("x-queue-type", type));
       }
     }
   }
@@ -143,14 +185,8 @@ public final class IdleCommand implements Callable<Integer> {
             .options("-Xmx1g", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error")
             .start();
     try {
-      for (String line; (line = process.inputReader(UTF_8).readLine()) != null; ) {
-        if (line.startsWith(IdleService.RESULT)) {
-          String[] words = line.split(" ", -1);
-          return new Result(Double.parseDouble(words[1]), Double.parseDouble(words[2]));
-        }
-        System.out.println(line);
-      }
-      throw new IOException("The process of " + library + " has ended without a result");
+      String[] words = ServiceOutput.awaitLine(library, process, IdleService.RESULT);
+      return new Result(Double.parseDouble(words[1]), Double.parseDouble(words[2]));
     } finally {
       process.destroyForcibly().waitFor();
     }
