@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  * interval while it has work, and once after it was woken. It then runs at a medium interval,
  * because its measurements of the last seconds still change. After 3 seconds without work, it runs
  * only at a long interval, so that an idle application uses almost no CPU. Publishers, for example,
- * use 20 ms, 250 ms and 5 s.
+ * use 20 ms, 500 ms and 5 s.
  *
  * <p>A tick that is at least 250 ms late shows that the process was paused, for example by a
  * garbage collection. Callers use this so that they do not mistake the pause for a slow broker.
