@@ -206,6 +206,14 @@ final class ReportFindingsTest {
   }
 
   @Test
+  void consumerThatHangsFromItsFirstMessage_isAnIncident() throws IOException {
+    String log =
+        log("a", at -> at == 0 ? line("prefetch", at, 1, 16) : "", finding("handler-slow", 30, 600));
+
+    assertThat(logs.output(log)).contains("the handler hung", "0 calls succeeded in this time");
+  }
+
+  @Test
   void outageBesideABlockedKey_staysAnIncidentOfItsOwn() throws IOException {
     IntFunction<String> outage =
         at -> at >= 300 && at < 340 ? line("handler", at, 1, 3) + failures(at, 3) : calls(at, 5);

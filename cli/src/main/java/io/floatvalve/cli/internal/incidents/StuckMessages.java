@@ -1,5 +1,6 @@
 package io.floatvalve.cli.internal.incidents;
 
+import java.util.Locale;
 import io.floatvalve.cli.internal.incidents.Findings.Occurrence;
 import io.floatvalve.cli.internal.incidents.Incident.Kind;
 import io.floatvalve.cli.internal.series.Recording;
@@ -82,12 +83,10 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
     SeriesName owner = time.finding().owner();
     Span span = whole.within(run.span());
     List<String> affected = findings.instancesOf(List.of(time), span);
-    boolean lastsToTheEnd = span.end() >= run.span().end() - Incidents.SAME_TROUBLE_SECONDS;
-    return new Incident(
-            Kind.UNKNOWN,
-            owner,
-            span,
-            lastsToTheEnd ? "a message is still stuck when the logs end" : "a message was stuck")
+    double succeeded = run.timeline(owner).count(span) - run.timeline(owner.failures()).count(span);
+    String measured =
+        String.format(Locale.ROOT, "%,d calls succeeded in this time", Math.round(Math.max(0, succeeded)));
+    return new Incident(Kind.UNKNOWN, owner, span, measured)
         .causedBy(meaning.cause, meaning.advice)
         .in(affected.size() < instances.during(owner, span).size() ? affected : List.of());
   }
@@ -149,8 +148,7 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
   /** A consumer of long jobs reports its first calls, until it knows their usual time. */
   private boolean exceedsUsualCalls(Occurrence time) {
     List<Step> steps = run.timeline(time.finding().owner()).steps();
-    return !steps.isEmpty()
-        && 1e3 * time.span().seconds()
+    return 1e3 * time.span().seconds()
             > MIN_USUAL_CALLS * Timeline.quantile(steps, Step::maxMillis, 0.5);
   }
 }
