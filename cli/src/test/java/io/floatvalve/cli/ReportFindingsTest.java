@@ -214,6 +214,14 @@ final class ReportFindingsTest {
   }
 
   @Test
+  void oneOldMessage_hidesNoEarlierBacklog() throws IOException {
+    String later = calls(1_800, 5) + line("transit", 1_800, 7_200_000, 1);
+
+    assertThat(ListedIncident.in(logs.output(log("a", ReportFindingsTest::backlog, later))))
+        .hasSize(2);
+  }
+
+  @Test
   void outageBesideABlockedKey_staysAnIncidentOfItsOwn() throws IOException {
     IntFunction<String> outage =
         at -> at >= 300 && at < 340 ? line("handler", at, 1, 3) + failures(at, 3) : calls(at, 5);

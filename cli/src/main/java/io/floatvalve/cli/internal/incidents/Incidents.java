@@ -230,6 +230,9 @@ final class Incidents {
     if (!known.span().widenedBy(SAME_TROUBLE_SECONDS).overlaps(sign.span())) {
       return false;
     }
+    if (onlySurrounds(known, sign) || onlySurrounds(sign, known)) {
+      return false;
+    }
     double ratio = known.span().seconds() / sign.span().seconds();
     if (sign.kind() == Kind.HANDLER
         && known.owner().equals(sign.owner())
@@ -241,9 +244,17 @@ final class Incidents {
         (sign.kind() == Kind.UNKNOWN || sign.kind() == Kind.TRAFFIC)
             && !Failures.isQuickDecoding(run::timeline, known)
             && sign.waitMillis() < 4e3 * known.span().seconds()
-            && !new Stall(sign.owner(), sign.span(), sign.waitMillis()).interrupts(known, run);
+            && !stallOf(sign).interrupts(known, run);
     return (known.kind().affectsAll() || known.owner().hasSameOwner(sign.owner()))
         && (known.kind() == sign.kind() || mayFollow);
+  }
+
+  private boolean onlySurrounds(Incident outer, Incident inner) {
+    return outer.kind() == Kind.UNKNOWN && stallOf(outer).onlySurrounds(stallOf(inner), run);
+  }
+
+  private static Stall stallOf(Incident incident) {
+    return new Stall(incident.owner(), incident.span(), incident.waitMillis());
   }
 
   /** Returns the long waits that are no incidents, because they are usual for the service. */

@@ -19,6 +19,7 @@ import java.util.List;
  */
 public record Stall(SeriesName stage, Span span, double maxMillis) {
   public static final double MIN_MILLIS = 1000;
+  private static final double APART_SECONDS = 300;
 
   /**
    * Returns the series in which messages wait. The planned time of a load test contains all others.
@@ -54,13 +55,25 @@ public record Stall(SeriesName stage, Span span, double maxMillis) {
     waits.sort(Comparator.comparingDouble(each -> each.span.start()));
     List<Stall> stalls = new ArrayList<>();
     for (Stall each : waits) {
-      int last = stalls.size() - 1;
-      stalls.add(
-          last >= 0 && stalls.get(last).span.overlaps(each.span)
-              ? stalls.remove(last).join(each)
-              : each);
+      int known = stalls.size() - 1;
+      while (known >= 0 && !stalls.get(known).continuesWith(each, run)) {
+        known--;
+      }
+      stalls.add(known >= 0 ? stalls.remove(known).join(each) : each);
     }
     return stalls;
+  }
+
+  private boolean continuesWith(Stall next, Recording run) {
+    return span.overlaps(next.span) && !onlySurrounds(next, run);
+  }
+
+  /** One message can wait for days while others pass. Their stalls have causes of their own. */
+  boolean onlySurrounds(Stall other, Recording run) {
+    double longestThen = Math.max(other.maxMillis, run.timeline(stage).maxMillis(other.span));
+    return other.span.start() > span.start() + APART_SECONDS
+        && other.span.end() < span.end() - APART_SECONDS
+        && longestThen < maxMillis / 10;
   }
 
   /** Returns whether no call ran for half of the wait. The edges of a stall are uncertain. */
