@@ -33,6 +33,9 @@ record PulsarInstall(List<Path> jars) {
   /** Replaces the list of jars, to run another version of the broker. */
   static final String CLASS_PATH = "FLOATVALVE_PULSAR_CLASS_PATH";
 
+  /** The program {@code java} for a broker that needs a newer JDK than the tests. */
+  static final String JAVA = "FLOATVALVE_PULSAR_JAVA";
+
   static final String MAIN = "io.floatvalve.testkit.pulsarbroker.BrokerMain";
   static final String PROXY_MAIN = "io.floatvalve.testkit.pulsarproxy.ProxyMain";
 

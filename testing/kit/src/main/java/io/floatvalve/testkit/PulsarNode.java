@@ -566,6 +566,7 @@ public final class PulsarNode implements AutoCloseable {
               .options("-Djava.io.tmpdir=" + unpacked)
               .classPath(install.classPath(mainClass, folder.resolve("classes")));
       commandLine.addAll(jvm.builder().command());
+      commandLine.set(0, System.getenv().getOrDefault(PulsarInstall.JAVA, commandLine.get(0)));
     }
 
     /** Prepares a broker. */
