@@ -31,21 +31,28 @@ final class OtherProductTest {
     proxy.close();
   }
 
-  private ConsumerFixture brokerThatNeverSays(String... words) {
-    for (String word : words) {
-      proxy.tap(
-          (connection, direction, bytes) -> {
-            if (direction == FaultProxy.Direction.FROM_BROKER) {
-              String text = ISO_8859_1.decode(bytes.duplicate()).toString();
-              bytes.put(text.replace(word, "x".repeat(word.length())).getBytes(ISO_8859_1));
-            }
-          });
-    }
+  /** Keeps the length of the frames. */
+  private void replace(String word, String replacement) {
+    String padded = replacement + " ".repeat(word.length() - replacement.length());
+    proxy.tap(
+        (connection, direction, bytes) -> {
+          if (direction == FaultProxy.Direction.FROM_BROKER) {
+            String text = ISO_8859_1.decode(bytes.duplicate()).toString();
+            bytes.put(text.replace(word, padded).getBytes(ISO_8859_1));
+          }
+        });
+  }
+
+  private ConsumerFixture serverNamed(String product) {
+    replace("RabbitMQ", product);
+    replace("Erlang", "");
     return new ConsumerFixture(node, ConsumerFixture.through(node, proxy));
   }
 
   private ConsumerFixture otherBroker() {
-    return brokerThatNeverSays("RabbitMQ", "Erlang", "inequivalent", "x-expires");
+    replace("inequivalent", "");
+    replace("x-expires", "");
+    return serverNamed("LavinMQ");
   }
 
   private boolean wasAskedAboutAQueue() {
@@ -103,9 +110,9 @@ final class OtherProductTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"RabbitMQ", "Erlang"})
-  void rabbitMqThatHidesItsNameOrPlatform_isStillAsked(String hidden) throws Exception {
-    try (var fixture = brokerThatNeverSays(hidden)) {
+  @ValueSource(strings = {"AMQProxy", ""})
+  void rabbitMqUnderAnotherName_isStillAsked(String product) throws Exception {
+    try (var fixture = serverNamed(product)) {
       fixture.messaging.consumer(fixture.queue("quorum")).start(each -> {});
 
       eventually().until(this::wasAskedAboutAQueue);

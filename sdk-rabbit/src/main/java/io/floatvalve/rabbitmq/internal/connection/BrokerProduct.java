@@ -1,8 +1,6 @@
 package io.floatvalve.rabbitmq.internal.connection;
 
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
@@ -18,6 +16,7 @@ import org.slf4j.LoggerFactory;
 final class BrokerProduct {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerProduct.class);
   private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})");
+  private static final Pattern OTHER_PRODUCTS = Pattern.compile("(?i)qpid|lavinmq");
   private static final Set<Endpoint> LOGGED = ConcurrentHashMap.newKeySet();
 
   private BrokerProduct() {}
@@ -32,22 +31,20 @@ final class BrokerProduct {
         : new BrokerVersion(0, 0);
   }
 
-  /** A vendor or an operator can rename RabbitMQ, or hide its name. It still runs on Erlang. */
+  /**
+   * An unknown name counts as RabbitMQ, because a proxy or a vendor can send its own. Without the
+   * questions, restarts could bring the messages of a quorum queue to its delivery limit.
+   */
   private static boolean isRabbitMq(Map<String, Object> server) {
-    String product = Objects.toString(server.get("product"), "").toLowerCase(Locale.ROOT);
-    return product.isBlank()
-        || product.contains("rabbitmq")
-        || String.valueOf(server.get("platform")).contains("Erlang");
+    return !OTHER_PRODUCTS.matcher(String.valueOf(server.get("product"))).find();
   }
 
-  /** Logs once for each address, because a proxy in front of RabbitMQ can send its own name. */
+  /** Logs once for each address. */
   static void warnOfOtherProduct(Endpoint endpoint, String description) {
     if (LOGGED.add(endpoint)) {
       LOG.warn(
           "{} does not identify itself as RabbitMQ. So consumers have a constant prefetch, and"
-              + " Floatvalve does not ask for the type and the arguments of a queue. If this is a"
-              + " proxy for RabbitMQ, connect to the broker directly, so that Floatvalve can"
-              + " protect the order and the delivery limit of quorum queues",
+              + " Floatvalve does not ask for the type and the arguments of a queue.",
           description);
     }
   }
