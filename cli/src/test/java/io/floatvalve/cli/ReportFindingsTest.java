@@ -208,7 +208,10 @@ final class ReportFindingsTest {
   @Test
   void consumerThatHangsFromItsFirstMessage_isAnIncident() throws IOException {
     String log =
-        log("a", at -> at == 0 ? line("prefetch", at, 1, 16) : "", finding("handler-slow", 30, 600));
+        log(
+            "a",
+            at -> at == 0 ? line("prefetch", at, 1, 16) : "",
+            finding("handler-slow", 30, 600));
 
     assertThat(logs.output(log)).contains("the handler hung", "0 calls succeeded in this time");
   }

@@ -405,7 +405,13 @@ public final class RabbitNode implements AutoCloseable {
       try {
         known = readVersion(Duration.ofSeconds(10));
       } catch (IOException e) {
-        throw new IllegalStateException("no AMQP broker answers at " + host() + ":" + port() + ", or it rejects the user or password", e);
+        throw new IllegalStateException(
+            "no AMQP broker answers at "
+                + host()
+                + ":"
+                + port()
+                + ", or it rejects the user or password",
+            e);
       }
       version = known;
     }

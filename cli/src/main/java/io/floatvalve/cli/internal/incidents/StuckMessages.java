@@ -1,6 +1,5 @@
 package io.floatvalve.cli.internal.incidents;
 
-import java.util.Locale;
 import io.floatvalve.cli.internal.incidents.Findings.Occurrence;
 import io.floatvalve.cli.internal.incidents.Incident.Kind;
 import io.floatvalve.cli.internal.series.Recording;
@@ -10,6 +9,7 @@ import io.floatvalve.cli.internal.series.Timeline;
 import io.floatvalve.cli.internal.series.Timeline.Step;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Predicate;
 
 /**
@@ -49,14 +49,17 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
       Incident known = all.get(i);
       if (known.concerns(time.finding()) && known.kind().hasFailedCalls() && causes(known, found)) {
         Span whole = new Span(known.span().start(), found.span().end());
-        all.set(i, known.with(new Incident(known.kind(), known.owner(), whole, "").in(known.instances())));
+        all.set(
+            i,
+            known.with(new Incident(known.kind(), known.owner(), whole, "").in(known.instances())));
         return;
       }
     }
     replace(
         all,
         found,
-        each -> each.kind() == Kind.FAILURES && beginTogether(each, found) && !doMostCallsFail(each));
+        each ->
+            each.kind() == Kind.FAILURES && beginTogether(each, found) && !doMostCallsFail(each));
   }
 
   private boolean causes(Incident failures, Incident blocked) {
@@ -85,7 +88,8 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
     List<String> affected = findings.instancesOf(List.of(time), span);
     double succeeded = run.timeline(owner).count(span) - run.timeline(owner.failures()).count(span);
     String measured =
-        String.format(Locale.ROOT, "%,d calls succeeded in this time", Math.round(Math.max(0, succeeded)));
+        String.format(
+            Locale.ROOT, "%,d calls succeeded in this time", Math.round(Math.max(0, succeeded)));
     return new Incident(Kind.UNKNOWN, owner, span, measured)
         .causedBy(meaning.cause, meaning.advice)
         .in(affected.size() < instances.during(owner, span).size() ? affected : List.of());
@@ -149,6 +153,6 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
   private boolean exceedsUsualCalls(Occurrence time) {
     List<Step> steps = run.timeline(time.finding().owner()).steps();
     return 1e3 * time.span().seconds()
-            > MIN_USUAL_CALLS * Timeline.quantile(steps, Step::maxMillis, 0.5);
+        > MIN_USUAL_CALLS * Timeline.quantile(steps, Step::maxMillis, 0.5);
   }
 }
