@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @NeedsPulsar(ownProcess = true)
 @Timeout(180)
@@ -107,16 +108,43 @@ final class DeadLettersTest {
     }
   }
 
-  /** The producer opens, and the broker then rejects each message. */
+  /** A producer still opens. */
+  private static void rejectAllMessages(PulsarNode node, String topic) {
+    String limit = "persistent/public/default/" + topic + "/maxMessageSize";
+    node.rest().send("POST", limit, "1");
+    eventually().until(() -> node.rest().send("GET", limit, "").equals("1"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void deadLetterThatTheBrokerRejects_staysInItsTopic(boolean terminated, PulsarNode node)
+      throws Exception {
+    node.rest().createTopic(dead);
+    if (terminated) {
+      node.rest().send("POST", "persistent/public/default/" + dead + "/terminate", "");
+    } else {
+      rejectAllMessages(node, dead);
+    }
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      BrokerFixture.from(messaging, topic)
+          .deadLetter(dead)
+          .start(each -> each.deadLetter("invalid"));
+      BrokerFixture.send(node, topic, 0, 1);
+      BrokerFixture.awaitFinding(
+          messaging, "dead-letters-refused", terminated ? "terminated" : "size");
+    }
+
+    assertThat(BrokerFixture.backlog(node, dead)).isZero();
+    assertThat(BrokerFixture.backlog(node, topic)).isOne();
+  }
+
   @Test
   void replayThatTheBrokerRejects_keepsTheDeadLetters(PulsarNode node) throws Exception {
     for (String name : List.of(topic, dead)) {
       SubscriptionKeeper.create(BrokerFixture.pulsarClient(node), name, "s").get();
     }
     BrokerFixture.send(node, dead, 0, 3);
-    String limit = "persistent/public/default/" + topic + "/maxMessageSize";
-    node.rest().send("POST", limit, "1");
-    eventually().until(() -> node.rest().send("GET", limit, "").equals("1"));
+    rejectAllMessages(node, topic);
 
     try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
       DeadLetters letters = messaging.deadLetters(dead).subscription("s");

@@ -12,10 +12,12 @@ import io.floatvalve.internal.spi.Received;
 import io.floatvalve.internal.spi.RepublishDetails;
 import io.floatvalve.pulsar.internal.message.MessageMapper;
 import io.floatvalve.testkit.DisruptsBroker;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +38,30 @@ import org.junit.jupiter.params.provider.EnumSource;
 @NeedsPulsar(ownProcess = true)
 @Timeout(300)
 final class RepublisherTest {
+  /** The first retry needs a connection of its own. */
+  @Test
+  void retryWithoutAConnection_staysUnacknowledged(PulsarNode node) throws Exception {
+    String topic = BrokerFixture.topic("unreachable");
+    try (FaultProxy proxy = node.openProxy();
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy);
+        var consumer =
+            BrokerFixture.from(messaging, topic).retryDelays(Duration.ofMillis(10)).pull()) {
+      BrokerFixture.send(node, topic, 0, 1);
+      var first = Objects.requireNonNull(consumer.poll(BrokerFixture.TIMEOUT));
+      proxy.refuse();
+
+      first.retry();
+
+      // Pulsar's client gives up connecting after 4 seconds.
+      eventually()
+          .during(Duration.ofSeconds(8))
+          .until(() -> BrokerFixture.backlog(node, topic) == 1);
+      proxy.accept();
+      assertThat(Objects.requireNonNull(consumer.poll(BrokerFixture.TIMEOUT)).attempt())
+          .isEqualTo(2);
+    }
+  }
+
   @Test
   void retryAndDeadLetter_equalTheOriginalMessage(PulsarNode node) throws Exception {
     try (BrokerFixture fixture = new BrokerFixture(node)) {

@@ -13,14 +13,18 @@ import io.floatvalve.Codec;
 import io.floatvalve.Event;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.rabbitmq.internal.message.StoredHeaders;
+import io.floatvalve.testkit.AmqpTap;
+import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -53,6 +57,7 @@ class RetryPoliciesTest {
           [{B("delivery-limit"), 3}], 0, B("queues"), B("t")),
         [begin
           rabbit_auth_backend_internal:add_user(B(U), B(U), B("t")),
+          rabbit_auth_backend_internal:set_tags(B(U), [monitoring], B("t")),
           rabbit_auth_backend_internal:set_permissions(B(U), B("/"), B(".*"), B(W), B(R), B("t"))
          end || {U, W, R} <- [{"nowrite", "^consume", ".*"}, {"noread", ".*", "[0-9]$"}]].
         """);
@@ -105,8 +110,14 @@ class RetryPoliciesTest {
     eventually().until(() -> fixture.ready(queue), ready -> ready == messages);
   }
 
-  private boolean exists(String queue) {
-    return node.ctl("list_queues", "-q", "name").lines().anyMatch(queue::equals);
+  /** Asking renews a classic queue, but not a quorum queue. */
+  private boolean exists(String queue) throws Exception {
+    try {
+      return fixture.ready(queue) >= 0;
+    } catch (IOException e) {
+      assertThat(e).rootCause().hasMessageContaining("NOT_FOUND");
+      return false;
+    }
   }
 
   private static RabbitMessaging connectAs(String user) {
@@ -219,6 +230,49 @@ class RetryPoliciesTest {
           .map(each -> ConsumerFixture.text(each.getBody()))
           .containsExactlyInAnyOrder("0", "1", "2", "3", "4");
     }
+  }
+
+  /** Each consumer ends long before the 3 seconds between two renewals. */
+  @Test
+  void shortLivedConsumers_keepTheDeadLetterQueueFromExpiring() throws Exception {
+    String queue = queue("expires", "classic", 4);
+    var builder = consumer(queue).deadLetter(queue + ".dead");
+    var running = new AtomicReference<>(builder.start(d -> d.deadLetter("invalid")));
+    awaitReady(queue + ".dead", 4);
+    fixture.declare(queue + ".unused", "quorum", Map.of());
+
+    eventually()
+        .pollInterval(Duration.ofSeconds(1))
+        .until(
+            () -> {
+              running.getAndSet(builder.start(d -> d.deadLetter("invalid"))).close();
+              return !exists(queue + ".unused");
+            });
+
+    assertThat(fixture.ready(queue + ".dead")).isEqualTo(4);
+  }
+
+  @Test
+  void renewalThatTheBrokerDenies_keepsTheDeadLetter() throws Exception {
+    String queue = queue("expires", "quorum", 0);
+    String dead = queue + ".dead";
+    fixture.declare(dead, "quorum", Map.of("x-delivery-limit", 5));
+    fixture.publish(dead, 0, 1);
+
+    try (FaultProxy proxy = node.openProxy();
+        RabbitMessaging managed =
+            ConsumerFixture.through(node, proxy)
+                .credentials("nowrite", "nowrite")
+                .managementUri(node.managementUrl())
+                .build()) {
+      AmqpTap tap = AmqpTap.on(proxy);
+      managed.consumer(queue).deadLetter(dead).start(d -> {});
+      eventually()
+          .until(
+              () -> !tap.events(each -> each.is("basic.nack") || each.is("basic.ack")).isEmpty());
+    }
+
+    awaitReady(dead, 1);
   }
 
   @Test
@@ -487,6 +541,16 @@ class RetryPoliciesTest {
             "x-floatvalve-returned-to",
             queue);
     return new BasicProperties.Builder().headers(headers).build();
+  }
+
+  @Test
+  void retryInTheSource_thatTheRetryQueueNacks_isHandledEarly() throws Exception {
+    String queue = queue("full", "classic", 0);
+    fixture.publish(queue, retryInTheSource(queue, LONG), "later".getBytes(UTF_8));
+
+    consumer(queue).start(d -> retried.add(d.value()));
+
+    awaitRetried(1);
   }
 
   @Test

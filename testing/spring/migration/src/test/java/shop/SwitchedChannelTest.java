@@ -8,12 +8,18 @@ import static shop.PlainClient.numbers;
 
 import com.rabbitmq.client.Channel;
 import io.floatvalve.testkit.NeedsRabbit;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.amqp.AmqpResourceNotAvailableException;
 import org.springframework.amqp.rabbit.annotation.RabbitListener;
+import org.springframework.amqp.support.AmqpHeaders;
+import org.springframework.messaging.handler.annotation.Header;
 
 /** What a listener can do with its {@link Channel} parameter. */
 @NeedsRabbit
@@ -34,6 +40,32 @@ final class SwitchedChannelTest extends SwitchFixture {
         .with("queue=" + queue, SIMPLE + "default-requeue-rejected=false")
         .withBean(Listener.class, () -> new Listener(work))
         .start();
+  }
+
+  @Test
+  void basicAck_afterANackedPublish_keepsTheMessage() throws Exception {
+    String full = client.newQueue(Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+    client.send(queue, List.of("a"));
+    var service =
+        service(true)
+            .with("queues=" + queue)
+            .withBean(Forwarding.class, () -> new Forwarding(full, calls))
+            .start();
+
+    awaitCalls(1);
+    service.close();
+
+    assertThat(client.take(queue, 1)).containsExactly("a");
+  }
+
+  record Forwarding(String target, List<String> calls) {
+    @RabbitListener(queues = "${queues}")
+    void handle(String body, Channel channel, @Header(AmqpHeaders.DELIVERY_TAG) long tag)
+        throws IOException {
+      channel.basicPublish("", target, null, new byte[1]);
+      channel.basicAck(tag, false);
+      calls.add(body);
+    }
   }
 
   @ParameterizedTest
