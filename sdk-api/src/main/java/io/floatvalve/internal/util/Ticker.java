@@ -53,7 +53,8 @@ public final class Ticker {
   private long awakeTickedNanos = allTickedNanos;
   private boolean late;
   private boolean anyWork;
-  private long tickedNanos;
+  private volatile boolean rests = true;
+  private volatile long tickedNanos;
   private volatile long pauseNanos;
   private volatile long pauseEndNanos;
 
@@ -94,8 +95,11 @@ public final class Ticker {
     return late;
   }
 
+  /** Keeps the rhythm of the short interval, so skipped ticks delay no reaction to new work. */
   private void hurry() {
-    tickWithin(tickNanos, System.nanoTime());
+    long now = System.nanoTime();
+    long passed = rests ? 0 : Math.max(0, now - tickedNanos) % tickNanos;
+    tickWithin(tickNanos - passed, now);
   }
 
   /** An overdue tick is never replaced, so it still measures the pause that has delayed it. */
@@ -141,14 +145,15 @@ public final class Ticker {
       anyWork |= each.hasWork;
       anyAwake |= each.awake;
     }
-    planNextTick(now, anyAwake);
+    rests = !anyAwake;
+    planNextTick(now);
   }
 
-  private void planNextTick(long now, boolean anyAwake) {
+  private void planNextTick(long now) {
     if (anyWork) {
-      hurry();
+      tickWithin(tickNanos, System.nanoTime());
     } else if (!entries.isEmpty()) {
-      long due = anyAwake ? awakeTickedNanos + quietNanos : allTickedNanos + restNanos;
+      long due = rests ? allTickedNanos + restNanos : awakeTickedNanos + quietNanos;
       tickWithin(Math.max(tickNanos, due - now), now);
     }
   }
