@@ -19,7 +19,9 @@ final class LongWaitsTest {
     String before = logs.file("before.hlog", tenMinutes(START - 600, 5));
     String after = logs.file("after.hlog", tenMinutes(START + seconds, 1e3 * seconds));
 
-    assertThat(logs.output(before, after)).contains("1 incident", "up to " + wait);
+    assertThat(logs.output(before, after))
+        .contains("1 incident", "up to " + wait)
+        .containsPattern(" \\d{7,10} billing: transit");
     assertThat(logs.page()).contains(">" + axisLabel + "<");
   }
 

@@ -196,13 +196,18 @@ public final class ReportCommand implements Callable<Integer> {
       Series series = run.get(name);
       terminal.printf(
           Locale.ROOT,
-          "%,14d %10.3f %10.3f %10.3f %10.3f  %s%n",
+          "%,14d %s %s %s %s  %s%n",
           series.count(),
-          series.millisAt(50),
-          series.millisAt(99),
-          series.millisAt(99.9),
-          series.millisAt(100),
+          cell(series.millisAt(50)),
+          cell(series.millisAt(99)),
+          cell(series.millisAt(99.9)),
+          cell(series.millisAt(100)),
           Terminal.safe(name.label()));
     }
+  }
+
+  /** Without decimals, even 30 days fit into the column. */
+  private static String cell(double millis) {
+    return String.format(Locale.ROOT, millis < 1e6 ? "%10.3f" : "%10.0f", millis);
   }
 }
