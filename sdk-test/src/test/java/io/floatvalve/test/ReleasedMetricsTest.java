@@ -64,6 +64,7 @@ final class ReleasedMetricsTest {
       COUNTER consumer.latency.count stage=transit,prefetch,handler,end_to_end
       COUNTER consumer.latency.sum.seconds stage=transit,prefetch,handler,end_to_end
       COUNTER consumer.latency.buckets stage=transit,prefetch,handler,end_to_end le=BOUNDS
+      GAUGE consumer.round.trip.seconds
       GAUGE health.status status=up,degraded,down
       """;
 
