@@ -85,10 +85,6 @@ final class HandlerTimeout {
     calls.remove(call);
   }
 
-  boolean hasCalls() {
-    return !calls.isEmpty();
-  }
-
   /**
    * Called by the timer. Calls expire on another thread, because that runs the predicates of {@code
    * backOffOn} and {@code noRetryOn}, which are code of the application.
