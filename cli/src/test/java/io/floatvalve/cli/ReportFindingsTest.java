@@ -187,7 +187,11 @@ final class ReportFindingsTest {
             at -> calls(at, 5) + (at == 100 ? line("failed_calls", at, 1, 2) : ""),
             finding("waiting-for-retry", 132, 300));
     String second =
-        log("b", at -> calls(at, at == 520 ? 415_000 : 5), finding("waiting-for-retry", 332, 520));
+        log(
+            "b",
+            at ->
+                at == 520 ? calls(at, 395_000) + line("end_to_end", at, 415_000, 1) : calls(at, 5),
+            finding("waiting-for-retry", 332, 520));
 
     String output = logs.output(first, second);
 

@@ -1,5 +1,6 @@
 package io.floatvalve.cli.internal.incidents;
 
+import io.floatvalve.Latency.Stage;
 import io.floatvalve.cli.internal.incidents.Findings.Occurrence;
 import io.floatvalve.cli.internal.incidents.Incident.Kind;
 import io.floatvalve.cli.internal.series.Recording;
@@ -95,7 +96,7 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
         .in(affected.size() < instances.during(owner, span).size() ? affected : List.of());
   }
 
-  private static void replace(List<Incident> all, Incident found, Predicate<Incident> isPart) {
+  private void replace(List<Incident> all, Incident found, Predicate<Incident> isPart) {
     List<Incident> parts =
         all.stream()
             .filter(each -> each.owner().hasSameOwner(found.owner()))
@@ -104,7 +105,13 @@ record StuckMessages(Recording run, Instances instances, Findings findings) {
             .toList();
     all.removeAll(parts);
     double wait = parts.stream().mapToDouble(Incident::waitMillis).max().orElse(0);
-    all.add(found.withWait(found.owner(), wait));
+    all.add(found.withWait(found.owner(), wait > 0 ? Math.max(wait, wholeWaitMillis(found)) : 0));
+  }
+
+  /** A redelivery divides the wait of a message between two stages. */
+  private double wholeWaitMillis(Incident found) {
+    return run.timeline(found.owner().with(Stage.END_TO_END))
+        .maxMillis(found.span().widenedBy(Incidents.SAME_TROUBLE_SECONDS));
   }
 
   private static boolean isItsBacklog(Incident other, Incident found) {
