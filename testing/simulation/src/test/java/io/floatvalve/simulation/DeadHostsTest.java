@@ -36,6 +36,11 @@ final class DeadHostsTest {
     return shop.start(each -> (ordered ? each.orderedBy(Message::key) : each).maxAttempts(100));
   }
 
+  /** With 16 handlers, the 20 dead hosts are too few to look like an outage. */
+  private Instance startWithTwoHandlers() {
+    return shop.start(each -> each.concurrency(2).orderedBy(Message::key).maxAttempts(100));
+  }
+
   /** Returns the share of the good messages that is handled when a time of traffic ends. */
   private double handledShare(int seconds) {
     int before = shop.handled.size();
@@ -151,7 +156,7 @@ final class DeadHostsTest {
   @Test
   void redeliveredMessages_areNoOutage() {
     time.broker.rules(new QueueRules(DEFAULT_TIMEOUT, QueueRules.DEFAULT_LIMIT, true, false));
-    Instance instance = start(true);
+    Instance instance = startWithTwoHandlers();
     shop.publish(200, 20);
 
     instance.network.cut(0);
@@ -162,9 +167,9 @@ final class DeadHostsTest {
   @Test
   void instanceThatTakesOver_findsTheGoodMessages() {
     time.broker.rules(new QueueRules(DEFAULT_TIMEOUT, NO_LIMIT, true, false));
-    Instance first = start(true);
+    Instance first = startWithTwoHandlers();
     shop.publish(200, 20);
-    start(true);
+    startWithTwoHandlers();
 
     first.close();
 
