@@ -77,6 +77,70 @@ final class BlockedKeyFindingTest {
   }
 
   @Test
+  void keyThatFailsAgainAfterADeadLetter_startsANewCount() {
+    keyOf = number -> number == 0 || number >= 40 * PER_SECOND ? "bad" : "order-" + number;
+    fails = each -> keyOf.apply(number(each)).equals("bad");
+    byKey().deadLetter("dead").maxAttempts(3).start(this::handle);
+    firstFindings(71);
+
+    assertThat(instance.explain()).contains("'bad' has been blocked for 31 s");
+  }
+
+  @Test
+  void keyThatAnotherInstanceHasRepaired_isForgotten() {
+    time.broker.rules(new QueueRules(QueueRules.DEFAULT_TIMEOUT, QueueRules.NO_LIMIT, true, false));
+    byKey().start(this::handle);
+    firstFindings(1);
+    Instance other = time.broker.connect();
+    other.consumer("q").start(each -> {});
+    instance.network.cut(1);
+    Time.sleep(180);
+    other.close();
+
+    fails = each -> number(each) == 100;
+
+    assertThat(firstFindings(25)).doesNotContain(BLOCKED);
+    assertThat(firstFindings(15)).endsWith(BLOCKED);
+  }
+
+  @Test
+  void retryThatIsALongJob_blocksNoKey() {
+    byKey()
+        .start(
+            each -> {
+              if (each.attempt() == 1) {
+                handle(each);
+              } else {
+                Time.sleep(45);
+              }
+            });
+
+    firstFindings(40);
+
+    assertThat(instance.explain()).doesNotContain("has been blocked");
+  }
+
+  @Test
+  void keysWithDeadHosts_areReported() {
+    fails = each -> number(each) % 5 == 4;
+    byKey().backOffOn(ArithmeticException.class).start(this::handle);
+
+    firstFindings(45);
+
+    assertThat(instance.explain()).contains("20 keys are blocked");
+  }
+
+  @Test
+  void outage_isBlamedOnNoKey() {
+    keyOf = number -> "customer-" + number % 2;
+    fails = each -> true;
+    byKey().backOffOn(ArithmeticException.class).start(this::handle);
+
+    assertThat(firstFindings(90)).endsWith("backing-off");
+    assertThat(instance.explain()).doesNotContain("has been blocked");
+  }
+
+  @Test
   void totalOrder_namesTheError() {
     consumer().ordered().start(this::handle);
 

@@ -2,13 +2,16 @@ package io.floatvalve.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Health;
+import io.floatvalve.MessageHandler;
 import io.floatvalve.simulation.Shop.Answer;
 import io.floatvalve.simulation.broker.Instance;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -33,6 +36,32 @@ final class HungCallFindingTest {
     end.complete(null);
     Time.sleep(1);
     assertThat(codes()).isEmpty();
+  }
+
+  @Test
+  void callThatHangsAfterItsAcknowledgement_isReported() {
+    start(
+        (consumer, handler) ->
+            consumer.start(
+                each -> {
+                  each.ack();
+                  handler.handle(each);
+                }));
+    CompletableFuture<Void> end = hang();
+
+    assertThat(codes()).containsExactly("handler-slow");
+    end.complete(null);
+  }
+
+  @Test
+  void keyOfTheCall_isShortened() {
+    start((consumer, handler) -> consumer.orderedBy(each -> "x".repeat(1_000)).start(handler));
+    CompletableFuture<Void> end = hang();
+
+    assertThat(instance.explain())
+        .contains("x".repeat(100) + "...")
+        .doesNotContain("x".repeat(101));
+    end.complete(null);
   }
 
   @Test
@@ -64,12 +93,16 @@ final class HungCallFindingTest {
   }
 
   private void start() {
+    start(ConsumerBuilder::start);
+  }
+
+  private void start(BiConsumer<ConsumerBuilder<String>, MessageHandler<String>> starter) {
     shop.service =
         (number, message) -> {
           ends.getOrDefault(message, CompletableFuture.completedFuture(null)).join();
           return Answer.DONE;
         };
-    instance = shop.start();
+    instance = shop.start(each -> each, starter);
     shop.publish(200);
   }
 

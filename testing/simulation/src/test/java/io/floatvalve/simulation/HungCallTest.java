@@ -60,6 +60,16 @@ final class HungCallTest {
   }
 
   @Test
+  void busyHandlers_doNotCountAsHung() {
+    start(Kind.PLAIN);
+
+    shop.publish(5_000, 200);
+
+    assertThat(timeoutsBeforeCalls).containsExactly(0L, 2L);
+    end.complete(null);
+  }
+
+  @Test
   void lostConnections_startNoSecondCall() {
     Instance instance = start(Kind.PLAIN);
 
