@@ -200,6 +200,32 @@ final class ReportFindingsTest {
   }
 
   @Test
+  void hungCallThatEnds_isDatedFromItsStart_andNamesItsInstance() throws IOException {
+    String hung =
+        log(
+            "a",
+            at -> calls(at, 5) + (at == 550 ? line("handler", at, 450_000, 1) : ""),
+            finding("handler-slow", 200, 550));
+
+    ListedIncident incident = only(logs.output(hung, log("b", at -> calls(at, 5))));
+
+    assertThat(incident.start()).isBetween(START + 100, START + 110);
+    assertThat(incident.where()).endsWith(", in a");
+  }
+
+  @Test
+  void failuresOfMostCalls_stayTheCauseOfABlockedKey() throws IOException {
+    IntFunction<String> failing =
+        at ->
+            at >= 300 && at < 400
+                ? line("handler", at, 1, 30) + line("failed_calls", at, 1, 30)
+                : calls(at, 5);
+
+    assertThat(only(logs.output(log("a", failing, finding("waiting-for-retry", 332, 400)))).cause())
+        .contains("the handler failed");
+  }
+
+  @Test
   void longWaitOfOneConsumer_makesNoIncidentOfAShortWaitOfAnother() throws IOException {
     IntFunction<String> both =
         at ->
