@@ -187,7 +187,8 @@ final class HandlerRules {
 
   private static boolean isSlow(ConsumerSnapshot s) {
     boolean none =
-        s.recent().handling().count() == 0
+        s.status().handlers().calls() > 0
+            && s.recent().handling().count() == 0
             && s.hasLasted(s.since().settled(), MIN_SILENCE)
             && s.since().settled().compareTo(s.handlingBefore().p50().multipliedBy(SLOWER_FACTOR))
                 >= 0;

@@ -141,6 +141,30 @@ final class BlockedKeyFindingTest {
   }
 
   @Test
+  void keyWithTooManyMessages_isBlamedOnNeitherThePrefetchNorTheHandlers() {
+    blockOneKey(12_000, 1);
+    byKey().prefetch(50).start(this::handle);
+
+    firstFindings(45);
+
+    assertThat(instance.explain())
+        .contains("the key 'bad' has been blocked", "has reached its limit")
+        .doesNotContain("higher prefetch", "handlers are slow");
+  }
+
+  @Test
+  void keyThatFillsTheMemoryLimit_getsTheAdviceToRaiseIt() {
+    blockOneKey(200, 10_000);
+    byKey().prefetch(50).memoryLimit(1 << 20).start(this::handle);
+
+    firstFindings(45);
+
+    assertThat(instance.explain())
+        .contains("To let other keys pass, raise memoryLimit")
+        .doesNotContain("higher prefetch");
+  }
+
+  @Test
   void totalOrder_namesTheError() {
     consumer().ordered().start(this::handle);
 
@@ -211,6 +235,13 @@ final class BlockedKeyFindingTest {
 
   private ConsumerBuilder<byte[]> byKey() {
     return consumer().orderedBy(message -> keyOf.apply(Integer.parseInt(message.messageId())));
+  }
+
+  private void blockOneKey(int messages, int size) {
+    keyOf = number -> number < messages && number % 10 != 9 ? "bad" : "order-" + number;
+    while (published < messages) {
+      time.broker.store("q", Message.builder(new byte[size]).messageId("" + published++).build());
+    }
   }
 
   private void handle(Delivery<byte[]> delivery) {
