@@ -64,13 +64,15 @@ final class ConsumerHistory {
    * Records when the counters last changed.
    *
    * @param foundNoMessage whether a free handler has found no message since the last call
+   * @param collected how many messages are in a batch that is not due, and so wait on purpose
    */
   void update(
       long now,
       ConsumerStatus status,
       boolean connectedNow,
       @Nullable Observation observation,
-      boolean foundNoMessage) {
+      boolean foundNoMessage,
+      int collected) {
     long number = status.channel().generation() == 0 ? generation : status.channel().generation();
     if (connectedNow && (!connected || number != generation)) {
       openedNanos = now;
@@ -96,9 +98,10 @@ final class ConsumerHistory {
         || (foundNoMessage && status.unsettled().waitingInEngine() == 0)) {
       emptyNanos = now;
     }
+    int waiting = status.unsettled().waiting() - collected;
     boolean hasWork =
         status.state() == ConsumerStatus.State.RUNNING
-            && status.unsettled().waiting() + status.inHandlers() + status.failures().pending() > 0;
+            && waiting + status.inHandlers() + status.failures().pending() > 0;
     if (!hasWork || !hadWork) {
       withoutWorkNanos = now;
     }

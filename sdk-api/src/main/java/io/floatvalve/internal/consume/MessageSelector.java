@@ -86,6 +86,10 @@ final class MessageSelector {
     return batch.messages().size();
   }
 
+  int inBatchThatIsNotDue(long now) {
+    return batch.isDue(now) ? 0 : inOpenBatch();
+  }
+
   /**
    * Returns how many polled messages wait for their key, a retry or a confirm. Each message of a
    * container waits for a round trip, which counts as latency of the network instead.
