@@ -64,7 +64,7 @@ final class ConsumerHistory {
    * Records when the counters last changed.
    *
    * @param foundNoMessage whether a free handler has found no message since the last call
-   * @param collected how many messages are in a batch that is not due, and so wait on purpose
+   * @param collected how many messages wait only for their batch to fill, which is no standstill
    */
   void update(
       long now,

@@ -215,7 +215,7 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
     ConsumerStatus status = engine.statistics.status(channel, observation);
     boolean connected = channel != null && channel.isConnected();
     history.update(
-        now, status, connected, observation, engine.prefetch.foundNoMessageSinceLastCall(), engine.selector.inBatchThatIsNotDue(now));
+        now, status, connected, observation, engine.prefetch.foundNoMessageSinceLastCall(), engine.selector.collected(now));
     return status;
   }
 

@@ -86,8 +86,9 @@ final class MessageSelector {
     return batch.messages().size();
   }
 
-  int inBatchThatIsNotDue(long now) {
-    return batch.isDue(now) ? 0 : inOpenBatch();
+  /** Returns how many messages wait only for their batch to fill, and not because of an outage. */
+  int collected(long now) {
+    return batch.isDue(now) || batch.hasOutageFailure() ? 0 : inOpenBatch();
   }
 
   /**

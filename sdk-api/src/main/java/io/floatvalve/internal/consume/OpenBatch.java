@@ -20,6 +20,7 @@ final class OpenBatch {
   private List<InboundDelivery> messages = new ArrayList<>();
 
   private boolean waitSkipped;
+  private boolean hasOutageFailure;
 
   OpenBatch(int maxMessages, Duration maxWait) {
     this.maxMessages = maxMessages;
@@ -29,6 +30,7 @@ final class OpenBatch {
   void add(InboundDelivery d) {
     messages.add(d);
     d.inBatch = true;
+    hasOutageFailure |= d.lastOutageFailure() != null;
     if (d.key() != null) {
       keys.add(d.key());
     }
@@ -40,6 +42,10 @@ final class OpenBatch {
 
   List<InboundDelivery> messages() {
     return messages;
+  }
+
+  boolean hasOutageFailure() {
+    return hasOutageFailure;
   }
 
   boolean isFull() {
@@ -61,6 +67,7 @@ final class OpenBatch {
 
   List<InboundDelivery> removeAll() {
     waitSkipped = false;
+    hasOutageFailure = false;
     List<InboundDelivery> all = messages;
     messages = new ArrayList<>();
     keys.clear();

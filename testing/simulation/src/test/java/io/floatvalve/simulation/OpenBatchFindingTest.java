@@ -56,6 +56,25 @@ final class OpenBatchFindingTest {
         .contains("waiting-for-retry");
   }
 
+  @Test
+  void batchThatFillsAgainInAnOutage_isReported() {
+    Instance instance = time.broker.connect();
+    instance
+        .consumer("q")
+        .backOffOn(ArithmeticException.class)
+        .startBatch(
+            500,
+            Duration.ofSeconds(20),
+            batch -> {
+              throw new ArithmeticException();
+            });
+
+    publish();
+    Time.sleep(30);
+
+    assertThat(instance.health().findings()).isNotEmpty();
+  }
+
   private void publish() {
     time.broker.store("q", Message.builder(new byte[1]).build());
   }
