@@ -215,7 +215,12 @@ final class ConsumerStatusReader implements ConsumerMetricsSource {
     ConsumerStatus status = engine.statistics.status(channel, observation);
     boolean connected = channel != null && channel.isConnected();
     history.update(
-        now, status, connected, observation, engine.prefetch.foundNoMessageSinceLastCall(), engine.selector.collected(now));
+        now,
+        status,
+        connected,
+        observation,
+        engine.prefetch.foundNoMessageSinceLastCall(),
+        engine.selector.collected(now));
     return status;
   }
 
