@@ -152,8 +152,21 @@ final class Load {
   /** Checks that this many messages were published, and that all have this outcome. */
   void assertAllOutcomes(Kind kind, int messages) {
     awaitOutcomes();
-    assertThat(count(kind)).as("messages with the outcome %s", kind).isEqualTo(messages);
+    assertThat(count(kind))
+        .as("messages with the outcome %s of %s; others: %s", kind, counts, firstOfOtherKinds(kind))
+        .isEqualTo(messages);
     assertThat(published()).isEqualTo(messages);
+  }
+
+  private Map<Kind, PublishOutcome> firstOfOtherKinds(Kind expected) {
+    Map<Kind, PublishOutcome> first = new EnumMap<>(Kind.class);
+    for (Sent sent : all) {
+      PublishOutcome outcome = sent.outcome;
+      if (outcome != null && outcome.kind() != expected) {
+        first.putIfAbsent(outcome.kind(), outcome);
+      }
+    }
+    return first;
   }
 
   /**
