@@ -27,7 +27,7 @@ final class EventLog implements Consumer<Event> {
   private final AtomicLong reportedDrops = new AtomicLong();
 
   // Guarded by the lock of this object.
-  private final RepeatedFailures repeated = new RepeatedFailures();
+  private final FailureSummaries summaries = new FailureSummaries();
   private boolean summariesScheduled;
 
   EventLog(List<Consumer<Event>> listeners) {
@@ -47,7 +47,7 @@ final class EventLog implements Consumer<Event> {
   }
 
   private synchronized void logUnlessRepeated(Event event) {
-    Event logged = repeated.add(event);
+    Event logged = summaries.add(event);
     if (logged != null) {
       log.accept(logged);
     }
@@ -55,12 +55,12 @@ final class EventLog implements Consumer<Event> {
   }
 
   private void scheduleSummaries() {
-    if (summariesScheduled || repeated.isEmpty()) {
+    if (summariesScheduled || summaries.isEmpty()) {
       return;
     }
     try {
       CompletableFuture.delayedExecutor(
-              RepeatedFailures.PERIOD_NANOS, TimeUnit.NANOSECONDS, Runnable::run)
+              FailureSummaries.PERIOD_NANOS, TimeUnit.NANOSECONDS, Runnable::run)
           .execute(this::endPeriod);
       summariesScheduled = true;
     } catch (Throwable e) {
@@ -75,7 +75,7 @@ final class EventLog implements Consumer<Event> {
   }
 
   private synchronized void logSummaries() {
-    repeated.endPeriod().forEach(log);
+    summaries.endPeriod().forEach(log);
   }
 
   private void write(Event event) {

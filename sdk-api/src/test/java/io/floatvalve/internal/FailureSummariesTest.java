@@ -7,8 +7,8 @@ import io.floatvalve.internal.event.Events;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-final class RepeatedFailuresTest {
-  private final RepeatedFailures log = new RepeatedFailures();
+final class FailureSummariesTest {
+  private final FailureSummaries log = new FailureSummaries();
 
   private static Event failure(String source, int message, Exception cause) {
     return Events.of(Event.Type.HANDLER_FAILED, source, "message " + message, cause);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps the log short while many messages fail. Of each kind of failure, the first is logged with
  * its stack trace, and the others as one summary every 10 seconds. Not thread-safe.
  */
-final class RepeatedFailures {
+final class FailureSummaries {
   static final long PERIOD_NANOS = 10_000_000_000L;
   private static final int MAX_KINDS = 1_000;
   private static final Set<Event.Type> TYPES =
