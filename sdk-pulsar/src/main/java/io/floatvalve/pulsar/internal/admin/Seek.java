@@ -3,7 +3,7 @@ package io.floatvalve.pulsar.internal.admin;
 import io.floatvalve.internal.admin.AdminHttp;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
-import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.client.ClientErrors;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -72,7 +72,7 @@ public record Seek(String topic, String subscription, Instant time, @Nullable Ad
 
   /** The broker's own error has no text. */
   private static Throwable explainMissingTopic(Throwable failure, String advice) {
-    return Failures.cause(failure) instanceof PulsarClientException.TopicDoesNotExistException
+    return ClientErrors.cause(failure) instanceof PulsarClientException.TopicDoesNotExistException
         ? new BrokerException(Kind.NOT_FOUND, "the topic does not exist. " + advice, null)
         : failure;
   }
@@ -129,14 +129,14 @@ public record Seek(String topic, String subscription, Instant time, @Nullable Ad
   }
 
   private static boolean isBusy(Throwable failure) {
-    return Failures.cause(failure) instanceof PulsarClientException.ConsumerBusyException;
+    return ClientErrors.cause(failure) instanceof PulsarClientException.ConsumerBusyException;
   }
 
   private static boolean isNotAllowed(Throwable failure) {
-    return Failures.cause(failure) instanceof PulsarClientException.NotAllowedException;
+    return ClientErrors.cause(failure) instanceof PulsarClientException.NotAllowedException;
   }
 
   private static boolean isNameTaken(Throwable failure) {
-    return isNotAllowed(failure) && Failures.describe(failure).contains("already exists");
+    return isNotAllowed(failure) && ClientErrors.describe(failure).contains("already exists");
   }
 }

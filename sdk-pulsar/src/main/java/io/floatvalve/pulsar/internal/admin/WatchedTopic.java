@@ -2,7 +2,7 @@ package io.floatvalve.pulsar.internal.admin;
 
 import io.floatvalve.internal.admin.Json;
 import io.floatvalve.pulsar.internal.admin.TopicStatistics.PublishLimit;
-import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.client.ClientErrors;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -105,7 +105,7 @@ final class WatchedTopic {
     if (topic == null) {
       failuresInARow++;
       settings = null; // the topic may have been created again, with partitions
-      whyEmpty = String.valueOf(Failures.cause(failure).getMessage());
+      whyEmpty = String.valueOf(ClientErrors.cause(failure).getMessage());
       return;
     }
     failuresInARow = 0;

@@ -79,7 +79,7 @@ public final class ClientCloser {
     try {
       client.shutdown();
     } catch (PulsarClientException | RuntimeException e) {
-      LOG.debug("closing a Pulsar client failed: {}", Failures.describe(e));
+      LOG.debug("closing a Pulsar client failed: {}", ClientErrors.describe(e));
     }
   }
 }

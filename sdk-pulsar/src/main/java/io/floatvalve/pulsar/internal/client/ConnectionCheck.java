@@ -174,7 +174,7 @@ public final class ConnectionCheck {
       context = new TlsContexts(settings).fromPemFiles();
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
       String words = TlsFailure.explain(e);
-      return "the TLS files cannot be used: " + (words == null ? Failures.describe(e) : words);
+      return "the TLS files cannot be used: " + (words == null ? ClientErrors.describe(e) : words);
     }
     if (context == null) {
       return null;

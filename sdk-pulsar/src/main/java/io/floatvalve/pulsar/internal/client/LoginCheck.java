@@ -21,15 +21,15 @@ public final class LoginCheck {
         .thenAccept(partitions -> {})
         .exceptionallyCompose(
             failure ->
-                isAboutTheTopic(Failures.cause(failure), settings)
+                isAboutTheTopic(ClientErrors.cause(failure), settings)
                     ? CompletableFuture.completedFuture(null)
                     : CompletableFuture.failedFuture(failure));
   }
 
   /** Over HTTP, a missing permission has the same status as a wrong token. */
   private static boolean isAboutTheTopic(Throwable failure, ClientSettings settings) {
-    return Failures.openFailureKind(failure) == Kind.NOT_FOUND
-        || (settings.isHttp() && Failures.isHttpDenial(failure))
+    return ClientErrors.openFailureKind(failure) == Kind.NOT_FOUND
+        || (settings.isHttp() && ClientErrors.isHttpDenial(failure))
         || failure instanceof PulsarClientException.AuthorizationException
         || failure instanceof PulsarClientException.BrokerMetadataException
         || failure instanceof PulsarClientException.NotSupportedException;

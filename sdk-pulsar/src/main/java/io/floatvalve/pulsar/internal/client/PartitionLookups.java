@@ -46,7 +46,8 @@ public final class PartitionLookups {
         .whenComplete(
             (partitions, failure) -> {
               if (failure != null
-                  && Failures.openFailureKind(Failures.cause(failure)) == Kind.UNREACHABLE) {
+                  && ClientErrors.openFailureKind(ClientErrors.cause(failure))
+                      == Kind.UNREACHABLE) {
                 unanswered.add(topic);
                 waiters.completeExceptionally(failure);
               } else {

@@ -57,7 +57,7 @@ public record SlidingTimeout(Duration silence, Supplier<CompletableFuture<?>> pr
   }
 
   private static boolean isResponse(@Nullable Throwable failure) {
-    Kind kind = failure == null ? null : Failures.openFailureKind(Failures.cause(failure));
+    Kind kind = failure == null ? null : ClientErrors.openFailureKind(ClientErrors.cause(failure));
     return kind == null || kind == Kind.NOT_FOUND || kind == Kind.REFUSED;
   }
 }

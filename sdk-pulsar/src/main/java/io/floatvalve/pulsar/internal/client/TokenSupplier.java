@@ -28,7 +28,7 @@ public final class TokenSupplier {
       lastFailure = token == null || token.isBlank() ? failure("returned no token", null) : null;
       return token;
     } catch (Throwable e) { // the code of the application can throw anything
-      lastFailure = failure("failed: " + Failures.describe(e), e);
+      lastFailure = failure("failed: " + ClientErrors.describe(e), e);
       throw e;
     }
   }
@@ -58,7 +58,7 @@ public final class TokenSupplier {
         failure -> {
           BrokerException reason = lastFailure;
           boolean unreachable =
-              Failures.openFailureKind(Failures.cause(failure)) == Kind.UNREACHABLE;
+              ClientErrors.openFailureKind(ClientErrors.cause(failure)) == Kind.UNREACHABLE;
           return CompletableFuture.failedFuture(reason != null && unreachable ? reason : failure);
         });
   }

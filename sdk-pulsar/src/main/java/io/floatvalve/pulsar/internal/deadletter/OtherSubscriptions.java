@@ -2,7 +2,7 @@ package io.floatvalve.pulsar.internal.deadletter;
 
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.pulsar.internal.admin.Seek;
-import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.client.ClientErrors;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.message.FailureProperties;
 import java.util.ArrayList;
@@ -101,7 +101,7 @@ final class OtherSubscriptions {
       BacklogReader.await(Seek.requireSubscription(client, on, subscription));
       return Exists.YES;
     } catch (ExecutionException e) {
-      return Failures.openFailureKind(Failures.cause(e)) == Kind.NOT_FOUND
+      return ClientErrors.openFailureKind(ClientErrors.cause(e)) == Kind.NOT_FOUND
           ? Exists.NO
           : Exists.UNKNOWN;
     }

@@ -4,7 +4,7 @@ import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.DeadLetterReader.Route;
 import io.floatvalve.pulsar.internal.admin.Seek;
 import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
-import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.client.ClientErrors;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.message.FailureProperties;
 import io.floatvalve.pulsar.internal.retry.CannotRepublishException;
@@ -137,7 +137,7 @@ final class ReplayProducers {
   private static CompletableFuture<Void> failIfMissing(CompletableFuture<Void> check, String why) {
     return check.exceptionallyCompose(
         failure ->
-            Failures.openFailureKind(Failures.cause(failure)) == Kind.NOT_FOUND
+            ClientErrors.openFailureKind(ClientErrors.cause(failure)) == Kind.NOT_FOUND
                 ? fail(why)
                 : check);
   }

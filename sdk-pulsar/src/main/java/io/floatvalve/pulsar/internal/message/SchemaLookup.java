@@ -2,7 +2,7 @@ package io.floatvalve.pulsar.internal.message;
 
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.util.Backoff;
-import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.client.ClientErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -70,7 +70,7 @@ final class SchemaLookup implements SchemaInfoProvider {
   private static boolean isConnectionFailure(Throwable failure) {
     Throwable cause = failure.getCause();
     return failure instanceof IOException
-        ? Failures.openFailureKind(failure) == BrokerException.Kind.UNREACHABLE
+        ? ClientErrors.openFailureKind(failure) == BrokerException.Kind.UNREACHABLE
         : cause != null && isConnectionFailure(cause);
   }
 

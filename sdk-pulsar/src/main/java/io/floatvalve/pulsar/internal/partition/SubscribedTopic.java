@@ -3,7 +3,7 @@ package io.floatvalve.pulsar.internal.partition;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.util.Backoff;
-import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.client.ClientErrors;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -96,7 +96,7 @@ public final class SubscribedTopic {
             .thenCompose(this::subscribe)
             .handle(
                 (nothing, error) -> {
-                  endAttempt(error == null ? null : Failures.cause(error));
+                  endAttempt(error == null ? null : ClientErrors.cause(error));
                   return null;
                 });
     attempt = started;
@@ -138,7 +138,7 @@ public final class SubscribedTopic {
   }
 
   private void endAttempt(@Nullable Throwable cause) {
-    Kind kind = cause == null ? null : Failures.openFailureKind(cause);
+    Kind kind = cause == null ? null : ClientErrors.openFailureKind(cause);
     if (cause != null || isSubscribed()) {
       failure = cause;
     }
@@ -213,7 +213,7 @@ public final class SubscribedTopic {
           "Subscription '{}': {} cannot be consumed. Floatvalve keeps trying. Reason: {}",
           subscription.name(),
           name,
-          Failures.describe(problem));
+          ClientErrors.describe(problem));
     }
     logged = problem != null;
   }
@@ -261,10 +261,10 @@ public final class SubscribedTopic {
   /** Returns why a partition has no consumer, or null if nothing that is needed has failed. */
   public @Nullable Throwable problem() {
     Throwable cause = failure;
-    if (cause == null || isSubscribed() || isUnused(Failures.openFailureKind(cause))) {
+    if (cause == null || isSubscribed() || isUnused(ClientErrors.openFailureKind(cause))) {
       return null;
     }
-    Kind kind = Failures.openFailureKind(cause);
+    Kind kind = ClientErrors.openFailureKind(cause);
     if (subscription.pattern() != null
         && !isRetryTopic
         && (kind == Kind.NOT_FOUND || kind == Kind.CLOSED)) {

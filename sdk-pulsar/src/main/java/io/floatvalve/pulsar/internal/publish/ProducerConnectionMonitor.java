@@ -2,7 +2,7 @@ package io.floatvalve.pulsar.internal.publish;
 
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.PublishLink;
-import io.floatvalve.pulsar.internal.client.Failures;
+import io.floatvalve.pulsar.internal.client.ClientErrors;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -149,9 +149,9 @@ final class ProducerConnectionMonitor {
           answer.join() instanceof List<?> found && found.size() < producer.getNumOfPartitions();
       return null;
     }
-    Throwable cause = answer.handle((topic, failure) -> Failures.cause(failure)).join();
-    Kind kind = Failures.openFailureKind(cause);
+    Throwable cause = answer.handle((topic, failure) -> ClientErrors.cause(failure)).join();
+    Kind kind = ClientErrors.openFailureKind(cause);
     brokerAnswers = exclusive && kind == Kind.NOT_FOUND;
-    return kind == Kind.REFUSED ? Failures.describe(cause) : null;
+    return kind == Kind.REFUSED ? ClientErrors.describe(cause) : null;
   }
 }

@@ -7,17 +7,18 @@ import java.util.concurrent.ExecutionException;
 import org.apache.pulsar.client.api.PulsarClientException;
 import org.junit.jupiter.api.Test;
 
-class FailuresTest {
+class ClientErrorsTest {
   private static final int MAX_LENGTH = 500;
 
   @Test
   void description_isOneLineWithTheExceptionType() {
-    assertThat(Failures.describe(new PulsarClientException("closed:\n  by the broker ")))
+    assertThat(ClientErrors.describe(new PulsarClientException("closed:\n  by the broker ")))
         .isEqualTo("PulsarClientException: closed: by the broker");
-    assertThat(Failures.describe(new IllegalStateException())).isEqualTo("IllegalStateException");
-    assertThat(Failures.describe(new IllegalStateException(" ")))
+    assertThat(ClientErrors.describe(new IllegalStateException()))
         .isEqualTo("IllegalStateException");
-    assertThat(Failures.describe(null)).isEqualTo("unknown cause");
+    assertThat(ClientErrors.describe(new IllegalStateException(" ")))
+        .isEqualTo("IllegalStateException");
+    assertThat(ClientErrors.describe(null)).isEqualTo("unknown cause");
   }
 
   /** The text comes from the server, and can have any length. */
@@ -26,8 +27,8 @@ class FailuresTest {
     String name = "IllegalStateException: ";
     String fits = "x".repeat(MAX_LENGTH - name.length());
 
-    assertThat(Failures.describe(new IllegalStateException(fits))).isEqualTo(name + fits);
-    assertThat(Failures.describe(new IllegalStateException(fits + "xx")))
+    assertThat(ClientErrors.describe(new IllegalStateException(fits))).isEqualTo(name + fits);
+    assertThat(ClientErrors.describe(new IllegalStateException(fits + "xx")))
         .isEqualTo(name + fits + "…");
   }
 
@@ -35,10 +36,10 @@ class FailuresTest {
   void cause_isFoundInsideTheExceptionsOfFutures() {
     Exception cause = new IllegalStateException("the cause");
 
-    assertThat(Failures.cause(new CompletionException(new ExecutionException(cause))))
+    assertThat(ClientErrors.cause(new CompletionException(new ExecutionException(cause))))
         .isSameAs(cause);
-    assertThat(Failures.cause(cause)).isSameAs(cause);
-    assertThat(Failures.cause(null))
+    assertThat(ClientErrors.cause(cause)).isSameAs(cause);
+    assertThat(ClientErrors.cause(null))
         .hasMessage("Pulsar's client returned neither a result nor an exception");
   }
 }
