@@ -68,7 +68,7 @@ record Cause(Recording run, Stall stall, SeriesName stage, List<Step> slow) {
   private boolean isExplainedBy(Incident incident) {
     if (!incident.span().overlaps(stall.span())
         || stall.interrupts(incident, run)
-        || Failures.isQuickDecoding(run::timeline, incident)) {
+        || FailureIncidents.isQuickDecoding(run::timeline, incident)) {
       return false;
     }
     return switch (incident.kind()) {

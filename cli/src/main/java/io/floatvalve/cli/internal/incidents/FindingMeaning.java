@@ -1,6 +1,6 @@
 package io.floatvalve.cli.internal.incidents;
 
-import io.floatvalve.cli.internal.series.Finding;
+import io.floatvalve.cli.internal.series.LoggedFinding;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -98,11 +98,11 @@ public enum FindingMeaning {
     this.advice = advice;
   }
 
-  public static Optional<FindingMeaning> of(Finding finding) {
+  public static Optional<FindingMeaning> of(LoggedFinding finding) {
     return Optional.ofNullable(BY_CODE.get(finding.code()));
   }
 
-  static boolean has(Finding finding, Effect effect) {
+  static boolean has(LoggedFinding finding, Effect effect) {
     return of(finding).filter(meaning -> meaning.effect == effect).isPresent();
   }
 }

@@ -2,7 +2,7 @@ package io.floatvalve.cli.internal.incidents;
 
 import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.incidents.Findings.Occurrence;
-import io.floatvalve.cli.internal.series.Finding;
+import io.floatvalve.cli.internal.series.LoggedFinding;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.Span;
@@ -70,7 +70,7 @@ record FindingTexts(Recording run, Findings findings) {
   List<Summary.Band> bands(List<Incident> incidents) {
     List<List<Occurrence>> all = new ArrayList<>(byCode(findings.during(run.span()), run.span()));
     all.addAll(byCode(findings.permanent(), run.span()));
-    Set<Finding> ofIncidents =
+    Set<LoggedFinding> ofIncidents =
         incidents.stream()
             .flatMap(each -> findings.of(each).stream())
             .map(Occurrence::finding)

@@ -1,9 +1,9 @@
 package io.floatvalve.cli.internal.incidents;
 
-import io.floatvalve.cli.internal.series.Finding;
 import io.floatvalve.cli.internal.series.FindingPeriods;
 import io.floatvalve.cli.internal.series.FindingPeriods.Period;
 import io.floatvalve.cli.internal.series.LogHistory;
+import io.floatvalve.cli.internal.series.LoggedFinding;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.Span;
@@ -30,10 +30,10 @@ final class Findings {
   private static final double STILL_BUSY_SHARE = 0.85;
 
   /** A time in which at least one instance had a finding. */
-  record Occurrence(Finding finding, Span span, List<Period> parts) {
+  record Occurrence(LoggedFinding finding, Span span, List<Period> parts) {
     boolean belongsTo(Incident incident) {
       return span.overlaps(incident.span())
-          && (incident.concerns(finding) || finding.owner().equals(Finding.MESSAGING));
+          && (incident.concerns(finding) || finding.owner().equals(LoggedFinding.MESSAGING));
     }
   }
 
@@ -52,7 +52,7 @@ final class Findings {
   }
 
   /** A permanent finding of one instance, such as a standby, must not hide that of another. */
-  private void add(Finding finding, List<Period> periods) {
+  private void add(LoggedFinding finding, List<Period> periods) {
     Span logged = loggedTime(finding, periods);
     List<Period> rest = new ArrayList<>();
     for (List<Period> own :
@@ -71,7 +71,7 @@ final class Findings {
   }
 
   /** Ignores {@code --from} and {@code --to}, so that a closer look shows the same cause. */
-  private Span loggedTime(Finding finding, List<Period> periods) {
+  private Span loggedTime(LoggedFinding finding, List<Period> periods) {
     Span ofOwner =
         run.logs().stream()
             .filter(log -> log.has(finding.owner()))
@@ -187,7 +187,8 @@ final class Findings {
     List<SeriesName> owners = times.stream().map(each -> each.finding.owner()).distinct().toList();
     return run.logs().stream()
         .filter(log -> log.lifetime().overlaps(within))
-        .filter(log -> owners.contains(Finding.MESSAGING) || owners.stream().anyMatch(log::has))
+        .filter(
+            log -> owners.contains(LoggedFinding.MESSAGING) || owners.stream().anyMatch(log::has))
         .map(instances::nameOf)
         .toList();
   }

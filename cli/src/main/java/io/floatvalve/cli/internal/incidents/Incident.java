@@ -1,6 +1,6 @@
 package io.floatvalve.cli.internal.incidents;
 
-import io.floatvalve.cli.internal.series.Finding;
+import io.floatvalve.cli.internal.series.LoggedFinding;
 import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.Span;
 import io.floatvalve.cli.internal.series.Timeline.Step;
@@ -90,7 +90,7 @@ record Incident(
     return series.get(0);
   }
 
-  boolean concerns(Finding finding) {
+  boolean concerns(LoggedFinding finding) {
     return series.stream().anyMatch(finding.owner()::hasSameOwner);
   }
 

@@ -90,7 +90,7 @@ record SharedIncidents(Recording run, Instances instances) {
 
   private String count(Incident all) {
     return owners(all).stream()
-        .map(owner -> new Failures(run::timeline, instances, owner).count(all))
+        .map(owner -> new FailureIncidents(run::timeline, instances, owner).count(all))
         .reduce(FailureCount::plus)
         .orElseThrow()
         .describe(owners(all).size());

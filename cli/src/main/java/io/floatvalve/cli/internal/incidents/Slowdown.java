@@ -80,7 +80,7 @@ record Slowdown(Span span, Totals during, Totals usual) {
     List<Sample> samples =
         calls.steps().stream()
             .map(Step::span)
-            .filter(time -> work.isOfPublisher() || !Failures.areMany(logs, work, time))
+            .filter(time -> work.isOfPublisher() || !FailureIncidents.areMany(logs, work, time))
             .map(time -> new Sample(time, calls.totals(time)))
             .toList();
     double least = work.isOfPublisher() ? MIN_CONFIRM_MILLIS : MIN_HANDLER_MILLIS;

@@ -4,8 +4,8 @@ import io.floatvalve.Latency.Stage;
 import io.floatvalve.cli.internal.incidents.FindingMeaning.Effect;
 import io.floatvalve.cli.internal.incidents.Findings.Occurrence;
 import io.floatvalve.cli.internal.incidents.Incident.Kind;
-import io.floatvalve.cli.internal.series.Finding;
 import io.floatvalve.cli.internal.series.FindingPeriods;
+import io.floatvalve.cli.internal.series.LoggedFinding;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.Span;
@@ -79,7 +79,7 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
     SeriesName owner = time.finding().owner();
     for (int i = 0; i < all.size(); i++) {
       Incident known = all.get(i);
-      if ((busy && Failures.isQuickDecoding(run::timeline, known))
+      if ((busy && FailureIncidents.isQuickDecoding(run::timeline, known))
           || !known.span().widenedBy(Incidents.SAME_TROUBLE_SECONDS).overlaps(found.span())
           || new FindingCause(run, instances, findings).showsEarlierCause(found, known)) {
         continue;
@@ -104,7 +104,7 @@ record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings)
   /** While another instance works, it takes over, or has findings of its own. */
   private boolean stopsAll(Occurrence time) {
     SeriesName owner = time.finding().owner();
-    return !owner.equals(Finding.MESSAGING)
+    return !owner.equals(LoggedFinding.MESSAGING)
         && findings.isInAllInstances(time)
         && (!owner.isOfPublisher() || missesMessages(time));
   }

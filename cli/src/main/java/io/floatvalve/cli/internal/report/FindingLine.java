@@ -1,6 +1,6 @@
 package io.floatvalve.cli.internal.report;
 
-import io.floatvalve.cli.internal.series.Finding;
+import io.floatvalve.cli.internal.series.LoggedFinding;
 import io.floatvalve.cli.internal.series.SeriesName;
 import io.floatvalve.cli.internal.series.Span;
 import java.util.Optional;
@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * A comment such as {@code #[Finding: handlers-busy consumer=billing began=1772359500.000
  * ended=1772359560.000]}. Later versions may add fields at its end.
  */
-record FindingLine(Finding finding, Span span) {
+record FindingLine(LoggedFinding finding, Span span) {
   static final String START = "#[Finding";
 
   private static final String TIME = "(\\d{10}(?:[.,]\\d{1,9})?)";
@@ -31,13 +31,13 @@ record FindingLine(Finding finding, Span span) {
     }
     SeriesName owner =
         fields.group(2) == null
-            ? Finding.MESSAGING
+            ? LoggedFinding.MESSAGING
             : new SeriesName(
                 fields.group(3), fields.group(2).equals("consumer") ? "handler" : "confirm");
     Span span = new Span(seconds(fields.group(4)), seconds(fields.group(5)));
     return span.seconds() < 0
         ? Optional.empty()
-        : Optional.of(new FindingLine(new Finding(fields.group(1), owner), span));
+        : Optional.of(new FindingLine(new LoggedFinding(fields.group(1), owner), span));
   }
 
   private static double seconds(String text) {

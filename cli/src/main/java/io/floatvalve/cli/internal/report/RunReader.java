@@ -3,9 +3,9 @@ package io.floatvalve.cli.internal.report;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.common.Progress;
 import io.floatvalve.cli.internal.incidents.FindingMeaning;
-import io.floatvalve.cli.internal.series.Finding;
 import io.floatvalve.cli.internal.series.Interval;
 import io.floatvalve.cli.internal.series.LogHistory;
+import io.floatvalve.cli.internal.series.LoggedFinding;
 import io.floatvalve.cli.internal.series.Recording;
 import io.floatvalve.cli.internal.series.Span;
 import io.floatvalve.cli.internal.series.Unit;
@@ -86,7 +86,7 @@ final class RunReader {
   }
 
   private void addFinding(LogHistory history, FindingLine line) {
-    if (line.finding().owner().equals(Finding.MESSAGING)
+    if (line.finding().owner().equals(LoggedFinding.MESSAGING)
         || line.finding().tags().anyMatch(tags.asPredicate())) {
       recording.addFinding(line.finding(), line.span(), history);
       // While messages are stuck, only the finding shows that time passes.

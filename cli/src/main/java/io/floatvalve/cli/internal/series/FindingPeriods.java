@@ -16,13 +16,13 @@ public final class FindingPeriods {
 
   private static final int MAX_PERIODS = 100_000;
 
-  public record Period(Finding finding, LogHistory log, Span span) {}
+  public record Period(LoggedFinding finding, LogHistory log, Span span) {}
 
   private final List<Period> periods = new ArrayList<>();
-  private final Map<Finding, Period> latest = new HashMap<>();
+  private final Map<LoggedFinding, Period> latest = new HashMap<>();
   private boolean complete = true;
 
-  void add(Finding finding, LogHistory log, Span span) {
+  void add(LoggedFinding finding, LogHistory log, Span span) {
     Period last = latest.get(finding);
     if (last == null) {
       latest.put(finding, new Period(finding, log, span));

@@ -76,7 +76,7 @@ public final class Recording {
     return log;
   }
 
-  public void addFinding(Finding finding, Span time, LogHistory log) {
+  public void addFinding(LoggedFinding finding, Span time, LogHistory log) {
     findings.add(finding, log, time);
     log.addFinding(time);
   }

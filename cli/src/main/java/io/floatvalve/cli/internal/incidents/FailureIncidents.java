@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * normal, so a tenth must fail. A consumer that backs off makes hardly any calls, and each
  * unconfirmed message may be lost, so fewer of these suffice.
  */
-record Failures(Timelines logs, Instances instances, SeriesName work) {
+record FailureIncidents(Timelines logs, Instances instances, SeriesName work) {
   private static final double MIN_SHARE = 0.1;
   private static final double MIN_UNCONFIRMED_SHARE = 0.01;
   private static final double MAX_USUAL_SHARE = 0.3;

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
  * @param owner the stage {@code handler} of its consumer, {@code confirm} of its publisher, or
  *     {@link #MESSAGING}
  */
-public record Finding(String code, SeriesName owner) {
+public record LoggedFinding(String code, SeriesName owner) {
   /** The owner of the findings that concern no single publisher or consumer. */
   public static final SeriesName MESSAGING = new SeriesName("the connection", "");
 
