@@ -89,9 +89,12 @@ final class LogReader {
     try (LogStream log = new LogStream(in, progress)) {
       lines = new LineReader(log);
       for (String line = lines.next(); line != null; line = lines.next()) {
-        Interval interval = parseUnlessCut(line, lines);
-        if (interval != null) {
-          intervals.accept(interval);
+        if (line.startsWith(FindingLine.START)) {
+          readFinding(line, lines.number());
+        } else if (isHeader(line)) {
+          readHeader(line);
+        } else {
+          readInterval(line, lines, intervals);
         }
       }
       if (log.isCut()) {
@@ -104,6 +107,12 @@ final class LogReader {
     }
   }
 
+  private void readFinding(String line, long lineNumber) {
+    FindingLine.parse(line)
+        .filter(each -> !times.isWeeksAfterTheStart(each.span().end()))
+        .ifPresentOrElse(findings, () -> skipFinding(lineNumber));
+  }
+
   private void skipFinding(long lineNumber) {
     if (++damagedFindings == 1) {
       warnings.accept(
@@ -111,39 +120,47 @@ final class LogReader {
     }
   }
 
-  private @Nullable Interval parseUnlessCut(String line, LineReader lines) {
-    if (line.startsWith(FindingLine.START)) {
-      FindingLine.parse(line)
-          .filter(each -> !times.isWeeksAfterTheStart(each.span().end()))
-          .ifPresentOrElse(findings, () -> skipFinding(lines.number()));
-      return null;
-    }
-    if (line.isEmpty()
+  /** Returns whether a line is empty, is a comment, or has the names of the columns. */
+  private static boolean isHeader(String line) {
+    return line.isEmpty()
         || line.startsWith("#")
-        || line.startsWith("StartTimestamp", line.startsWith("\"") ? 1 : 0)) {
-      Matcher name = PROCESS.matcher(line);
-      if (name.matches()) {
-        process.accept(name.group(1));
-      }
-      isLog |= times.readHeader(line);
-      return null;
+        || line.startsWith("StartTimestamp")
+        || line.startsWith("\"StartTimestamp");
+  }
+
+  private void readHeader(String line) {
+    Matcher name = PROCESS.matcher(line);
+    if (name.matches()) {
+      process.accept(name.group(1));
     }
+    isLog |= times.readHeader(line);
+  }
+
+  /** Only the last line of a log may be damaged, because its process may still be writing it. */
+  private void readInterval(String line, LineReader lines, Consumer<Interval> intervals) {
+    Interval interval;
     try {
-      return parse(line);
+      interval = parse(line);
     } catch (DataFormatException | RuntimeException e) { // HdrHistogram throws many kinds
       if (!isLog || !lines.isCut()) {
-        throw new IllegalArgumentException(
-            PERCENTILES.matcher(line).lookingAt()
-                ? "this is a percentile distribution (.hgrm), which has no intervals. Pass the interval log (.hlog) from which it was made"
-                : "not an interval of an HdrHistogram log: expected [Tag=NAME,]START,LENGTH,MAX,HISTOGRAM",
-            e);
+        throw new IllegalArgumentException(whyNoInterval(line), e);
       }
       warnings.accept(
           file + ", line " + lines.number() + ": the last line is cut, and was left out.");
-      return null;
+      return;
+    }
+    if (interval != null) {
+      intervals.accept(interval);
     }
   }
 
+  private static String whyNoInterval(String line) {
+    return PERCENTILES.matcher(line).lookingAt()
+        ? "this is a percentile distribution (.hgrm), which has no intervals. Pass the interval log (.hlog) from which it was made"
+        : "not an interval of an HdrHistogram log: expected [Tag=NAME,]START,LENGTH,MAX,HISTOGRAM";
+  }
+
+  /** Returns null if the interval is not selected. */
   private @Nullable Interval parse(String line) throws DataFormatException {
     String[] fields = line.split(",", 9);
     int first = line.startsWith("Tag=") ? 1 : 0;
