@@ -43,6 +43,11 @@ final class AddressFormsTest {
           amqp://app:p@ss/w@a:5672 | a:5672 | p@ss/w | /
           amqp://app:p@ss/w@a/v | a:5672 | p@ss/w | v
           amqp://app:p@ss/w@a.example | a.example:5672 | p@ss/w | /
+          amqp://app:p@ss@a/v | a:5672 | p@ss | v
+          amqp://app:p/w@a/v | a:5672 | p/w | v
+          amqp://app:p/w@a:5672 | a:5672 | p/w | /
+          amqp://app:pw@a:5672/me@prod | a:5672 | pw | me@prod
+          amqp://app:1234/w@a | a:5672 | 1234/w | /
           amqp://team/app:pw@a | a:5672 | pw | /
           """)
   void address_isReadAsMeant(String uri, String hosts, String password, String virtualHost) {

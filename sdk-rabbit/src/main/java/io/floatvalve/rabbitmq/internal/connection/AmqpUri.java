@@ -58,7 +58,7 @@ public record AmqpUri(
     String rest = restAndQuery[0];
     int at = endOfUser(rest);
     String[] user = at < 0 ? new String[0] : rest.substring(0, at).split(":", 2);
-    if (user.length > 1 && user[1].contains("@") && user[1].contains("," + user[0] + ":")) {
+    if (user.length > 1 && repeatsUser(user[0], user[1])) {
       throw invalid(uri, "must name the user once, or repeat the scheme after each comma");
     }
     String[] hostsAndPath = rest.substring(at + 1).split("/", 2);
@@ -76,26 +76,47 @@ public record AmqpUri(
         parameters);
   }
 
+  /** In {@code app:pw@a,app:pw@b}, the password would otherwise be {@code pw@a,app:pw}. */
+  private static boolean repeatsUser(String username, String password) {
+    return password.contains("@") && password.contains("," + username + ":");
+  }
+
   /**
    * Returns the position of the {@code @} before the hosts, or -1. By RFC 3986, an {@code @} after
-   * a slash belongs to the virtual host. But people also leave a slash in a password unencoded.
+   * a slash belongs to the virtual host. But people also leave a slash in a password unencoded, so
+   * this method has to guess. When in doubt, it chooses the password, because a host or virtual
+   * host would appear in the log.
+   *
+   * <pre>{@code
+   * address                password  host  virtual host  reason
+   * app:p@ss@a/v           p@ss      a     v             no @ follows the slash
+   * app:p/w@a/v            p/w       a     v             a second slash follows
+   * app:p/w@a:5672         p/w       a                   a colon follows the slash
+   * app:p/w@a              p/w       a                   "p" is no port
+   * a/team@prod                      a     team@prod     no password begins before the slash
+   * app:pw@a:5672/me@prod  pw        a     me@prod       the port is that of AMQP
+   * app:p@ss/w@a           p@ss/w    a                   in doubt: "ss" could be a host
+   * app:1234/w@a           1234/w    a                   in doubt: 1234 could be a port
+   * }</pre>
    */
   private static int endOfUser(String rest) {
     int slash = rest.indexOf('/');
     int last = rest.lastIndexOf('@');
-    if (slash < 0
-        || last < slash
-        || rest.lastIndexOf('/') > slash
-        || rest.lastIndexOf(':') > slash) {
+    if (slash < 0 || !couldBeVirtualHostWithAt(rest.substring(slash + 1))) {
       return last;
     }
     int at = rest.lastIndexOf('@', slash);
-    String hosts = rest.substring(at + 1, slash);
-    // When in doubt, it is a password: a host or virtual host would appear in the log.
-    boolean noPassword = at < 0 && !hosts.contains(":");
-    return HOSTS.matcher(hosts).matches() && (noPassword || OBVIOUS_HOST.matcher(hosts).find())
-        ? at
-        : last;
+    return areClearlyHosts(rest.substring(at + 1, slash), at >= 0) ? at : last;
+  }
+
+  private static boolean couldBeVirtualHostWithAt(String text) {
+    return text.contains("@") && !text.contains("/") && !text.contains(":");
+  }
+
+  private static boolean areClearlyHosts(String text, boolean followsAt) {
+    boolean couldBeInPassword = followsAt || text.contains(":");
+    return HOSTS.matcher(text).matches()
+        && (!couldBeInPassword || OBVIOUS_HOST.matcher(text).find());
   }
 
   private static String schemeProblem(String scheme) {
