@@ -42,7 +42,7 @@ public final class DeadLettersCommand {
         json
             ? letter -> JsonLine.forOutput(DeadLetterJson.write(letter))
             : messages ? DeadLetterText::line : null;
-    show(options, "Found", ".", format, json ? err() : out());
+    show(options, ResultLine.FOUND, format, json ? err() : out());
   }
 
   @Command(name = "replay", description = "Sends dead letters back to the consumer that failed.")
@@ -82,18 +82,15 @@ public final class DeadLettersCommand {
     }
     if (dryRun) {
       options.ignoreRate();
-      show(options, "Selected", ", and replayed none.", null, out());
+      show(options, ResultLine.REPLAYED_NONE, null, out());
       return;
     }
     run(
         options,
         managementUri,
-        "Replayed",
+        ResultLine.REPLAYED,
         out(),
-        (letters, run) -> {
-          sendingTo(to, letters).replay();
-          return ".";
-        });
+        (letters, run) -> sendingTo(to, letters).replay());
   }
 
   private static DeadLetters sendingTo(@Nullable String to, DeadLetters letters) {
@@ -110,7 +107,7 @@ public final class DeadLettersCommand {
     run(
         options,
         managementUri,
-        "Replayed",
+        ResultLine.REPLAYED,
         out(),
         (letters, run) -> {
           try (Stream<DeadLetter> saved = file.letters()) {
@@ -124,7 +121,6 @@ public final class DeadLettersCommand {
             throw e;
           }
           run.note("The dead letters in " + options.name() + " stay. 'delete' removes them.");
-          return ".";
         });
   }
 
@@ -138,7 +134,7 @@ public final class DeadLettersCommand {
     if (options.withoutTime() > 0) {
       out().println(leftOut(options));
     }
-    out().println("Selected " + counted(summary.count()) + ", and replayed none.");
+    out().println(ResultLine.REPLAYED_NONE.completed(summary.count()));
   }
 
   @Command(name = "delete", description = "Saves dead letters to a file, and deletes them.")
@@ -155,14 +151,14 @@ public final class DeadLettersCommand {
       throws IOException {
     if (!yes) {
       options.ignoreRate();
-      show(options, "Selected", ", and deleted none.", null, out());
+      show(options, ResultLine.DELETED_NONE, null, out());
       options.require(false, "Add --yes to delete the selected dead letters");
     }
     Path path = Objects.requireNonNullElseGet(save, DeadLetterBackup::defaultPath);
     run(
         options,
         null,
-        "Deleted",
+        ResultLine.DELETED,
         out(),
         (letters, run) -> {
           try (DeadLetterBackup backup = DeadLetterBackup.create(path)) {
@@ -174,21 +170,19 @@ public final class DeadLettersCommand {
                   backup.save(letter);
                 });
           }
-          return ".";
         });
   }
 
   private void show(
       DeadLetterOptions options,
-      String verb,
-      String ending,
+      ResultLine result,
       @Nullable Function<DeadLetter, String> format,
       PrintWriter summaryOut)
       throws IOException {
     run(
         options,
         null,
-        verb,
+        result,
         summaryOut,
         (letters, run) -> {
           DeadLetterSummary summary = new DeadLetterSummary();
@@ -203,7 +197,6 @@ public final class DeadLettersCommand {
               });
           run.finish();
           summary.print(summaryOut);
-          return ending;
         });
   }
 
@@ -215,32 +208,32 @@ public final class DeadLettersCommand {
     }
   }
 
-  /** Returns the end of the sentence with the result. */
-  private interface Call {
-    String run(DeadLetters letters, DeadLetterRun run) throws IOException;
+  /** What a subcommand does with the selected dead letters. */
+  private interface Action {
+    void apply(DeadLetters letters, DeadLetterRun run) throws IOException;
   }
 
   private void run(
       DeadLetterOptions options,
       @Nullable String managementUri,
-      String verb,
-      PrintWriter result,
-      Call call)
+      ResultLine result,
+      PrintWriter resultOut,
+      Action action)
       throws IOException {
     try (Messaging messaging = options.open(managementUri);
-        DeadLetterRun run = new DeadLetterRun(verb, err())) {
-      String ending;
+        DeadLetterRun run = new DeadLetterRun(result.verb(), err())) {
+      boolean stopped = false;
       try {
-        ending = call.run(options.select(run.follow(messaging.deadLetters(options.name()))), run);
+        action.apply(options.select(run.follow(messaging.deadLetters(options.name()))), run);
       } catch (DeadLetterRun.Stopped e) {
-        ending = ", and stopped before the end.";
+        stopped = true;
       } finally {
         run.finish();
       }
       if (options.withoutTime() > 0) {
         run.note(leftOut(options));
       }
-      run.print(result, verb + " " + counted(run.done()) + ending);
+      run.print(resultOut, stopped ? result.stopped(run.done()) : result.completed(run.done()));
     }
   }
 
