@@ -19,6 +19,15 @@ import org.apache.pulsar.client.api.PulsarClient;
 /**
  * Replaces, adds or removes the instances of a service. The plain client takes the same steps on a
  * second queue or topic, which shows what the broker itself loses, reorders or holds back.
+ *
+ * <p>A message may be missing only if the broker dropped it at the delivery limit. That must not
+ * happen before 20 instances have stopped, or more often than with the plain client. But in a
+ * restart loop, an ordered or single active consumer may lose 250 messages for each instance, and
+ * one that is both 250 in all.
+ *
+ * <p>No message may be overtaken where the manual promises the order, except on Pulsar if the plain
+ * client does no better. Nor may a message wait for 10 seconds beside idle instances, unless it
+ * does so with the plain client too.
  */
 public final class DeploymentsScenario extends Scenario {
   private static final String PLAIN = " (plain)";

@@ -17,6 +17,10 @@ import java.util.List;
 /**
  * A service with a backlog loses first its database and then its broker. It must survive both in a
  * small heap. The episodes differ in the size of the messages, and in the consumers.
+ *
+ * <p>The service has ten consumers and four publishers, and runs with {@code -Xmx128m} on one CPU.
+ * It must handle the whole backlog, and get an outcome for each publish. The live heap that an
+ * episode prints is measured every three seconds, after a full garbage collection.
  */
 public final class SmallHeapScenario extends Scenario {
   /** The messages in the queue of each consumer, and how many consumers are not ordered. */

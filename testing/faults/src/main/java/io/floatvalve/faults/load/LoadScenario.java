@@ -5,7 +5,15 @@ import io.floatvalve.faults.run.Draw;
 import io.floatvalve.faults.run.Scenario;
 import java.util.Random;
 
-/** Causes faults under load, with random settings. Its episodes cannot run side by side. */
+/**
+ * Causes faults under load, with random settings. Its episodes cannot run side by side.
+ *
+ * <p>Each message must have an outcome, and one that is {@code NotSent} or {@code Returned} must
+ * not arrive. A message may be repeated or delayed only if a fault explains it ({@link
+ * MessageRules}). An ordered consumer must keep its order through all faults, except for messages
+ * that were unconfirmed, or that {@code resendUnconfirmed} may have sent twice. {@link
+ * ProgressWatch} and {@link Leaks} check {@code health()} and {@code close()}.
+ */
 public final class LoadScenario extends Scenario {
   private final LoadSetup setup;
   private final Load load;

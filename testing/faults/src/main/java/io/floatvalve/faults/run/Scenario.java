@@ -5,7 +5,11 @@ import io.floatvalve.faults.ledger.Ledger;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A kind of episode, with the broker on which it takes place. */
+/**
+ * A kind of episode, with the broker on which it takes place.
+ *
+ * <p>An application that needs a process of its own is started with the kit's {@code ChildJvm}.
+ */
 public abstract class Scenario implements AutoCloseable {
   private final List<Broker> brokers = new ArrayList<>();
 

@@ -6,7 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The plan for further instances of the application. The first instance has the number 0. */
+/**
+ * The plan for further instances of the application. The first instance has the number 0.
+ *
+ * <p>Two rules are checked in the frames. No running instance has the same message requeued or
+ * redelivered twice. And a paused instance keeps no message that it could leave to the others,
+ * except retries that are not due. Retries whose queue is known to expire, and a Pulsar batch in a
+ * partition with a failed message, count as "kept under a known limit".
+ */
 final class Fleet {
   static final int MAX_INSTANCES = 3;
   private static final int CONNECTIONS_PER_INSTANCE = 1_000_000;

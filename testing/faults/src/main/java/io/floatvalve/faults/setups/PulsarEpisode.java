@@ -28,6 +28,11 @@ import org.apache.pulsar.client.api.SubscriptionType;
 /**
  * Publishes in waves, with a fault in the middle of a wave. Afterwards the running consumers must
  * empty the subscription, and a plain client reads what is left.
+ *
+ * <p>The content of a message must be equal at each attempt and in its dead letter. Only {@link
+ * PulsarExcuses} can excuse a missing message, and the rules of a {@link Fleet} apply. The seed
+ * also configures the broker: with seed 1 it counts no redeliveries, with seed 2 it has no batch
+ * index acknowledgement, and with seed 4 it has both features.
  */
 final class PulsarEpisode {
   static final int WAVES = PulsarSetup.Fault.values().length;

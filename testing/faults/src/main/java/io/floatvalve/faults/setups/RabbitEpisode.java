@@ -37,6 +37,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the instances of an application in one virtual host, with restarts, pauses and cut
  * connections.
+ *
+ * <p>Some policies delete messages whichever client is used. So a message may be missing if the
+ * broker reports a drop that Floatvalve did not cause ({@link RabbitDrop}), or if the plain client
+ * loses it too ({@link RabbitControl}). So may a dead letter whose quorum queue has expired, if a
+ * plain client loses its own queue that way. A drop under a documented limit of Floatvalve counts
+ * as "lost to a known limit", if the frames show the cause for that very message. Any other loss
+ * fails the episode, as do the rules of a {@link Fleet}.
  */
 final class RabbitEpisode {
   private static final int RUN_MILLIS = 10_000;
