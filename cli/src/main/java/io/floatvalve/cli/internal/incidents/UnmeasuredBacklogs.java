@@ -21,6 +21,9 @@ import java.util.List;
  * <p>A finding of 30 seconds or more becomes an incident in three cases: it stopped the messages of
  * all running instances, no call succeeded from its beginning until the logs end, or it shows a
  * backlog that neither long jobs nor regular bursts explain.
+ *
+ * <p>On an overloaded machine, {@code handlers-busy} can have long breaks. One backlog can then
+ * appear as several incidents, or only as a note.
  */
 record UnmeasuredBacklogs(Recording run, Instances instances, Findings findings) {
   private static final double MIN_SECONDS = 30;

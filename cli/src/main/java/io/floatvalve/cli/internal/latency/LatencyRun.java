@@ -23,6 +23,9 @@ import org.HdrHistogram.Histogram;
 /**
  * Publishes messages at fixed rates and measures their latencies. The latency of a message starts
  * at its planned send time, so it includes delays of the publisher.
+ *
+ * <p>Messages that are still missing after {@code --drain} count with the time that they have
+ * waited, and higher rates are left out.
  */
 final class LatencyRun {
   private static final long SECOND = 1_000_000_000;

@@ -14,6 +14,9 @@ import org.HdrHistogram.Histogram;
  *
  * <p>Its memory does not depend on the length of a log. When there are too many periods, each two
  * are joined. Only the current period has a whole histogram; the others are encoded.
+ *
+ * <p>The percentiles of the whole series equal those of {@code HistogramLogProcessor}, except that
+ * values of a {@code DoubleHistogram} are rounded to three digits.
  */
 public final class Series {
   private static final int PERIOD_DIGITS = 2;
