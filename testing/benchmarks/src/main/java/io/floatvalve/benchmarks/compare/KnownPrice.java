@@ -9,6 +9,12 @@ import java.util.function.Predicate;
 /**
  * A reason why some rows may take more than twice the time of the plain client.
  *
+ * <p>Three other cases can be reported as behind the plain client. In {@code
+ * pulsar/publish/first-burst-far}, the window starts small. With {@code long-jobs} in a {@code
+ * broker-outage}, the plain client has prefetched all jobs, and works through the outage. With
+ * {@code batches} and {@code kills} on a quorum queue, the messages of the killed calls run one at
+ * a time.
+ *
  * @param factor how many times as long they may take
  */
 record KnownPrice(Predicate<Row> rows, int factor, String reason) {

@@ -5,7 +5,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** Prints each row when it is complete, and a summary at the end. */
+/**
+ * Prints each row when it is complete, and a summary at the end.
+ *
+ * <p>"ideal" is the time that the handlers, the order and the rate limit need if the broker needs
+ * none. "held" is the most messages in one default consumer, and "twice" how often it handled a
+ * message again. The time of a run that was cut off is estimated from its progress, which flatters
+ * a consumer that has stopped altogether.
+ */
 final class FlowTable {
   private static final double GOAL = 0.9;
   private static final int WORST = 10;
