@@ -3,7 +3,14 @@ package io.floatvalve.rabbitmq.internal.consume;
 import io.floatvalve.rabbitmq.internal.management.QueuePolicies;
 import java.util.concurrent.TimeUnit;
 
-/** Knows whether a policy can delete the messages of a retry queue. No method waits. */
+/**
+ * Knows whether a policy can delete the messages of a retry queue. No method waits.
+ *
+ * <p>A delivery limit, a TTL or {@code drop-head} deletes the retries that no consumer holds, and
+ * {@code expires} the whole queue. Under such a policy, and for about 17 seconds while the policy
+ * is unknown, outage failures wait in memory, which can slow the consumer to a few messages a
+ * second.
+ */
 final class RetryQueuePolicy {
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long FIRST_RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(10);

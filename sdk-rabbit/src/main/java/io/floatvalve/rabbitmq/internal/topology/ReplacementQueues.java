@@ -20,6 +20,9 @@ import org.slf4j.LoggerFactory;
  * <p>If a queue with bindings is still locked after 2 seconds, the replacement gets its bindings
  * and consumers. The application keeps using the original name, which this class translates.
  * Thread-safe.
+ *
+ * <p>The replacement lasts until the next reconnect. A message that is published directly to the
+ * original name does not reach it.
  */
 final class ReplacementQueues {
   private static final Logger LOG = LoggerFactory.getLogger(ReplacementQueues.class);

@@ -12,6 +12,9 @@ import java.util.function.Supplier;
  * Opens a connection for a single request, and closes it afterwards. This is for requests that the
  * broker may reject by closing the connection, which would interrupt all consumers if they shared
  * it.
+ *
+ * <p>If that connection cannot be opened, permissions are not checked, and a risky declaration is
+ * not tried out first.
  */
 public final class TemporaryConnections {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
