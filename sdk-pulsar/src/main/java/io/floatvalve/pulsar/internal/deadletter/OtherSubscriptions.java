@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * <p>It does so only in the subscription of a consumer, because an archive wants all dead letters.
  * A subscription counts as a consumer's if a dead letter names it, or if it also exists on the
  * topic in which the message failed.
+ *
+ * <p>Dead letters of Pulsar's client lack the property {@code floatvalve-kept-in}, which shows that
+ * the other subscription has them. So they are skipped, but stay.
  */
 final class OtherSubscriptions {
   private static final int MAX_CACHED = 1_000;
