@@ -10,6 +10,8 @@ import java.util.Map;
 /**
  * Counts dead letters by reason and origin. Reasons that differ only in numbers, IDs or the rows of
  * a database form one group.
+ *
+ * <p>Status codes such as {@code HTTP 503} keep their own groups.
  */
 final class DeadLetterSummary {
   private static final int MAX_GROUPS = 1_000;

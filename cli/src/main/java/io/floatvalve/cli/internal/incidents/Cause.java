@@ -22,6 +22,9 @@ import java.util.stream.Stream;
  * <p>For example, if messages waited 8 s in the send queue while confirms took at least 4 s, the
  * cause is the broker or the network.
  *
+ * <p>Latencies cannot tell a slow network from a slow broker or a quota. Without the publisher's
+ * logs, all three appear only as a stall in transit.
+ *
  * @param slow the steps with at least half of the longest wait
  */
 record Cause(Recording run, Stall stall, SeriesName stage, List<Step> slow) {

@@ -17,6 +17,10 @@ import java.util.function.Predicate;
  * Makes an incident of a key that stays blocked, and of a call that hangs. Other messages pass, so
  * the latencies show at most a few failures at the start, and long waits at the end. The finding
  * gives the whole duration, and its incident replaces those parts.
+ *
+ * <p>A key must be blocked for 30 seconds, and a call must hang for 5 minutes. The incident of a
+ * quiet key begins only when its second message arrives. After a consumer timeout, a log without
+ * transit times can show the wait behind a blocked key as a second incident.
  */
 record StuckMessages(Recording run, Instances instances, Findings findings) {
   private static final double MIN_BLOCKED_SECONDS = 30;

@@ -11,7 +11,11 @@ import java.time.Instant;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** The numbers of a page as CSV: for each series, a row with its total and one for each period. */
+/**
+ * The numbers of a page as CSV: for each series, a row with its total and one for each period.
+ *
+ * <p>In the file of {@code floatvalve latency}, the column {@code run} has the rate.
+ */
 public final class CsvTable {
   /** A spreadsheet that separates by semicolons also begins a cell within a quoted name. */
   private static final Pattern FORMULA = Pattern.compile("(^|[;,])(?=[\\h\"]*[=+\\-@])");

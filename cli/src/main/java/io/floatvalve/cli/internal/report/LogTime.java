@@ -13,7 +13,12 @@ import java.util.Locale;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Converts a time on the command line to seconds, as in a log. A time without a zone is UTC. */
+/**
+ * Converts a time on the command line to seconds, as in a log. A time without a zone is UTC.
+ *
+ * <p>A time is {@code 2026-03-01T10:05}, {@code 2026-03-01T11:05+01:00}, {@code 10:05:30} (today),
+ * {@code 30m} (ago; also s, h and d), or a number of seconds as in the log.
+ */
 final class LogTime implements ITypeConverter<Double> {
   private static final DateTimeFormatter FORMAT =
       new DateTimeFormatterBuilder()
