@@ -27,4 +27,8 @@ final class StoredMessage {
     this.message = message;
     this.attempts = attempts;
   }
+
+  boolean isRetry() {
+    return attempts > 0 || outageFailure != null;
+  }
 }

@@ -1,0 +1,85 @@
+package io.floatvalve.internal.consume.limits;
+
+import io.floatvalve.internal.consume.state.ConsumerContext;
+import io.floatvalve.internal.consume.state.ConsumerSettings;
+import io.floatvalve.internal.consume.state.InboundDelivery;
+import io.floatvalve.internal.flow.RetryShare;
+import io.floatvalve.internal.spi.Turn;
+import java.util.List;
+
+/**
+ * Applies the {@link RetryShare} to one consumer, so that retries which fail slowly do not crowd
+ * out new messages. A batch with a retry counts as a call for retries. A pull consumer counts as
+ * one handler, because the number of its threads is unknown.
+ *
+ * <p>Guarded by the consumer's lock.
+ */
+public final class RetryTurns {
+  private final ConsumerSettings settings;
+  private final BackOffController backOff;
+  private final ConsumerRateLimits rateLimits;
+  private final PrefetchController prefetch;
+  private final RetryShare share;
+
+  public RetryTurns(
+      ConsumerContext context,
+      BackOffController backOff,
+      ConsumerRateLimits rateLimits,
+      PrefetchController prefetch,
+      long now) {
+    this.settings = context.settings();
+    this.backOff = backOff;
+    this.rateLimits = rateLimits;
+    this.prefetch = prefetch;
+    this.share = new RetryShare(now);
+  }
+
+  public Turn next(long now) {
+    if (share.retriesGoFirst(handlers(), backOff.rule().isOutage())) {
+      return Turn.RETRY;
+    }
+    return nanosForNewMessage(now) > 0 ? Turn.ONLY_NEW : Turn.NEW;
+  }
+
+  /** Returns how long the turn {@code ONLY_NEW} lasts if no new message comes. */
+  public long nanosForNewMessage(long now) {
+    return share.nanosForNewMessage(handlers(), prefetch.travelNanos(), now);
+  }
+
+  private int handlers() {
+    return settings.pulls() ? 1 : backOff.limit();
+  }
+
+  /** Must be called when a message starts, or joins a batch. */
+  public void selected(InboundDelivery d, long now) {
+    share.selected(d.isRetry(), (long) (handlers() * rateLimits.nanosFor(d)), now);
+  }
+
+  void callStarted(List<InboundDelivery> call) {
+    if (retriesIn(call) > 0) {
+      share.callWithRetryStarted();
+    }
+  }
+
+  void callEnded(List<InboundDelivery> call, long now) {
+    int retries = retriesIn(call);
+    if (retries > 0) {
+      share.callWithRetryEnded();
+    }
+    long nanos = now - call.get(0).startedNanos();
+    share.handled(retries > 0, nanos / (retries > 0 ? retries : call.size()), now);
+  }
+
+  /** Must be called when the application has settled a message of a pull consumer. */
+  public void pulledMessageSettled(InboundDelivery d, long now) {
+    share.handled(d.isRetry(), now - d.startedNanos(), now);
+  }
+
+  private static int retriesIn(List<InboundDelivery> call) {
+    int retries = 0;
+    for (int i = 0; i < call.size(); i++) {
+      retries += call.get(i).isRetry() ? 1 : 0;
+    }
+    return retries;
+  }
+}
