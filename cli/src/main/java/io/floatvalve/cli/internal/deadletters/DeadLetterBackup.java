@@ -17,7 +17,12 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Set;
 
-/** The new file to which {@code delete} saves each dead letter. It is removed if it stays empty. */
+/**
+ * The new file to which {@code delete} saves each dead letter. It is removed if it stays empty.
+ *
+ * <p>A dead letter is acknowledged only after its line has been forced to the disk, so a crash
+ * loses none.
+ */
 final class DeadLetterBackup implements AutoCloseable {
   private final Path path;
   private final FileChannel file;

@@ -17,6 +17,9 @@ import tools.jackson.core.TokenStreamLocation;
 /**
  * The file of {@code replay --from}: JSON objects, one after the other or in an array. They are
  * read one at a time, so the file can be of any size.
+ *
+ * <p>A replay checks the whole file first. It then sends one message at a time, so that it can name
+ * the message at which it stops.
  */
 final class DeadLetterFile implements AutoCloseable {
   private final Path name;

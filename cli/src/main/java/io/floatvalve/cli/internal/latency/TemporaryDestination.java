@@ -27,6 +27,9 @@ import org.apache.pulsar.client.api.SubscriptionType;
 /**
  * The queue or topic that {@code floatvalve latency} creates for a measurement, with its
  * connection. Closing it removes the queue or the subscription again, also after Ctrl-C.
+ *
+ * <p>After {@code kill -9}, the queue expires in 5 minutes. Pulsar deletes the topic once it has no
+ * subscription, unless {@code brokerDeleteInactiveTopicsEnabled} is off.
  */
 final class TemporaryDestination implements AutoCloseable {
   private static final String SUBSCRIPTION = "latency";

@@ -25,6 +25,9 @@ import java.util.regex.Pattern;
  * <p>The logs of other tools may have decimal commas, end times instead of interval lengths, or
  * times in milliseconds. A percentile distribution ({@code .hgrm}) cannot be read, and gzip is the
  * only compression that can.
+ *
+ * <p>An interval is selected if it overlaps the time between {@code --from} and {@code --to}. The
+ * histograms of excluded intervals are not checked for damage.
  */
 final class RunReader {
   private static final long MEGABYTE = 1_000_000;

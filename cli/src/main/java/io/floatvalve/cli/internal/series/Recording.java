@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * All latencies of one run, from any number of logs, as one {@link Series} for each tag. The
  * charts, the tables and the diagnosis read from it.
+ *
+ * <p>A run may have up to 200 tags. A chart over time has up to about 240 points. Each adds up the
+ * histograms of its intervals, so no peak is lost, but its percentiles have only two digits. With
+ * {@code --compare}, each run is drawn from its own start.
  */
 public final class Recording {
   private static final int MAX_SERIES = 200;

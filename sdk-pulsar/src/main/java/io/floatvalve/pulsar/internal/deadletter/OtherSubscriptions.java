@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the dead letters that belong to another subscription. If several consumers share a
  * dead-letter topic, each of its subscriptions receives the dead letters of all of them. A reader
- * must skip those of the others, or a message would be replayed twice.
+ * must skip those of the others, or a message would be replayed twice. But it reads a dead letter
+ * whose subscription does not exist on this topic, and a replay returns it to that subscription.
  *
  * <p>A reader that removes dead letters also acknowledges the skipped ones, if the other
  * subscription certainly has them. Used by one thread.

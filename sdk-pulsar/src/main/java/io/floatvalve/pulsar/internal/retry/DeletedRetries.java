@@ -25,6 +25,8 @@ import org.slf4j.LoggerFactory;
  * time after which that deletion was noticed. For example, if a retry was found deleted 30 s after
  * it was sent, a retry with a delay of 60 s stays in memory, and one with 10 s still goes to the
  * topic.
+ *
+ * <p>If an operator clears the backlog of a retry topic, that looks like such a deletion too.
  */
 final class DeletedRetries {
   private static final Logger LOG = LoggerFactory.getLogger(DeletedRetries.class);

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * example, with an expiry of one hour, it does so every 15 minutes. If the delivery limit is below
  * 100,000 or nearly reached, it republishes the message to the end of the queue instead. It skips
  * that if the queue has a consumer, if the limit is 0, or if republishing has failed before.
+ *
+ * <p>Renewing needs {@code managementUri} and the permission to read the queue. Republishing
+ * restarts the TTL of that message. If it fails, renewals stop until the next reconnect.
  */
 final class QuorumRenewal implements QueueLease.Renewal {
   private static final long MIN_DELIVERY_LIMIT = 100_000;

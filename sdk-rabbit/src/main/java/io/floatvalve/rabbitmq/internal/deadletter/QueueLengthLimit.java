@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * the broker would confirm each replayed message and silently drop the oldest one.
  *
  * <p>For example, a queue with {@code x-max-length} 1,000 and 900 messages takes 100 dead letters.
- * The replay then waits for the queue's consumers to make space. If they do not, the remaining dead
- * letters stay where they are. Used by one thread.
+ * The replay then waits up to 30 seconds for the queue's consumers to make space. If they do not,
+ * the remaining dead letters stay where they are. Used by one thread.
  */
 final class QueueLengthLimit {
   private static final long NONE = Long.MAX_VALUE;

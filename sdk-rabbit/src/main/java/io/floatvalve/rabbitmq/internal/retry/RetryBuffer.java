@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each message is in one of four states: waiting (not due yet), ready (due), polled by the
  * engine, or reserved while {@link RetryMover} republishes it. Ready messages are polled by their
- * priority, and then in the order in which they became due.
+ * priority, and then in the order in which they became due. A message without a priority counts as
+ * 4 in a quorum queue of RabbitMQ 4.3, as it does for the broker.
  *
  * <p>The lock of this object also guards most other classes of this package. Callers hold it,
  * except for {@link #readyCount}.

@@ -34,9 +34,10 @@ import org.jspecify.annotations.Nullable;
  * handler has such a message, the count does not show whether there are other consumers, so the
  * last result stays in use.
  *
- * <p>So retries can still be late in two cases. If all workers have a backlog, only one of them
- * handles the retries. And a worker whose long job is itself a retry from a quorum queue may not
- * notice a new worker until that job ends.
+ * <p>Retries can still be late in two cases. If all workers have a backlog, only one of them
+ * handles the retries, because the others subscribe again only when they are idle. And a worker
+ * whose long job is itself a retry from a quorum queue may not notice a new worker until that job
+ * ends.
  */
 public final class SharedRetryPrefetch {
   private final Supplier<@Nullable Answer> others;

@@ -11,7 +11,14 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** One value of each dimension. The name has them all, so it is enough to run the row again. */
+/**
+ * One value of each dimension. The name has them all, so it is enough to run the row again.
+ *
+ * <p>The work takes about 5 seconds if nothing goes wrong, and every consumer has {@code
+ * deadLetter}. A seed chooses 20 rows that contain many different pairs of values. {@code QUORUM}
+ * is a queue from {@code declare}, without a delivery limit. {@code DELIVERY_LIMIT} has the default
+ * limit of the broker, and {@code SINGLE_ACTIVE} also has a single active consumer.
+ */
 record DrawnRow(Source source, Use use, Work work, Place place, Heap heap, Life life) {
   enum Source {
     CLASSIC,

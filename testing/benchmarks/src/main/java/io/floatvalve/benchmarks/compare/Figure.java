@@ -13,6 +13,7 @@ enum Figure {
   /** All dead letters, because no row has a bad message. */
   DEAD_LETTERS("good dead letters", 0, 0),
   DOUBLED("doubled", 0.5, 0),
+  /** Messages that came after a later one, in the rows that promise an order. */
   OVERTAKEN("overtaken", 0, 0),
   /** Until the last message was handled or had its outcome, apart from those of a failing key. */
   TIME("time, ms", 0.15, 150),
@@ -24,7 +25,9 @@ enum Figure {
   LATENCY("median latency, ms", 0.3, 10),
   /** The longest call of {@code publish}, {@code publishAsync} or {@code close}. */
   LONGEST_CALL("longest call, ms", 0.3, 300),
+  /** Of the processes of the service, during the work. */
   CPU("CPU time, ms", 0.2, 200),
+  /** The most at one time, counted at the proxy. */
   CONNECTIONS("connections", 0.25, 0),
   THREADS("threads", 0.1, 3),
   /** The highest of up to five samples in each process, each after a full garbage collection. */

@@ -129,7 +129,7 @@ final class FlowRun implements Closeable {
 
   /**
    * Accounts for the messages that the measurement did not wait for. If the consumer is too slow
-   * for that, another one reads them.
+   * for that, another one reads them, without checking the order.
    */
   Result verify() throws Exception {
     while (publishedBursts < workload.bursts()) {

@@ -9,9 +9,10 @@ import java.util.Locale;
  * Prints each row when it is complete, and a summary at the end.
  *
  * <p>"ideal" is the time that the handlers, the order and the rate limit need if the broker needs
- * none. "held" is the most messages in one default consumer, and "twice" how often it handled a
- * message again. The time of a run that was cut off is estimated from its progress, which flatters
- * a consumer that has stopped altogether.
+ * none. It replaces the best fixed time in the ratio if no fixed prefetch has finished. "held" is
+ * the most messages in one default consumer, and "twice" how often it handled a message again. The
+ * time of a run that was cut off is estimated from its progress, which flatters a consumer that has
+ * stopped altogether.
  */
 final class FlowTable {
   private static final double GOAL = 0.9;

@@ -26,9 +26,11 @@ import java.util.function.BiFunction;
  * Sends a steady flow of messages through each part of a service. Healthy parts must make progress
  * during the failure, and all parts after the repair.
  *
- * <p>A healthy part must pass 10 messages in 30 seconds, unless a plain client is slow too, and
- * none of its calls may throw. All parts must continue within 90 seconds of the repair. Each
- * confirmed message must be handled, except those of a temporary queue or a deleted topic.
+ * <p>The publisher and the consumer of a healthy part must each get through 10 messages in 30
+ * seconds, unless a plain client is slow too. None of their calls may throw. A call that needs the
+ * failed part may throw, and is repeated after the repair. All parts must continue within 90
+ * seconds of the repair. Each confirmed message must be handled, except those of a temporary queue
+ * or a deleted topic.
  */
 final class PartialEpisode<M extends Messaging> {
   private static final Duration STALL_LIMIT = Duration.ofSeconds(30);

@@ -9,10 +9,11 @@ import java.util.function.Consumer;
 /**
  * The plan for further instances of the application. The first instance has the number 0.
  *
- * <p>Two rules are checked in the frames. No running instance has the same message requeued or
- * redelivered twice. And a paused instance keeps no message that it could leave to the others,
- * except retries that are not due. Retries whose queue is known to expire, and a Pulsar batch in a
- * partition with a failed message, count as "kept under a known limit".
+ * <p>Two rules are checked in the network traffic. No running instance has the same message
+ * requeued or redelivered twice. On Pulsar, that is counted for each consumer of a connection, and
+ * again from 0 when the cursor is reset. And a paused instance keeps no message that it could leave
+ * to the others, except retries that are not due. Retries whose queue is known to expire, and a
+ * Pulsar batch in a partition with a failed message, count as "kept under a known limit".
  */
 final class Fleet {
   static final int MAX_INSTANCES = 3;

@@ -33,6 +33,9 @@ import org.apache.pulsar.client.api.SubscriptionType;
  * PulsarExcuses} can excuse a missing message, and the rules of a {@link Fleet} apply. The seed
  * also configures the broker: with seed 1 it counts no redeliveries, with seed 2 it has no batch
  * index acknowledgement, and with seed 4 it has both features.
+ *
+ * <p>If an episode has a policy that deletes messages, a plain consumer repeats it, and the report
+ * counts the losses of both.
  */
 final class PulsarEpisode {
   static final int WAVES = PulsarSetup.Fault.values().length;

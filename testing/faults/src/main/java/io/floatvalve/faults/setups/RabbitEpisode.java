@@ -42,8 +42,9 @@ import org.jspecify.annotations.Nullable;
  * broker reports a drop that Floatvalve did not cause ({@link RabbitDrop}), or if the plain client
  * loses it too ({@link RabbitControl}). So may a dead letter whose quorum queue has expired, if a
  * plain client loses its own queue that way. A drop under a documented limit of Floatvalve counts
- * as "lost to a known limit", if the frames show the cause for that very message. Any other loss
- * fails the episode, as do the rules of a {@link Fleet}.
+ * as "lost to a known limit", if the network traffic shows the cause for that very message. Any
+ * other loss fails the episode, as does that of a message which an unordered consumer held back
+ * while it handled later ones. The rules of a {@link Fleet} apply too.
  */
 final class RabbitEpisode {
   private static final int RUN_MILLIS = 10_000;

@@ -21,9 +21,10 @@ import java.util.concurrent.TimeUnit;
  * good messages must keep flowing in each {@link TroubledQueue}. It has one episode.
  *
  * <p>Each troubled queue must handle 95 % of its good messages within 5 seconds, in every minute
- * except the first of the trouble. The heap may grow by 4 MB, and the threads by 5 ({@link
- * Growth}). The brokers have their default timeouts, so a run of 70 minutes includes two of
- * RabbitMQ's consumer timeouts.
+ * except the first of the trouble. One minute after the load, each confirmed message must be
+ * handled or be a dead letter. The heap may grow by 4 MB, and the threads by 5 ({@link Growth}).
+ * The brokers have their default timeouts, so a run of 70 minutes includes two of RabbitMQ's
+ * consumer timeouts.
  */
 public final class SteadyScenario extends Scenario {
   private static final int ROUNDS_PER_MINUTE = 4;
