@@ -173,6 +173,6 @@ final class Customers {
         !ordered || previous < 0 || handled.get(previous),
         "message " + number + " waits for message " + previous);
     handled.set(number);
-    progress.handled(number);
+    progress.served(number);
   }
 }

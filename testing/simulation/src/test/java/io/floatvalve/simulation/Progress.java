@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Requires that 95 % of the good messages are handled within 5 seconds. It judges each minute by
+ * Requires that 95 % of the good messages are served within 5 seconds. It judges each minute by
  * itself. In light traffic, it joins minutes until they have 100 messages.
  */
 final class Progress {
@@ -39,7 +39,8 @@ final class Progress {
     expected.put(number, new Expected(period, Time.now() + IN_TIME + allowedDelay));
   }
 
-  void handled(int number) {
+  /** Records that a message was handled or has started, whichever the night requires. */
+  void served(int number) {
     Expected message = expected.remove(number);
     if (message != null && Time.now() <= message.deadline) {
       message.period.inTime++;
@@ -50,14 +51,14 @@ final class Progress {
     return periods.isEmpty();
   }
 
-  /** Describes the first period with too many late messages. Unhandled ones count as late. */
+  /** Describes the first period with too many late messages. Those still waiting count as late. */
   Optional<String> violation() {
     return periods.stream()
         .filter(each -> each.inTime < REQUIRED_SHARE * each.messages)
         .findFirst()
         .map(
             each ->
-                "from minute %.0f on, only %d of %d good messages were handled in time"
+                "from minute %.0f on, only %d of %d good messages were in time"
                     .formatted(each.start / 60, each.inTime, each.messages));
   }
 }

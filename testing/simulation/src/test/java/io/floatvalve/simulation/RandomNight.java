@@ -30,15 +30,15 @@ import java.util.concurrent.RejectedExecutionException;
  * minutes, and around the first two consumer timeouts.
  */
 final class RandomNight extends RandomSetUp {
-  private static final double MINUTE = 60;
-  private static final double NIGHT = 12 * 60 * MINUTE;
+  static final double MINUTE = 60;
+  static final double NIGHT = 12 * 60 * MINUTE;
   private static final double LONGEST_PAUSE = 5; // of a consumer that assumes an outage
-  private static final double MISTAKEN_OUTAGE = 10 * MINUTE;
+  static final double MISTAKEN_OUTAGE = 10 * MINUTE;
   private static final int HANDLERS = 16;
   private static final int BATCH_SIZE = 5;
 
   /** Saves most ticks of the quiet hours, and is too short to count as a pause of the process. */
-  private static final Duration LATE_TICKS = Duration.ofMillis(240);
+  static final Duration LATE_TICKS = Duration.ofMillis(240);
 
   private enum Handler {
     BLOCKING,
@@ -71,8 +71,17 @@ final class RandomNight extends RandomSetUp {
   private String limit; // the limit of the manual that is due, or null
   private boolean closed;
 
-  RandomNight(long seed) {
+  private RandomNight(long seed) {
     super(seed);
+  }
+
+  /** Three seeds of nine draw a {@link RandomRetryNight}, unless their night is a healthy one. */
+  static RandomSetUp ofSeed(long seed) {
+    RandomRetryNight.Trouble[] troubles = RandomRetryNight.Trouble.values();
+    int index = (int) (seed % 9) - (9 - troubles.length);
+    return index < 0 || seed % 10 == 0
+        ? new RandomNight(seed)
+        : new RandomRetryNight(seed, troubles[index]);
   }
 
   /** Every tenth night is healthy. */

@@ -24,12 +24,15 @@ final class RandomSetUpTest {
     LongStream.range(first, first + 250).forEach(RandomSetUp::run);
   }
 
-  /** Among these seeds are a blocked key, a hung call, dead hosts and a healthy night. */
+  /**
+   * Among these seeds are a blocked key, a hung call, dead hosts and a healthy night. The last
+   * three have retries that pile up, an outage of half the keys, and calls that time out.
+   */
   @Tag("slow")
   @ParameterizedTest
-  @ValueSource(longs = {1, 3, 10, 11, 39, 41})
+  @ValueSource(longs = {1, 3, 10, 11, 39, 41, 7, 143, 24})
   void goodMessages_flowAllNight(long seed) {
-    RandomNight night = new RandomNight(seed);
+    RandomSetUp night = RandomNight.ofSeed(seed);
 
     night.run();
 

@@ -24,7 +24,7 @@ public final class Search {
       RandomSetUp setUp =
           switch (kind) {
             case "--window" -> new RandomTraffic(seed);
-            case "--night" -> new RandomNight(seed);
+            case "--night" -> RandomNight.ofSeed(seed);
             default -> RandomSetUp.of(seed);
           };
       try {
