@@ -1,0 +1,179 @@
+package io.floatvalve.simulation;
+
+import static io.floatvalve.simulation.TimedService.QUEUE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.RateLimit;
+import io.floatvalve.simulation.TimedService.Handler;
+import io.floatvalve.simulation.TimedService.Job;
+import io.floatvalve.simulation.time.World;
+import java.util.SplittableRandom;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Retries and new messages share the handlers. Where good messages must be in time, the first
+ * attempts alone need less than half of the handlers.
+ */
+@Tag("slow")
+final class RetriesBesideNewMessagesTest {
+  private static final double MINUTE = 60;
+  private static final double IN_TIME = 5;
+  private static final double TIMEOUT = 2;
+
+  @RegisterExtension final SimulatedTime time = new SimulatedTime();
+  private TimedService service = new TimedService(time.broker, 0.02, TIMEOUT);
+
+  private ConsumerBuilder<byte[]> consumer(boolean inMemory) {
+    return time.broker.rules(TimedService.rules(false, inMemory)).connect().consumer(QUEUE);
+  }
+
+  private void publish(double perSecond, double seconds, int badOneIn) {
+    service.fails = job -> job.number % badOneIn == badOneIn - 1;
+    while (Time.now() < seconds) {
+      service.publish(0);
+      Time.sleep(1 / perSecond);
+    }
+  }
+
+  /** Returns a percentile of the time that the good messages have waited for their first call. */
+  private double delay(int percent) {
+    return delay(percent, 0);
+  }
+
+  private double delay(int percent, double since) {
+    Time.sleep(MINUTE);
+    double[] delays =
+        service.jobs.stream()
+            .filter(job -> job.stored >= since && !service.fails.test(job))
+            .mapToDouble(Job::delay)
+            .sorted()
+            .toArray();
+    return delays[delays.length * percent / 100];
+  }
+
+  @ParameterizedTest
+  @CsvSource({"BLOCKING,false", "BLOCKING,true", "NON_BLOCKING,false", "NON_BLOCKING,true"})
+  void callsThatTimeOut_doNotDelayGoodMessages(Handler handler, boolean inMemory) {
+    service.start(consumer(inMemory), handler);
+
+    publish(50, 2 * MINUTE, 20);
+
+    assertThat(delay(99)).isLessThan(IN_TIME);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void callsThatTimeOut_doNotDelayGoodMessages_withBackOffOn(boolean inMemory) {
+    service.start(consumer(inMemory).backOffOn(RejectedExecutionException.class), Handler.BLOCKING);
+
+    publish(50, 2 * MINUTE, 20);
+
+    assertThat(delay(99)).isLessThan(IN_TIME);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void callsThatTimeOut_doNotDelayGoodMessages_underARateLimit(boolean inMemory) {
+    service.start(consumer(inMemory).rateLimit(RateLimit.messagesPerSecond(120)), Handler.BLOCKING);
+
+    publish(50, 2 * MINUTE, 20);
+
+    assertThat(delay(99)).isLessThan(IN_TIME);
+  }
+
+  /** A bad message times out in its batch and again alone, so the traffic is lighter. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void callsThatTimeOut_doNotDelayGoodMessages_inBatches(boolean inMemory) {
+    service.start(consumer(inMemory), Handler.BATCH);
+
+    publish(35, 3 * MINUTE, 20);
+
+    assertThat(delay(95)).isLessThan(IN_TIME + TIMEOUT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void callsThatTimeOut_doNotDelayGoodMessages_withOneHandler(boolean inMemory) {
+    service.start(consumer(inMemory).concurrency(1), Handler.BLOCKING);
+
+    publish(3, 5 * MINUTE, 20);
+
+    assertThat(delay(95)).isLessThan(IN_TIME + TIMEOUT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void retriesThatPileUp_doNotDelayGoodMessages(boolean inMemory) {
+    World.wakeLate("floatvalve-consumers", RandomNight.LATE_TICKS);
+    service = new TimedService(time.broker, 0.02, 5);
+    service.start(consumer(inMemory).concurrency(4), Handler.BLOCKING);
+
+    publish(1, 72 * MINUTE, 10);
+
+    assertThat(delay(99)).isLessThan(IN_TIME + 5);
+  }
+
+  /** After three busy minutes, no success may come between two failures of a new message. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void newDeadHost_inLightTraffic_doesNotLookLikeAnOutage(boolean inMemory) {
+    World.wakeLate("floatvalve-consumers", RandomNight.LATE_TICKS);
+    service = new TimedService(time.broker, 0.02, 1);
+    service.fails = job -> job.key < 100;
+    for (int i = 0; i < 2; i++) {
+      service.start(
+          consumer(inMemory).backOffOn(RejectedExecutionException.class), Handler.BLOCKING);
+    }
+
+    SplittableRandom random = new SplittableRandom(3);
+    while (Time.now() < 150 * MINUTE) {
+      service.publish(random.nextInt(1_000));
+      Time.sleep((Time.now() < 3 * MINUTE ? 1 : MINUTE) * random.nextDouble(0.9, 1.1));
+    }
+
+    assertThat(delay(95, 60 * MINUTE)).isLessThan(IN_TIME);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.2,1,false", "0.2,1,true", "1,0.2,false", "1,0.2,true"})
+  void dueRetries_getHalfOfTheHandlers_behindABacklog(
+      double goodCall, double failingCall, boolean inMemory) {
+    startWithDueRetries(goodCall, failingCall, inMemory);
+
+    IntStream.range(0, 2_000).forEach(service::publish);
+
+    assertThat(shareOfRetries()).isBetween(0.45, 0.55);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void dueRetries_getAllHandlers_withoutNewMessages(boolean inMemory) {
+    startWithDueRetries(0.2, 1, inMemory);
+
+    assertThat(shareOfRetries()).isGreaterThan(0.95);
+  }
+
+  private void startWithDueRetries(double goodCall, double failingCall, boolean inMemory) {
+    service = new TimedService(time.broker, goodCall, failingCall);
+    service.fails = job -> job.number < 40;
+    service.start(consumer(inMemory).concurrency(4).retryDelays(Time.seconds(1)), Handler.BLOCKING);
+    IntStream.range(0, 40).forEach(service::publish);
+    Time.sleep(MINUTE);
+  }
+
+  /** Returns the share of the time of four handlers that goes to retries. */
+  private double shareOfRetries() {
+    Time.sleep(20);
+    service.secondsInRetries = 0;
+    Time.sleep(MINUTE);
+    return service.secondsInRetries / (4 * MINUTE);
+  }
+}
