@@ -3,7 +3,9 @@ package io.floatvalve.internal.consume.limits;
 import io.floatvalve.internal.consume.state.ConsumerContext;
 import io.floatvalve.internal.consume.state.ConsumerSettings;
 import io.floatvalve.internal.consume.state.InboundDelivery;
+import io.floatvalve.internal.flow.BackOffRule.Result;
 import io.floatvalve.internal.flow.RetryShare;
+import io.floatvalve.internal.flow.SlowFailures;
 import io.floatvalve.internal.spi.Turn;
 import java.util.List;
 
@@ -20,6 +22,7 @@ public final class RetryTurns {
   private final ConsumerRateLimits rateLimits;
   private final PrefetchController prefetch;
   private final RetryShare share;
+  private final SlowFailures failures = new SlowFailures();
 
   public RetryTurns(
       ConsumerContext context,
@@ -55,6 +58,15 @@ public final class RetryTurns {
     share.selected(d.isRetry(), (long) (handlers() * rateLimits.nanosFor(d)), now);
   }
 
+  /** Returns whether a message stays out of batches: see {@link SlowFailures}. */
+  public boolean needsOwnCall(InboundDelivery d) {
+    return hasFailedRepeatedly(d) && failures.wouldHoldUp(settings.batchSize());
+  }
+
+  private static boolean hasFailedRepeatedly(InboundDelivery d) {
+    return d.attempt() > 2 || d.keepsFailing();
+  }
+
   void callStarted(List<InboundDelivery> call) {
     if (retriesIn(call) > 0) {
       share.callWithRetryStarted();
@@ -68,6 +80,18 @@ public final class RetryTurns {
     }
     long nanos = now - call.get(0).startedNanos();
     share.handled(retries > 0, nanos / (retries > 0 ? retries : call.size()), now);
+    if (retries > 0 && settings.batchSize() > 1) {
+      measureFailures(call, nanos);
+    }
+  }
+
+  private void measureFailures(List<InboundDelivery> call, long nanos) {
+    long failed = call.stream().filter(d -> d.isRetry() && d.result() != Result.SUCCEEDED).count();
+    if (failed > 0) {
+      failures.failed(nanos / failed);
+    } else if (call.stream().anyMatch(RetryTurns::hasFailedRepeatedly)) {
+      failures.succeeded();
+    }
   }
 
   /** Must be called when the application has settled a message of a pull consumer. */

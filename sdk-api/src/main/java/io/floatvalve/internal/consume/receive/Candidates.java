@@ -89,6 +89,10 @@ public final class Candidates {
     turns.selected(d, now);
   }
 
+  boolean needsOwnCall(InboundDelivery d) {
+    return turns.needsOwnCall(d);
+  }
+
   boolean stoppedAtLimit() {
     return poller.stoppedAtLimit();
   }
