@@ -55,6 +55,33 @@ final class OutageCostTest {
     assertThatHalfTheKeysSurviveAnOutage();
   }
 
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({"4,20,false", "4,20,true", "2,4,false", "2,4,true"})
+  void outageOfAFewKeys_makesNoDeadLetter(int failing, int keys, boolean backlog) {
+    service.fails = job -> job.key < failing && Time.now() > 5 && Time.now() < 65;
+    service.start(withShortDelays().orderedBy(Message::key).concurrency(1), Handler.BLOCKING);
+
+    publish(keys, backlog ? 2_000 : 20, backlog ? 1 : 70);
+
+    assertThat(Time.within(3 * MINUTE, () -> time.broker.messages(QUEUE).isEmpty())).isTrue();
+    assertThat(service.deadLetters().size()).isZero();
+  }
+
+  /** Together, their keys have over a tenth of the messages, but they begin to fail apart. */
+  @Test
+  void badMessagesOfSeveralKeys_becomeDeadLetters() {
+    service.fails = job -> job.number == 100 || job.number == 160 || job.number == 220;
+    service.start(withShortDelays().orderedBy(Message::key), Handler.BLOCKING);
+
+    for (int i = 0; i < 800; i++) {
+      service.publish(i % 7);
+      Time.sleep(0.05);
+    }
+
+    assertThat(service.deadLetters()).extracting(job -> job.number).containsExactly(100, 160, 220);
+  }
+
   private ConsumerBuilder<byte[]> withShortDelays() {
     return consumer()
         .deadLetter(DEAD_LETTERS)

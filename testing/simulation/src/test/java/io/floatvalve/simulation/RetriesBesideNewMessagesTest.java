@@ -4,6 +4,8 @@ import static io.floatvalve.simulation.TimedService.QUEUE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.Message;
+import io.floatvalve.PullConsumer;
 import io.floatvalve.RateLimit;
 import io.floatvalve.simulation.TimedService.Handler;
 import io.floatvalve.simulation.TimedService.Job;
@@ -12,6 +14,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -117,6 +120,54 @@ final class RetriesBesideNewMessagesTest {
     service.start(consumer(inMemory).concurrency(4), Handler.BLOCKING);
 
     publish(1, 72 * MINUTE, 10);
+
+    assertThat(delay(99)).isLessThan(IN_TIME + 5);
+  }
+
+  /** A batch of a hundred retries would take a hundred and one failing calls. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void retriesThatPileUp_doNotDelayGoodMessages_inLargeBatches(boolean inMemory) {
+    World.wakeLate("floatvalve-consumers", RandomNight.LATE_TICKS);
+    service.startBatches(consumer(inMemory).concurrency(2), 100);
+
+    publish(2, 30 * MINUTE, 20);
+
+    assertThat(delay(95, 20 * MINUTE)).isLessThan(IN_TIME + TIMEOUT);
+  }
+
+  /** Each new message then arrives only after the one before it was acknowledged. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void callsThatTimeOut_doNotDelayGoodMessages_withALowPrefetch(boolean inMemory) {
+    service.start(consumer(inMemory).concurrency(1).prefetch(1), Handler.BLOCKING);
+
+    publish(3, 3 * MINUTE, 20);
+
+    assertThat(delay(95)).isLessThan(IN_TIME + TIMEOUT);
+  }
+
+  @Test
+  void callsThatTimeOut_doNotDelayGoodMessages_inAPullConsumer() {
+    PullConsumer<byte[]> source = consumer(false).pull();
+    Time.inBackground(() -> service.pollUntil(source, 5.5 * MINUTE));
+
+    publish(3, 5 * MINUTE, 20);
+
+    assertThat(delay(95)).isLessThan(IN_TIME + TIMEOUT);
+  }
+
+  @Test
+  void retriesOfManyKeys_doNotDelayTheOtherKeys() {
+    World.wakeLate("floatvalve-consumers", RandomNight.LATE_TICKS);
+    service = new TimedService(time.broker, 0.02, 5);
+    service.fails = job -> job.key % 10 == 9;
+    service.start(consumer(true).concurrency(4).orderedBy(Message::key), Handler.BLOCKING);
+
+    for (int key = 0; Time.now() < 40 * MINUTE; key++) {
+      service.publish(key);
+      Time.sleep(1);
+    }
 
     assertThat(delay(99)).isLessThan(IN_TIME + 5);
   }

@@ -7,6 +7,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
+import io.floatvalve.PullConsumer;
 import io.floatvalve.simulation.broker.QueueRules;
 import io.floatvalve.simulation.broker.SimulatedBroker;
 import java.util.ArrayList;
@@ -98,6 +99,33 @@ final class TimedService {
           case NON_BLOCKING -> builder.startNonBlocking(each -> callAsync(List.of(each)));
           case BATCH -> builder.startBatch(BATCH_SIZE, Time.seconds(BATCH_WAIT), this::call);
         };
+  }
+
+  void startBatches(ConsumerBuilder<byte[]> builder, int size) {
+    var unused = builder.startBatch(size, Time.seconds(BATCH_WAIT), this::call);
+  }
+
+  /** Handles the messages of a pull consumer one after the other. */
+  void pollUntil(PullConsumer<byte[]> source, double end) {
+    while (Time.now() < end) {
+      try {
+        Delivery<byte[]> next = source.poll(Time.seconds(1));
+        if (next != null) {
+          callAndSettle(next);
+        }
+      } catch (InterruptedException e) {
+        throw new AssertionError(e);
+      }
+    }
+  }
+
+  private void callAndSettle(Delivery<?> delivery) {
+    try {
+      call(List.of(delivery));
+      delivery.ack();
+    } catch (RejectedExecutionException e) {
+      delivery.retry();
+    }
   }
 
   private void call(List<? extends Delivery<?>> batch) {

@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -248,6 +250,47 @@ interface RetryContract {
     assertThat(fixture.events())
         .extracting(Event::type)
         .isSubsetOf(Event.Type.CONNECTED, Event.Type.DEAD_LETTERED);
+    fixture.closeAndAssertAllAcknowledged(consumer);
+  }
+
+  /** The fixed prefetch lets all new messages arrive while the handlers are busy. */
+  @ParameterizedTest
+  @EnumSource(names = {"NONE", "BY_KEY"})
+  default void slowRetries_getAllHandlers_butOnlyHalfWhileNewMessagesWait(
+      Ordering ordering, Fixture fixture) throws Exception {
+    CountDownLatch firstRetries = fixture.latch();
+    CountDownLatch laterRetries = fixture.latch();
+    AtomicInteger retries = new AtomicInteger();
+    MessageConsumer consumer =
+        fixture
+            .consumer(ordering)
+            .concurrency(4)
+            .prefetch(200)
+            .retryDelays(Duration.ofMillis(300))
+            .start(
+                delivery -> {
+                  if (delivery.attempt() > 1) {
+                    (retries.incrementAndGet() <= 4 ? firstRetries : laterRetries).await();
+                  } else if (!delivery.value().startsWith("new")) {
+                    throw new IllegalStateException("planned failure");
+                  }
+                });
+    fixture.publish(TestMessages.alternatingKeys(12, 1));
+    eventually(() -> assertThat(retries).hasValue(4));
+    fixture.publish("new", 30);
+    eventually(
+        () -> {
+          ConsumerMetrics metrics = fixture.consumerMetrics();
+          int bufferedRetries = ordering == Ordering.NONE ? metrics.waitingRetries() : 0;
+          assertThat(metrics.waiting() - bufferedRetries).isGreaterThanOrEqualTo(30);
+        });
+
+    firstRetries.countDown();
+
+    fixture.awaitAcknowledged(4 + 30);
+    eventually(() -> assertThat(retries).hasValue(8));
+    laterRetries.countDown();
+    fixture.awaitAcknowledged(12 + 30);
     fixture.closeAndAssertAllAcknowledged(consumer);
   }
 }
