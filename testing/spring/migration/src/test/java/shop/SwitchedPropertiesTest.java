@@ -13,8 +13,11 @@ import io.floatvalve.testkit.NeedsRabbit;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.aopalliance.aop.Advice;
@@ -146,6 +149,55 @@ final class SwitchedPropertiesTest extends SwitchFixture {
     assertThat(client.take(dead, 2)).containsExactlyInAnyOrder("fails", "rejects");
     assertThat(calls).hasSize(3).containsOnly("amq.direct");
     assertThat(client.count(queue + ".rejected")).isZero();
+  }
+
+  /** The fixed prefetch lets all new messages arrive while the handlers are busy. */
+  @Test
+  void slowRetries_getAllHandlers_butLeaveSomeToWaitingMessages() throws Exception {
+    var firstRetries = new CountDownLatch(1);
+    var laterRetries = new CountDownLatch(1);
+    var retries = new AtomicInteger();
+    Set<String> failed = ConcurrentHashMap.newKeySet();
+    var service =
+        service(true)
+            .with(
+                property("dead-letter=" + client.declare(queue + ".dead", Map.of())),
+                property("retry-delays=10ms"),
+                SIMPLE + "concurrency=4",
+                SIMPLE + "prefetch=50")
+            .customize(container -> container.setErrorHandler(unlogged -> {}));
+    closeLater(firstRetries::countDown);
+    closeLater(laterRetries::countDown);
+    client.send(queue, numbers(12));
+    service.start(
+        queue,
+        body -> {
+          if (!body.equals("new")) {
+            if (failed.add(body)) {
+              throw new IllegalStateException();
+            }
+            (retries.incrementAndGet() <= 4 ? firstRetries : laterRetries).await();
+          }
+          calls.add(body);
+        });
+    eventually().untilAsserted(() -> assertThat(retries).hasValue(4));
+    client.send(queue, Collections.nCopies(30, "new"));
+    eventually().untilAsserted(() -> assertThat(waiting(service)).isGreaterThanOrEqualTo(30));
+
+    firstRetries.countDown();
+
+    eventually().untilAsserted(() -> assertThat(calls).filteredOn("new"::equals).hasSize(30));
+    eventually().untilAsserted(() -> assertThat(retries).hasValue(8));
+    laterRetries.countDown();
+    awaitCalls(12 + 30);
+    assertThat(calls).hasSize(12 + 30).containsAll(numbers(12));
+  }
+
+  private static double waiting(ListenerService service) {
+    return service.context.getBean(Messaging.class).metrics().stream()
+        .filter(each -> each.name().equals("floatvalve.consumer.waiting"))
+        .mapToDouble(Metric::value)
+        .sum();
   }
 
   @Test
