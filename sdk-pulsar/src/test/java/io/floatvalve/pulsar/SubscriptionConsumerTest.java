@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.floatvalve.internal.spi.Ordering;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.Received;
+import io.floatvalve.internal.spi.RepublishDetails;
+import io.floatvalve.internal.spi.Turn;
 import io.floatvalve.pulsar.internal.permits.ArrivalInterceptor;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.FaultProxy.Cut;
@@ -17,6 +19,7 @@ import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarNode;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -74,6 +77,35 @@ final class SubscriptionConsumerTest {
       assertThat(fixture.tap.permitsGranted()).isEqualTo(64);
       fixture.send(topic + "-partition-5", 100, 200);
       eventually().until(link::waiting, waiting -> waiting == 64 - 7 + (64 - 6) / 2);
+    }
+  }
+
+  @Test
+  void retriesThatABusyConsumerKeeps_doNotStopNewMessages(PulsarNode node) throws Exception {
+    try (BrokerFixture fixture = new BrokerFixture(node)) {
+      String topic = topic("kept");
+      fixture.send(topic, 0, 2);
+      ReceiveLink link = fixture.open(topic);
+      link.setPrefetch(8, 0);
+      var retry = new RepublishDetails(false, 1, Duration.ZERO, "failed", Instant.now());
+      for (Received each : fixture.receive(link, 2)) {
+        link.republish(each, retry, failure -> link.ack(each));
+      }
+      eventually().until(() -> link.heldRetries() == 2);
+      link.requeueWaiting(2);
+      link.requeueWaiting(1);
+
+      fixture.send(topic, 2, 32);
+
+      for (int i = 0; i < 30; i++) {
+        Received next =
+            eventually()
+                .pollInterval(Duration.ofMillis(5))
+                .until(() -> link.poll(Turn.ONLY_NEW), Objects::nonNull);
+        assertThat(next.attempts()).isZero();
+        link.ack(next);
+      }
+      assertThat(link.poll(Turn.RETRY).attempts()).isEqualTo(1);
     }
   }
 

@@ -16,7 +16,9 @@ import java.util.function.ToIntFunction;
  *
  * <p>Only keys that began to fail together count for each other: neither has succeeded since the
  * other first failed. Otherwise, a few bad messages would keep each other from ever being
- * dead-lettered. Not thread-safe.
+ * dead-lettered. After a restart, no earlier success is known, so all failing keys count. Bad
+ * messages then look like an outage that has lasted through the restart. There is no time limit,
+ * because retrying a bad message is cheaper than dead-lettering a good one. Not thread-safe.
  */
 public final class FailingKeys {
   private static final int SUCCESSES_PER_FAILURE = 9;

@@ -19,7 +19,7 @@ public final class SlowFailures {
     nanosPerFailure = Math.max(nanos, nanosPerFailure / 2);
   }
 
-  /** Records the success of a call with a message that had failed repeatedly. */
+  /** Records a call that has not thrown for a message that had failed repeatedly. */
   public void succeeded() {
     nanosPerFailure /= 2;
   }

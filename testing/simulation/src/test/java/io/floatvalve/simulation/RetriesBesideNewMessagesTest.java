@@ -4,12 +4,15 @@ import static io.floatvalve.simulation.TimedService.QUEUE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.PullConsumer;
 import io.floatvalve.RateLimit;
 import io.floatvalve.simulation.TimedService.Handler;
 import io.floatvalve.simulation.TimedService.Job;
 import io.floatvalve.simulation.time.World;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.IntStream;
@@ -155,6 +158,44 @@ final class RetriesBesideNewMessagesTest {
     publish(3, 5 * MINUTE, 20);
 
     assertThat(delay(95)).isLessThan(IN_TIME + TIMEOUT);
+  }
+
+  @Test
+  void retries_useSeveralThreadsOfAPullConsumer() {
+    service = new TimedService(time.broker, 0.005, TIMEOUT);
+    PullConsumer<byte[]> source = consumer(false).retryDelays(Time.seconds(10)).pull();
+    for (int i = 0; i < 16; i++) {
+      Time.inBackground(() -> service.pollUntil(source, MINUTE));
+    }
+
+    publish(30, MINUTE, 60);
+
+    assertThat(service.secondsInRetries).isGreaterThan(1.5 * MINUTE); // one thread has a minute
+    assertThat(delay(90)).isLessThan(IN_TIME);
+  }
+
+  @Test
+  void messagesThatABatchHandlerRetries_keepSharingBatches() {
+    List<Integer> sizesOfLastAttempts = new ArrayList<>();
+    var unused =
+        consumer(false)
+            .concurrency(1)
+            .retryDelays(Time.seconds(2))
+            .startBatch(
+                100,
+                Time.seconds(0.1),
+                batch -> {
+                  Time.sleep(0.1);
+                  batch.stream().filter(each -> each.attempt() < 5).forEach(Delivery::retry);
+                  if (batch.get(0).attempt() == 5) {
+                    sizesOfLastAttempts.add(batch.size());
+                  }
+                });
+
+    IntStream.range(0, 200).forEach(service::publish);
+    Time.sleep(2 * MINUTE);
+
+    assertThat(sizesOfLastAttempts).hasSizeBetween(1, 20);
   }
 
   @Test

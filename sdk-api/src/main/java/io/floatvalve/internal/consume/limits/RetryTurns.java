@@ -2,8 +2,11 @@ package io.floatvalve.internal.consume.limits;
 
 import io.floatvalve.internal.consume.state.ConsumerContext;
 import io.floatvalve.internal.consume.state.ConsumerSettings;
+import io.floatvalve.internal.consume.state.FailureDecision;
+import io.floatvalve.internal.consume.state.HeldMessages;
 import io.floatvalve.internal.consume.state.InboundDelivery;
-import io.floatvalve.internal.flow.BackOffRule.Result;
+import io.floatvalve.internal.consume.state.UnsettledDeliveries;
+import io.floatvalve.internal.consume.state.UnsettledDeliveries.Stage;
 import io.floatvalve.internal.flow.RetryShare;
 import io.floatvalve.internal.flow.SlowFailures;
 import io.floatvalve.internal.spi.Turn;
@@ -11,13 +14,15 @@ import java.util.List;
 
 /**
  * Applies the {@link RetryShare} to one consumer, so that retries which fail slowly do not crowd
- * out new messages. A batch with a retry counts as a call for retries. A pull consumer counts as
- * one handler, because the number of its threads is unknown.
+ * out new messages. A batch with a retry counts as a call for retries. The threads of a pull
+ * consumer are unknown, so it counts as one handler. But it waits for a new message only if the
+ * application holds no other, because there may be more threads.
  *
  * <p>Guarded by the consumer's lock.
  */
 public final class RetryTurns {
   private final ConsumerSettings settings;
+  private final UnsettledDeliveries unsettled;
   private final BackOffController backOff;
   private final ConsumerRateLimits rateLimits;
   private final PrefetchController prefetch;
@@ -26,11 +31,13 @@ public final class RetryTurns {
 
   public RetryTurns(
       ConsumerContext context,
+      HeldMessages held,
       BackOffController backOff,
       ConsumerRateLimits rateLimits,
       PrefetchController prefetch,
       long now) {
     this.settings = context.settings();
+    this.unsettled = held.unsettled();
     this.backOff = backOff;
     this.rateLimits = rateLimits;
     this.prefetch = prefetch;
@@ -41,7 +48,8 @@ public final class RetryTurns {
     if (share.retriesGoFirst(handlers(), backOff.rule().isOutage())) {
       return Turn.RETRY;
     }
-    return nanosForNewMessage(now) > 0 ? Turn.ONLY_NEW : Turn.NEW;
+    boolean pullsSeveral = settings.pulls() && unsettled.count(Stage.HANDLING) > 0;
+    return !pullsSeveral && nanosForNewMessage(now) > 0 ? Turn.ONLY_NEW : Turn.NEW;
   }
 
   /** Returns how long the turn {@code ONLY_NEW} lasts if no new message comes. */
@@ -86,12 +94,20 @@ public final class RetryTurns {
   }
 
   private void measureFailures(List<InboundDelivery> call, long nanos) {
-    long failed = call.stream().filter(d -> d.isRetry() && d.result() != Result.SUCCEEDED).count();
+    long failed = call.stream().filter(d -> d.isRetry() && hasThrown(d)).count();
     if (failed > 0) {
       failures.failed(nanos / failed);
     } else if (call.stream().anyMatch(RetryTurns::hasFailedRepeatedly)) {
       failures.succeeded();
     }
+  }
+
+  /** A message that the handler fails with {@code retry()} does not make its batch fail. */
+  private static boolean hasThrown(InboundDelivery d) {
+    FailureDecision decision = d.decision();
+    return decision != null
+        && decision.cause() != null
+        && decision.kind() != FailureDecision.Kind.UNREADABLE;
   }
 
   /** Must be called when the application has settled a message of a pull consumer. */
