@@ -176,7 +176,7 @@ final class RetriesBesideNewMessagesTest {
 
   @Test
   void messagesThatABatchHandlerRetries_keepSharingBatches() {
-    List<Integer> sizesOfLastAttempts = new ArrayList<>();
+    List<Integer> sizes = new ArrayList<>();
     var unused =
         consumer(false)
             .concurrency(1)
@@ -187,15 +187,14 @@ final class RetriesBesideNewMessagesTest {
                 batch -> {
                   Time.sleep(0.1);
                   batch.stream().filter(each -> each.attempt() < 5).forEach(Delivery::retry);
-                  if (batch.get(0).attempt() == 5) {
-                    sizesOfLastAttempts.add(batch.size());
-                  }
+                  sizes.add(batch.size());
                 });
 
     IntStream.range(0, 200).forEach(service::publish);
     Time.sleep(2 * MINUTE);
 
-    assertThat(sizesOfLastAttempts).hasSizeBetween(1, 20);
+    assertThat(sizes.stream().mapToInt(size -> size).sum()).isEqualTo(5 * 200);
+    assertThat(sizes.size()).isLessThan(50);
   }
 
   @Test
