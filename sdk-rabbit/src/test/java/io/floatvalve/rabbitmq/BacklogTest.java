@@ -1,5 +1,8 @@
 package io.floatvalve.rabbitmq;
 
+import static io.floatvalve.internal.spi.Turn.NEW;
+import static io.floatvalve.internal.spi.Turn.ONLY_NEW;
+import static io.floatvalve.internal.spi.Turn.RETRY;
 import static io.floatvalve.rabbitmq.ConsumerFixture.next;
 import static io.floatvalve.rabbitmq.ConsumerFixture.number;
 import static io.floatvalve.testkit.Eventually.eventually;
@@ -83,7 +86,7 @@ class BacklogTest {
   }
 
   @Test
-  void dueRetries_alternateWithNewMessages() throws Exception {
+  void turn_choosesBetweenDueRetriesAndNewMessages() throws Exception {
     String queue = fixture.queue("quorum");
     try (SubscriptionFixture subscriptions = new SubscriptionFixture(fixture.node)) {
       ReceiveLink link = subscriptions.open(queue, 4);
@@ -92,10 +95,13 @@ class BacklogTest {
       fixture.publish(queue + ".retry", 10, 14);
       eventually().until(() -> link.waiting() == 8);
 
-      Stream<Received> polled = Stream.generate(link::poll).limit(8);
+      Stream<Received> polled =
+          Stream.of(RETRY, NEW, RETRY, ONLY_NEW, NEW, NEW, NEW).map(link::poll);
 
       assertThat(polled.map(each -> ConsumerFixture.text(each.message().payload())))
-          .containsExactly("10", "0", "11", "1", "12", "2", "13", "3");
+          .containsExactly("10", "0", "11", "1", "2", "3", "12");
+      assertThat(link.poll(ONLY_NEW)).isNull();
+      assertThat(link.waiting()).isEqualTo(1);
     }
   }
 }
