@@ -22,7 +22,11 @@ final class SubscriptionFixture implements AutoCloseable, ReceiveListener {
   final List<String> events = new CopyOnWriteArrayList<>();
 
   SubscriptionFixture(RabbitNode node) {
-    broker = broker(Brokers.builder(node.uri()));
+    this(node.uri());
+  }
+
+  SubscriptionFixture(String uri) {
+    broker = broker(Brokers.builder(uri));
   }
 
   ReceiveLink open(String queue, int handlers, long maxBytes, RabbitConsumerSettings settings) {

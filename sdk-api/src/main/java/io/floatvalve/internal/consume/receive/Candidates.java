@@ -51,6 +51,14 @@ public final class Candidates {
     return next == null ? withoutOtherMessages(turn, now) : next;
   }
 
+  /** Polls only the channel. A message that is found there becomes ready. */
+  void pollAhead(long now) {
+    InboundDelivery next = poller.poll(turns.next(now), now);
+    if (next != null) {
+      unsettled.addReady(next);
+    }
+  }
+
   private @Nullable InboundDelivery withoutOtherMessages(Turn turn, long now) {
     if (turn == Turn.ONLY_NEW) {
       if (isAnyLeft()) {

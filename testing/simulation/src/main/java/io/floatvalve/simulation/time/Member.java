@@ -20,6 +20,9 @@ final class Member {
 
   long wakeAt;
 
+  /** How often this thread has been given the turn. */
+  long turns;
+
   /** The permit of {@code LockSupport}. */
   boolean permit;
 

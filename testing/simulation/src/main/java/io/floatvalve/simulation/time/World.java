@@ -105,6 +105,14 @@ public final class World {
     world.lateNanos = delay.toNanos();
   }
 
+  /** Returns how often the threads whose names begin with this text have been given the turn. */
+  public static long turnsOf(String threadName) {
+    return ofThisThread().members.values().stream()
+        .filter(each -> each.thread.getName().startsWith(threadName))
+        .mapToLong(each -> each.turns)
+        .sum();
+  }
+
   private static World ofThisThread() {
     Member me = current();
     if (me == null) {
@@ -263,6 +271,7 @@ public final class World {
     Member next = ready.remove(random.nextInt(ready.size()));
     fingerprint = (fingerprint * 31 + next.number) * 31 + now;
     turnBegan = now;
+    next.turns++;
     turn = next;
     if (next.thread != Thread.currentThread()) {
       LockSupport.unpark(next.thread);
