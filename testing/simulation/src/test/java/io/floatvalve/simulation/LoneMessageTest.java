@@ -32,7 +32,7 @@ final class LoneMessageTest {
   }
 
   private double turnsOfAConsumer(String threads) {
-    shop.service = (instance, message) -> Shop.Answer.WITHOUT_A_CALL;
+    shop.service = (instance, message) -> Shop.Answer.doneAfter(0.001);
     shop.start();
     double turns = turnsForEachMessage(threads, () -> shop.publish(MESSAGES, PER_SECOND));
     shop.assertAllHandledOnce();
@@ -44,9 +44,10 @@ final class LoneMessageTest {
     assertThat(turnsOfAConsumer("floatvalve-consumers")).isBetween(0.1, 1.0);
   }
 
+  /** The worker runs twice, because the handler waits for a service. */
   @Test
   void receivedMessage_wakesOneWorker() {
-    assertThat(turnsOfAConsumer("floatvalve-handler")).isBetween(1.0, 1.2);
+    assertThat(turnsOfAConsumer("floatvalve-handler")).isBetween(2.0, 2.2);
   }
 
   @Test
