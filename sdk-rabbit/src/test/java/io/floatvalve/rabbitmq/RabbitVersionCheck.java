@@ -11,6 +11,11 @@ import org.junit.jupiter.api.Test;
 final class RabbitVersionCheck {
   @Test
   void broker_hasTheRequestedVersion(RabbitNode node) {
-    assertThat("rabbitmq-" + node.version()).startsWith(System.getenv("FLOATVALVE_BROKER") + ".");
+    String requested = System.getenv("FLOATVALVE_BROKER");
+    if (requested.equals("rabbitmq-4.3")) { // Debian's package, which moves on to later versions
+      assertThat(node.isAtLeast("4.3")).as("%s is 4.3 or later", node.version()).isTrue();
+    } else {
+      assertThat("rabbitmq-" + node.version()).startsWith(requested + ".");
+    }
   }
 }
