@@ -1,7 +1,9 @@
 package io.floatvalve.rabbitmq.internal.request;
 
 import io.floatvalve.internal.util.CallbackWaits;
+import io.floatvalve.internal.util.SharedThreads;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -11,8 +13,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +28,7 @@ public final class ReplyCallbacks {
   private static final int LIMIT = 64;
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Executor THREADS =
-      new ThreadPoolExecutor(
-          0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), Threads::daemon);
+      new SharedThreads("floatvalve-rabbit-reply", Duration.ofSeconds(1));
   private static final Executor AFTER_A_SECOND =
       CompletableFuture.delayedExecutor(SECOND_NANOS, TimeUnit.NANOSECONDS, Runnable::run);
   private static final ThreadLocal<@Nullable Call> CURRENT = new ThreadLocal<>();
