@@ -40,7 +40,11 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
       useStatisticsReader(admin);
       broker.useAdminApi(admin.requests());
     }
-    broker.declarations().onRefused(this::reportRefusedDeclaration);
+    broker
+        .declarations()
+        .listen(
+            this::reportRefusedDeclaration,
+            what -> removeProblem("declaration-refused", sourceOf(what)));
     broker.connect(CONNECT_INTERVAL, this::reportUnreachable, this::reportReachable);
   }
 
@@ -74,11 +78,19 @@ final class DefaultPulsarMessaging extends BrokerMessaging implements PulsarMess
   }
 
   private void reportRefusedDeclaration(String what, BrokerException failure) {
-    String problem = "The broker refused to " + what + ": " + failure.getMessage();
+    String problem = String.valueOf(failure.getMessage());
     addProblem(
         new Health.Finding(
-            "declaration-refused", name, problem, "Correct the cause, then restart."));
+            "declaration-refused",
+            sourceOf(what),
+            problem,
+            "Correct the cause. Floatvalve keeps trying."));
     report(Event.Type.REFUSED_BY_BROKER, name, problem, failure);
+  }
+
+  /** Each declaration has its own finding, such as that of {@code subscription s of orders}. */
+  private static String sourceOf(String declaration) {
+    return declaration.replaceFirst("^declare ", "");
   }
 
   @Override
