@@ -8,9 +8,11 @@ import io.floatvalve.internal.util.Daemons;
 import io.floatvalve.internal.util.TlsFailure;
 import io.floatvalve.internal.util.TlsProbe;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -60,13 +63,15 @@ public final class ConnectionCheck {
 
   /**
    * Returns whether one of the addresses can be reached. With TLS or HTTP, the broker only has to
-   * accept a connection. Otherwise it has to answer a ping.
+   * accept a connection. Otherwise it has to answer a ping. Like Pulsar's client, this method tries
+   * each IP address of a name.
    *
    * @param patience how long a broker that has accepted the connection may take for its answer
    */
   public boolean isReachable(Duration patience) {
     return settings.usesUnsupportedTransport()
         || settings.addresses().stream()
+            .flatMap(ConnectionCheck::resolve)
             .anyMatch(
                 each ->
                     (settings.isTls() || settings.isHttp())
@@ -79,11 +84,18 @@ public final class ConnectionCheck {
     return pingMetHttp && !connectedBefore ? WEB_PORT : "the broker cannot be reached";
   }
 
-  private boolean acceptsConnections(URI address) {
+  private static Stream<InetSocketAddress> resolve(URI address) {
+    try {
+      return Arrays.stream(InetAddress.getAllByName(address.getHost()))
+          .map(each -> new InetSocketAddress(each, ServiceUrl.port(address)));
+    } catch (UnknownHostException e) {
+      return Stream.empty();
+    }
+  }
+
+  private boolean acceptsConnections(InetSocketAddress address) {
     try (Socket socket = new Socket()) {
-      socket.connect(
-          new InetSocketAddress(address.getHost(), ServiceUrl.port(address)),
-          (int) probeTimeout().toMillis());
+      socket.connect(address, (int) probeTimeout().toMillis());
       return true;
     } catch (IOException e) {
       return false;
@@ -205,9 +217,14 @@ public final class ConnectionCheck {
 
   /** Returns whether a broker answers a ping without TLS. No authentication is needed for that. */
   private boolean answersPing(URI address, Duration patience) {
+    pingMetHttp = false;
+    return resolve(address).anyMatch(each -> answersPing(each, patience));
+  }
+
+  private boolean answersPing(InetSocketAddress address, Duration patience) {
     int millis = (int) Math.max(1, probeTimeout().toMillis());
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(address.getHost(), ServiceUrl.port(address)), millis);
+      socket.connect(address, millis);
       socket.setSoTimeout((int) Math.max(1, patience.toMillis()));
       socket.getOutputStream().write(PING);
       byte[] answer = socket.getInputStream().readNBytes(PONG.length);
