@@ -35,7 +35,8 @@ final class TopicPublisherBuilder<T> extends AbstractPublisherBuilder<T, PulsarP
 
   @Override
   protected Object nativeSettings() {
-    return new ProducerSettings(codec instanceof SchemaCodec<T> c ? c.schema() : null, settings);
+    return new ProducerSettings(
+        codec instanceof SchemaCodec<T> c ? c.schema() : null, currentTimeout(), settings);
   }
 
   @Override

@@ -297,7 +297,7 @@ final class ConsumerFaultsTest {
     return new Broker.PublishRequest(
         Address.topic(topic),
         1,
-        new ProducerSettings(null, settings -> {}),
+        new ProducerSettings(null, Duration.ofSeconds(30), settings -> {}),
         Duration.ofSeconds(30));
   }
 

@@ -73,6 +73,11 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
     codec = codec.withTypeId(id);
   }
 
+  /** Returns the publish timeout that is set so far. */
+  protected final Duration currentTimeout() {
+    return timeout;
+  }
+
   /** Makes the default timeout a deadline too, for messages that are useless after it. */
   public final void useTimeoutAsDeadline() {
     timeoutIsDeadline = true;

@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * is blocked, unblocked, interrupted or back, and passes a lost channel to {@link ChannelRecovery}.
  * It moves the messages for unavailable partitions to the {@link PartitionOutage}. If the broker
  * nacks everything for 5 s, it stops sending so that the channel is replaced, unless the producer
- * is exclusive or partitions are unavailable.
+ * is exclusive or partitions are unavailable. It also notices if the client library {@linkplain
+ * #resendsInVain resends an expired message for ever}.
  */
 final class ConfirmTracker implements PublishLink.Listener {
   private static final Confirmed CONFIRMED = new Confirmed();
@@ -69,6 +70,8 @@ final class ConfirmTracker implements PublishLink.Listener {
   long advancedNanos; // when the oldest message was last confirmed or nacked
   private long aloneSequence; // sequence number of the last message with isSentAlone()
   private long nackingSince; // time of the first nack after the last confirm; 0 for none
+  private long oldestAtReconnect; // the oldest unconfirmed message at the last reconnect, or 0
+  private boolean sameOldest; // that message was also the oldest at the reconnect before
   private boolean retired; // sends no more messages; replaced when none is unconfirmed
 
   /**
@@ -191,6 +194,28 @@ final class ConfirmTracker implements PublishLink.Listener {
   @Nullable PendingPublish oldest() {
     assert engine.holdsLock();
     return inFlight.get(inFlight.oldest());
+  }
+
+  /**
+   * Returns whether the client library resends an expired message on one connection after another.
+   * That message may be what breaks them, and only a new channel is rid of it. An exclusive
+   * producer must not be replaced, so its adapter has to drop such a message.
+   */
+  boolean resendsInVain() {
+    assert engine.holdsLock();
+    if (!sameOldest || link().isExclusive()) {
+      return false;
+    }
+    PendingPublish inWindow = inFlight.get(oldestAtReconnect);
+    PendingPublish oldest = inWindow == null ? outage.get(oldestAtReconnect) : inWindow;
+    return oldest != null && oldest.decided();
+  }
+
+  /** Must be called when all partitions are connected again. */
+  private void noteOldestAtReconnect() {
+    long oldest = outage.oldestOr(inFlight.oldest());
+    sameOldest = oldest == oldestAtReconnect;
+    oldestAtReconnect = oldest < inFlight.next() ? oldest : 0;
   }
 
   boolean mustBeReplaced() {
@@ -547,6 +572,9 @@ final class ConfirmTracker implements PublishLink.Listener {
       if (engine.channel() != this) {
         return;
       }
+      if (!outage.isActive()) {
+        noteOldestAtReconnect();
+      }
       engine.changeState(PublisherState.Event.CONNECTED);
       engine.recovery().reconnected();
     } finally {
@@ -593,6 +621,9 @@ final class ConfirmTracker implements PublishLink.Listener {
     engine.lock();
     try {
       outage.end();
+      if (connected) {
+        noteOldestAtReconnect();
+      }
     } finally {
       engine.unlock();
     }

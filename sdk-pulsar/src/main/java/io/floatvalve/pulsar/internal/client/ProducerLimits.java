@@ -9,6 +9,11 @@ import org.apache.pulsar.client.api.ProducerBuilder;
  *
  * <p>A client without a memory limit would allow 1,000 unconfirmed messages for each partition, and
  * divide 50,000 among the partitions of a topic. It rejects what exceeds either.
+ *
+ * <p>The client's send timeout fails all unconfirmed messages at once, even while a throttling
+ * broker confirms one after another. But it is also the only thing that stops the client from
+ * resending a message that breaks each connection. So whoever uses such a producer must close it in
+ * that case.
  */
 public final class ProducerLimits {
   private ProducerLimits() {}

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The settings of a publisher that exist only for Pulsar. */
 public final class ProducerSettings {
+  // See ProducerLimits for the reasons.
   private static final Set<String> RESERVED =
       Set.of(
           "topic",
@@ -28,11 +29,15 @@ public final class ProducerSettings {
           "maxPendingMessagesAcrossPartitions",
           "blockIfQueueFull");
 
+  // The client's own defaults, named because the router needs the delay too.
   private static final Duration BATCH_DELAY = Duration.ofMillis(1);
   private static final int BATCH_MESSAGES = 1_000;
   private static final int BATCH_BYTES = 128 << 10;
 
+  private static final long MIN_SEND_TIMEOUT_MILLIS = 10_000;
+
   private final @Nullable Schema<?> schema;
+  private final Duration timeout;
   private final NativeSettings<ProducerBuilder<?>> custom;
   private volatile boolean opened;
   private volatile boolean partitioned;
@@ -41,11 +46,14 @@ public final class ProducerSettings {
    * Creates settings.
    *
    * @param schema the schema to register with the topic; null for none
+   * @param timeout the publish timeout
    * @param settings changes the settings of Pulsar's producer, after Floatvalve has set its
    *     defaults
    */
-  public ProducerSettings(@Nullable Schema<?> schema, Consumer<ProducerBuilder<?>> settings) {
+  public ProducerSettings(
+      @Nullable Schema<?> schema, Duration timeout, Consumer<ProducerBuilder<?>> settings) {
     this.schema = schema;
+    this.timeout = timeout;
     this.custom = new NativeSettings<>(ProducerBuilder.class, RESERVED, settings);
   }
 
@@ -101,9 +109,16 @@ public final class ProducerSettings {
     // Pulsar's client does not allow chunking together with batching.
     boolean batching = !chunking && set.get("enableBatching", true);
     ProducerLimits.removeFrom(b).topic(topic).enableBatching(batching);
+    if (exclusive) {
+      // The engine gets rid of a message that blocks all others by replacing the producer, which
+      // would end the fencing. So the client drops it, well after the publish timeout.
+      long millis = Math.max(2 * timeout.toMillis(), MIN_SEND_TIMEOUT_MILLIS);
+      b.sendTimeout(Math.toIntExact(millis), TimeUnit.MILLISECONDS);
+    }
     if (set.has("messageRouter")) {
       return new ConfiguredBuilder(b, null, batching, exclusive, partitions, schemaType());
     }
+    // It routes like the client, but lets the engine know the partition before it sends.
     PartitionRouter router =
         new PartitionRouter(
             set.get("messageRoutingMode", MessageRoutingMode.RoundRobinPartition),
