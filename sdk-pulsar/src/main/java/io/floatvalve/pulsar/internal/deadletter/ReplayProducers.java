@@ -146,10 +146,11 @@ final class ReplayProducers {
     return CompletableFuture.failedFuture(new CannotRepublishException(why));
   }
 
-  /** Does not wait. */
+  /** Closes the producers, so that a later dead letter gets a new one. Does not wait. */
   void close() {
     for (CompletableFuture<Producer<byte[]>> producer : producers.values()) {
       var unused = producer.thenCompose(Producer::closeAsync);
     }
+    producers.clear();
   }
 }
