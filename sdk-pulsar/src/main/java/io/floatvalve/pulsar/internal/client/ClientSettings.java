@@ -33,10 +33,9 @@ public final class ClientSettings {
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(4);
   private static final Duration LONGEST_BACKOFF = Duration.ofSeconds(1);
 
-  /** Pulsar's client closes a connection if the broker does not answer for one to two intervals. */
-  private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(15);
-
+  /** Half of the client's default, so that it can try a second address within one opening. */
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+
   private static final Logger LOG = LoggerFactory.getLogger(ClientSettings.class);
   private static final Set<String> RESERVED =
       Set.of("serviceUrl", "serviceUrlProvider", "statsInterval", "memoryLimit");
@@ -75,6 +74,9 @@ public final class ClientSettings {
    * Creates a Pulsar client. It has no memory limit, because publishers and consumers have limits
    * of their own.
    *
+   * <p>The keep-alive interval is the client's. Only a complete frame counts as a sign of life, so
+   * a shorter one would cut a slow connection in the middle of each large message.
+   *
    * @param statistics whether its consumers count the messages that they could not read
    * @param timer is used unless the application has set its own {@code sharedResources}
    */
@@ -85,10 +87,9 @@ public final class ClientSettings {
             .serviceUrl(serviceUrl)
             .connectionTimeout((int) CONNECT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .lookupTimeout((int) LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-            .keepAliveInterval((int) KEEP_ALIVE_INTERVAL.toSeconds(), TimeUnit.SECONDS)
             .maxBackoffInterval(LONGEST_BACKOFF.toMillis(), TimeUnit.MILLISECONDS)
-            .ioThreads(1)
-            .enableTlsHostnameVerification(true)
+            .ioThreads(1) // not one for each core, because a Messaging has up to six clients
+            .enableTlsHostnameVerification(true) // or any trusted certificate would be accepted
             .allowTlsInsecureConnection(false);
     NativeSettings.Values applied = custom.applyTo(b, this::setToken);
     setStatistics(b, statistics);

@@ -1,24 +1,32 @@
 package io.floatvalve.pulsar.internal.client;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks whether one Pulsar consumer is connected, and whether it has lost a connection before.
  * Pulsar's client does not report lost connections, so {@link #detectLoss} must be called
  * regularly.
  *
- * <p>A consumer that loses five connections in a row before a message arrives counts as down, even
- * in the moments in which it is connected. Changed only under the lock of its {@code
- * CurrentConsumer}.
+ * <p>A consumer that loses one connection after another before a message arrives counts as down,
+ * even in the moments in which it is connected. An idle consumer must not, so a connection that has
+ * lasted 10 seconds gets a probe. Its response queues behind a message that takes too long to
+ * arrive. A message or that response ends the count. The consumer is down after five losses in a
+ * row, or at once if a connection ends while its probe is unanswered.
+ *
+ * <p>Changed only under the lock of its {@code CurrentConsumer}.
  */
 public final class ConnectionState {
   private static final long PERMITS_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final long FORGET_LOSSES_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long PROBE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final int MAX_LOSSES = 5;
 
   private static final String REPEATED_LOSS =
-      " again and again before a message arrived. A message may be too large for the heap after"
-          + " decompression: look for an OutOfMemoryError in the log";
+      " again and again before a message arrived. A message may take longer to arrive than the"
+          + " client's keepAliveInterval allows, or be too large for the heap after decompression:"
+          + " look for an OutOfMemoryError in the log";
 
   private volatile boolean connected;
   private volatile boolean reconnected;
@@ -26,6 +34,8 @@ public final class ConnectionState {
   private volatile int losses;
   private long disconnectedMillis; // the last value that Pulsar's client returned
   private long changedNanos; // when the connection was last opened or lost
+  private @Nullable CompletableFuture<?> probe; // the last one of this connection
+  private long probedNanos;
 
   /**
    * Must be called when a new Pulsar consumer has subscribed.
@@ -36,6 +46,7 @@ public final class ConnectionState {
   public void handleSubscribed(long disconnectedMillis, long nowNanos) {
     this.disconnectedMillis = disconnectedMillis;
     changedNanos = nowNanos;
+    probe = null;
     connected = true;
   }
 
@@ -63,19 +74,41 @@ public final class ConnectionState {
   public boolean detectLoss(
       boolean connectedNow, long disconnectedMillis, long lastArrivalNanos, long nowNanos) {
     boolean lost = disconnectedMillis != this.disconnectedMillis || (connected && !connectedNow);
+    boolean answered = probe != null && probe.isDone() && !probe.isCompletedExceptionally();
+    if (answered || lastArrivalNanos - changedNanos > 0) {
+      losses = 0;
+      probe = null;
+    }
     if (lost) {
-      losses = lastArrivalNanos - changedNanos > 0 ? 1 : losses + 1;
+      losses = probe == null ? losses + 1 : MAX_LOSSES;
+      probe = null;
       this.disconnectedMillis = disconnectedMillis;
       reconnected = true;
       changedNanos = nowNanos;
     }
     if (connectedNow && !connected) {
       changedNanos = nowNanos;
-    } else if (losses > 0 && nowNanos - changedNanos > FORGET_LOSSES_NANOS) {
-      losses = 0;
+    } else if (!connectedNow && nowNanos - changedNanos > PROBE_AFTER_NANOS) {
+      losses = 0; // an outage, which no message has caused
     }
     connected = connectedNow;
     return lost;
+  }
+
+  /**
+   * Sends a probe if no message has arrived since a loss, and repeats one that has failed.
+   *
+   * @param request sends a request on the consumer's connection, or returns null if it cannot
+   */
+  public void probeIfDue(long nowNanos, Supplier<@Nullable CompletableFuture<?>> request) {
+    CompletableFuture<?> last = probe;
+    if (losses > 0
+        && connected
+        && (last == null || last.isCompletedExceptionally())
+        && nowNanos - (last == null ? changedNanos : probedNanos) > PROBE_AFTER_NANOS) {
+      probedNanos = nowNanos;
+      probe = request.get();
+    }
   }
 
   /**
