@@ -37,6 +37,15 @@ final class QuietLogTest {
         .isNotEmpty()
         .allSatisfy(line -> assertThat(line).hasSizeLessThan(600));
     assertThat(lines)
+        .as("an empty dead-letter topic gets its subscription, and no renewal")
+        .filteredOn(
+            line -> line.contains(topic + "-unused") && line.contains("Subscribed to topic"))
+        .hasSize(1);
+    assertThat(lines)
+        .as("the start, the dead letter and a renewal")
+        .filteredOn(line -> line.contains(topic + "-dead") && line.contains("Subscribed to topic"))
+        .hasSizeGreaterThanOrEqualTo(3);
+    assertThat(lines)
         .as("the operators' page names this logger")
         .filteredOn(
             line -> line.matches(".* INFO .*-dead.*(Subscrib(ing|ed) to topic|Closed consumer).*"))
@@ -47,11 +56,31 @@ final class QuietLogTest {
         .doesNotContainPattern("Pulsar at .*Pulsar at ");
   }
 
+  /** The broker reads the last message for its response, so it closes the consumer before. */
+  @Test
+  @NeedsPulsar(ownProcess = true)
+  void close_waitsForTheMeasurementOfTheRoundTrip(PulsarNode node) throws Exception {
+    String topic = BrokerFixture.topic("measured");
+    try (BrokerFixture fixture = new BrokerFixture(node);
+        var producer = fixture.pulsarClient().newProducer().topic(topic).create()) {
+      producer.send(new byte[4 << 20]);
+      for (int i = 0; i < 10; i++) {
+        var link = fixture.openWithoutRetries(topic);
+        var measurement = link.measureRoundTrip();
+
+        link.close(TIMEOUT);
+
+        assertThat(measurement).isCompleted();
+      }
+    }
+  }
+
   /** Runs in a separate process. The arguments are the broker's address and a topic. */
   public static void main(String[] arguments) throws Exception {
     String topic = arguments[1];
     try (PulsarMessaging messaging = BrokerFixture.builder(arguments[0]).build()) {
-      var idle = BrokerFixture.from(messaging, topic + "-shared").pull();
+      var idle =
+          BrokerFixture.from(messaging, topic + "-shared").deadLetter(topic + "-unused").pull();
       BrokerFixture.from(messaging, topic + "-ordered").ordered().start(delivery -> {});
       var byKey =
           BrokerFixture.from(messaging, topic)
