@@ -107,12 +107,13 @@ final class UndeliverableMessageTest {
     return publisher.publishAsync(text).join().kind();
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void failedMessages_passOneThatIsTooLargeForTheNetwork(boolean deadLetter, PulsarNode node)
       throws Exception {
     try (FaultProxy proxy = node.openProxy();
-        PulsarMessaging messaging = withKeepAlive(proxy, 1);
+        PulsarMessaging messaging = withKeepAlive(proxy, 2);
         var consumer =
             BrokerFixture.from(messaging, topic)
                 .retryDelays(Duration.ofHours(1))
@@ -133,6 +134,9 @@ final class UndeliverableMessageTest {
 
       eventually().until(() -> BrokerFixture.backlog(node, topic) == 1);
       assertThat(BrokerFixture.backlog(node, target)).isGreaterThanOrEqualTo(2);
+      if (deadLetter) {
+        BrokerFixture.awaitFinding(messaging, "failed-messages-stuck", "lost again and again");
+      }
     }
   }
 
