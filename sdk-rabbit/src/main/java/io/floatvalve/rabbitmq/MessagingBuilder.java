@@ -20,6 +20,8 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -164,6 +166,7 @@ final class MessagingBuilder implements RabbitMessaging.Builder {
     Credentials user = commonUser(addresses);
     return new ConnectionSettings(
         shuffleAddresses ? shuffled(endpoints) : endpoints,
+        shuffleAddresses ? OptionalLong.of(new Random().nextLong()) : OptionalLong.empty(),
         AmqpLimits.requireShortString(
             "virtualHost", Objects.requireNonNullElse(this.virtualHost, virtualHost)),
         credentialsOr(user == null ? base::credentials : () -> user),

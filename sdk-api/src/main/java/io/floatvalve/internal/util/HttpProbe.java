@@ -23,11 +23,14 @@ public final class HttpProbe {
    */
   @SuppressWarnings("try") // `deadline` is never read, but closes the socket after the timeout
   public static boolean answers(
-      @Nullable SSLSocketFactory tls, String host, int port, Duration timeout) {
+      @Nullable SSLSocketFactory tls, InetSocketAddress address, Duration timeout) {
     try (Socket raw = new Socket();
         SocketDeadline deadline = SocketDeadline.start(raw, timeout)) {
-      raw.connect(new InetSocketAddress(host, port));
-      try (Socket socket = tls == null ? raw : tls.createSocket(raw, host, port, true)) {
+      raw.connect(address);
+      try (Socket socket =
+          tls == null
+              ? raw
+              : tls.createSocket(raw, address.getHostString(), address.getPort(), true)) {
         socket.getOutputStream().write(REQUEST.getBytes(US_ASCII));
         return new String(socket.getInputStream().readNBytes(ANSWER.length()), US_ASCII)
             .equals(ANSWER);

@@ -35,11 +35,17 @@ public final class TlsProbe {
    */
   public static @Nullable String findFailure(
       SSLSocketFactory sockets, String host, int port, boolean verifyHost, Duration timeout) {
+    return findFailure(sockets, new InetSocketAddress(host, port), verifyHost, timeout);
+  }
+
+  /** Does the same for one of the IP addresses of a host. */
+  public static @Nullable String findFailure(
+      SSLSocketFactory sockets, InetSocketAddress address, boolean verifyHost, Duration timeout) {
     // If the broker rejects the client, it may reset the connection before this process has read
     // the reason. So try several times.
     for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
       try {
-        return tryHandshake(sockets, host, port, verifyHost, timeout);
+        return tryHandshake(sockets, address, verifyHost, timeout);
       } catch (ResetException e) {
         // Try again.
       }
@@ -54,14 +60,14 @@ public final class TlsProbe {
 
   @SuppressWarnings("try") // `deadline` is never read, but closes the socket after the timeout
   private static @Nullable String tryHandshake(
-      SSLSocketFactory sockets, String host, int port, boolean verifyHost, Duration timeout)
+      SSLSocketFactory sockets, InetSocketAddress address, boolean verifyHost, Duration timeout)
       throws ResetException {
     int millis = (int) Math.max(1, timeout.toMillis());
     try (Socket raw = new Socket();
         SocketDeadline deadline = SocketDeadline.start(raw, timeout.multipliedBy(2))) {
-      raw.connect(new InetSocketAddress(host, port), millis);
+      raw.connect(address, millis);
       raw.setSoTimeout(millis);
-      try (SSLSocket tls = (SSLSocket) sockets.createSocket(raw, host, port, true)) {
+      try (SSLSocket tls = addTls(sockets, raw, address)) {
         if (verifyHost) {
           SSLParameters parameters = tls.getSSLParameters();
           // Check the host name in the certificate. The algorithm is named after HTTPS, but it
@@ -92,16 +98,19 @@ public final class TlsProbe {
    *
    * @param timeout the limit for connecting, and for each answer of the handshake
    */
-  @SuppressWarnings("try") // `deadline` is never read, but closes the socket after the timeout
   public static boolean usesTls(String host, int port, Duration timeout) {
+    return usesTls(new InetSocketAddress(host, port), timeout);
+  }
+
+  /** Does the same for one of the IP addresses of a host. */
+  @SuppressWarnings("try") // `deadline` is never read, but closes the socket after the timeout
+  public static boolean usesTls(InetSocketAddress address, Duration timeout) {
     int millis = (int) Math.max(1, timeout.toMillis());
     try (Socket raw = new Socket();
         SocketDeadline deadline = SocketDeadline.start(raw, timeout.multipliedBy(2))) {
-      raw.connect(new InetSocketAddress(host, port), millis);
+      raw.connect(address, millis);
       raw.setSoTimeout(millis);
-      try (SSLSocket tls =
-          (SSLSocket)
-              SSLContext.getDefault().getSocketFactory().createSocket(raw, host, port, true)) {
+      try (SSLSocket tls = addTls(SSLContext.getDefault().getSocketFactory(), raw, address)) {
         tls.startHandshake();
         return true;
       }
@@ -115,5 +124,10 @@ public final class TlsProbe {
     } catch (IOException | NoSuchAlgorithmException e) {
       return false;
     }
+  }
+
+  private static SSLSocket addTls(SSLSocketFactory sockets, Socket raw, InetSocketAddress address)
+      throws IOException {
+    return (SSLSocket) sockets.createSocket(raw, address.getHostString(), address.getPort(), true);
   }
 }

@@ -66,7 +66,7 @@ public final class FaultProxy implements AutoCloseable {
   private static final int CONNECT_MILLIS = 5_000;
 
   private final InetSocketAddress target;
-  private final int port;
+  private final InetSocketAddress address;
   private final Runnable onClose;
   private final Map<Direction, DirectionSettings> settings = new EnumMap<>(Direction.class);
   private final Set<ProxiedConnection> connections = ConcurrentHashMap.newKeySet();
@@ -87,7 +87,7 @@ public final class FaultProxy implements AutoCloseable {
     for (Direction direction : Direction.values()) {
       settings.put(direction, new DirectionSettings());
     }
-    port = socket.getLocalPort();
+    address = new InetSocketAddress(socket.getInetAddress(), socket.getLocalPort());
     listenOn(socket);
   }
 
@@ -109,14 +109,22 @@ public final class FaultProxy implements AutoCloseable {
         onClose);
   }
 
-  /** Returns the host to connect to: 127.0.0.1. */
+  /**
+   * Opens a proxy for the same broker, with the same port on another loopback address, such as
+   * 127.0.0.2. Together, they look like two nodes of a cluster.
+   */
+  public FaultProxy openTwinAt(String host) throws IOException {
+    return new FaultProxy(target, FreePorts.listen(new InetSocketAddress(host, port())), () -> {});
+  }
+
+  /** Returns the host to connect to, usually 127.0.0.1. */
   public String host() {
-    return "127.0.0.1";
+    return address.getAddress().getHostAddress();
   }
 
   /** Returns the port to connect to. */
   public int port() {
-    return port;
+    return address.getPort();
   }
 
   /** Returns how many connections are open through the proxy now. */
@@ -263,7 +271,7 @@ public final class FaultProxy implements AutoCloseable {
   public FaultProxy accept() throws IOException {
     synchronized (lock) {
       if (server == null && !closed) {
-        listenOn(FreePorts.listen(port));
+        listenOn(FreePorts.listen(address));
       }
     }
     return this;

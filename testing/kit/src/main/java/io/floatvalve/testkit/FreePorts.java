@@ -5,6 +5,7 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.SocketAddress;
 import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,11 +84,15 @@ public final class FreePorts {
 
   /** Listens on a port of the loopback address. */
   static ServerSocket listen(int port) throws IOException {
+    return listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+  }
+
+  static ServerSocket listen(SocketAddress address) throws IOException {
     ServerSocket socket = new ServerSocket();
     try {
       socket.setReuseAddress(true);
       socket.setReceiveBufferSize(FaultProxy.SOCKET_BUFFER_BYTES);
-      socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 50);
+      socket.bind(address, 50);
       return socket;
     } catch (IOException e) {
       socket.close();

@@ -13,6 +13,7 @@ import java.net.SocketAddress;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.Objects;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class AbortableSocket extends Socket {
   private final Socket tcp;
   private final @Nullable SSLSocketFactory tls;
+  private final int tlsTimeoutMillis;
   private final SocketConfigurator configurator;
   private volatile Socket outermost;
   private volatile @Nullable WriteBuffer out;
@@ -39,20 +41,23 @@ public final class AbortableSocket extends Socket {
    * Creates a socket that is not connected yet.
    *
    * @param tls null for plain TCP
+   * @param tlsTimeoutMillis the limit for the TLS handshake; 0 for none
    * @param configurator receives the SSL socket before its handshake, or without TLS the TCP socket
    *     before it connects
    */
-  AbortableSocket(Socket tcp, @Nullable SSLSocketFactory tls, SocketConfigurator configurator) {
+  AbortableSocket(
+      Socket tcp,
+      @Nullable SSLSocketFactory tls,
+      int tlsTimeoutMillis,
+      SocketConfigurator configurator) {
     this.tcp = tcp;
     this.outermost = tcp;
     this.tls = tls;
+    this.tlsTimeoutMillis = tlsTimeoutMillis;
     this.configurator = configurator;
   }
 
-  /**
-   * Connects, and performs the TLS handshake if needed. The timeout applies to each of the two
-   * steps; 0 means no limit.
-   */
+  /** Connects within the timeout, and then performs the TLS handshake if needed. */
   @Override
   public void connect(SocketAddress address, int timeoutMillis) throws IOException {
     if (tls == null) {
@@ -65,7 +70,7 @@ public final class AbortableSocket extends Socket {
           (SSLSocket)
               tls.createSocket(tcp, peer.getHostString(), peer.getPort(), /* autoClose= */ true);
       configurator.configure(ssl);
-      handshake(ssl, timeoutMillis == 0 ? Integer.MAX_VALUE : timeoutMillis);
+      handshake(ssl, tlsTimeoutMillis == 0 ? Integer.MAX_VALUE : tlsTimeoutMillis);
       outermost = ssl;
     }
     in = new WatchedInput(outermost.getInputStream());
@@ -103,6 +108,11 @@ public final class AbortableSocket extends Socket {
     } catch (IOException e) {
       // The exception is ignored, because the socket is already closed.
     }
+  }
+
+  /** See {@link WatchedInput#expectHeartbeats}. */
+  void expectHeartbeats() {
+    Objects.requireNonNull(in).expectHeartbeats();
   }
 
   /** Returns for how long the broker has sent nothing but heartbeats. */

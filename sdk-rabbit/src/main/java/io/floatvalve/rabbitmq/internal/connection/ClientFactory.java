@@ -5,6 +5,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.ExceptionHandler;
 import com.rabbitmq.client.RecoveryDelayHandler;
+import com.rabbitmq.client.ResolvedInetAddress;
 import com.rabbitmq.client.ShutdownSignalException;
 import com.rabbitmq.client.SslContextFactory;
 import com.rabbitmq.client.impl.CredentialsProvider;
@@ -34,21 +35,43 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClientFactory extends ConnectionFactory {
   private static final Logger LOG = LoggerFactory.getLogger(ClientFactory.class);
+
+  /**
+   * With the client's 60 seconds, a node that drops packets would delay the next address for longer
+   * than a publisher waits. This allows for two lost packets, and further attempts follow.
+   */
   private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
+
+  /**
+   * With the client's 10 minutes, one unanswered command would hold up a start or a reconnect for
+   * that long. Connections that consume keep them: see {@link ConnectionSettings#forConsuming}.
+   */
   private static final int RPC_TIMEOUT_MILLIS = 10_000;
+
+  /**
+   * A silent broker is noticed after 34 seconds, instead of 135 with the client's 60. The price is
+   * that a longer pause ends the connection. {@link WatchedInput} deals with shorter ones.
+   */
   private static final int HEARTBEAT_SECONDS = 15;
+
   private static final String IO = "Floatvalve needs blocking I/O, which is the default";
   private static final String RECOVERY = "Floatvalve reconnects by itself";
   private static final TokenRefresher TOKENS = new TokenRefresher();
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
   private final Credentials supplied;
+  private final Address address;
   private @Nullable SslContextFactory sslContexts; // the superclass has no getter
   private boolean hasProvider;
+  private int tlsTimeoutMillis;
 
   /** Applies Floatvalve's defaults, then the settings of the application. */
   public ClientFactory(ConnectionSettings settings, Credentials credentials, Endpoint endpoint) {
     supplied = credentials;
+    address =
+        endpoint.ip() == null
+            ? new Address(endpoint.host(), endpoint.port())
+            : new ResolvedInetAddress(endpoint.host(), endpoint.ip(), endpoint.port());
     setDefaults();
     setHost(endpoint.host());
     setPort(endpoint.port());
@@ -74,14 +97,27 @@ public final class ClientFactory extends ConnectionFactory {
   }
 
   private void setDefaults() {
+    // The client's recovery hides that unconfirmed messages and delivery tags are gone. The engine
+    // replaces its channels itself, and `Declarations` repeats the topology.
     setAutomaticRecoveryEnabled(false);
     setConnectionTimeout(CONNECT_TIMEOUT_MILLIS);
+    tlsTimeoutMillis = RPC_TIMEOUT_MILLIS; // as long as the client waits for a TLS answer
     setChannelRpcTimeout(RPC_TIMEOUT_MILLIS);
-    // RabbitMQ's client waits for half of this timeout at each step of the handshake.
+    // RabbitMQ's client waits for half of this timeout at each step of the handshake. Each step
+    // gets as long as any other command.
     setHandshakeTimeout(2 * RPC_TIMEOUT_MILLIS);
     setRequestedHeartbeat(HEARTBEAT_SECONDS);
+    // The client has none by default, and then rejects credentials that expire.
     setCredentialsRefreshService(TOKENS);
+    // The client's threads would keep the JVM running. The engine does that while it has work.
     setThreadFactory(Threads::daemon);
+  }
+
+  /** A timeout that the application sets also applies to the TLS handshake. */
+  @Override
+  public void setConnectionTimeout(int millis) {
+    super.setConnectionTimeout(millis);
+    tlsTimeoutMillis = millis;
   }
 
   /** Returns the builder's password. It is empty with a provider, which renews its own tokens. */
@@ -100,6 +136,7 @@ public final class ClientFactory extends ConnectionFactory {
     return new AbortableSocket(
         hasOwnTcpSockets() ? getSocketFactory().createSocket() : new Socket(),
         tls(connectionName),
+        tlsTimeoutMillis,
         getSocketConfigurator());
   }
 
@@ -150,8 +187,9 @@ public final class ClientFactory extends ConnectionFactory {
     super.setSocketFactory(new SingleSocketFactory(socket));
     setSocketConfigurator(wrapper -> {}); // `socket` configures the sockets that it wraps
     try {
-      return newConnection(
-          new ReaderThreadExecutor(), () -> List.of(new Address(getHost(), getPort())), name);
+      // The client's resolver would try each IP address of the host, but a socket connects only
+      // once. So `SharedConnection` goes through them, with a new socket for each.
+      return newConnection(new ReaderThreadExecutor(), () -> List.of(address), name);
     } finally {
       super.setSocketFactory(sockets); // for the diagnosis of a failure
     }

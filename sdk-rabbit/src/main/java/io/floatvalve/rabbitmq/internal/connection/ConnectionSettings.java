@@ -2,17 +2,28 @@ package io.floatvalve.rabbitmq.internal.connection;
 
 import com.rabbitmq.client.ConnectionFactory;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** The addresses of the broker, and the settings of the connections. */
+/**
+ * The addresses of the broker, and the settings of the connections.
+ *
+ * @param shuffleSeed determines the order of a host's IP addresses; empty for the resolver's order
+ */
 public record ConnectionSettings(
     List<Endpoint> endpoints,
+    OptionalLong shuffleSeed,
     String virtualHost,
     Supplier<Credentials> user,
     @Nullable SSLContext sslContext,
@@ -31,12 +42,28 @@ public record ConnectionSettings(
         factory -> factory.setChannelRpcTimeout(CONSUMING_RPC_TIMEOUT_MILLIS);
     return new ConnectionSettings(
         endpoints,
+        shuffleSeed,
         virtualHost,
         user,
         sslContext,
         maxInboundBytes,
         connectionName,
         patient.andThen(clientSettings));
+  }
+
+  /** Returns the endpoints to try, in order. Resolves each host only when its turn has come. */
+  Iterator<Endpoint> resolveEndpoints() {
+    return endpoints.stream().flatMap(each -> inOrder(each.resolve()).stream()).iterator();
+  }
+
+  private List<Endpoint> inOrder(List<Endpoint> ofOneHost) {
+    if (shuffleSeed.isEmpty()) {
+      return ofOneHost;
+    }
+    List<Endpoint> order = new ArrayList<>(ofOneHost);
+    order.sort(Comparator.comparing(each -> String.valueOf(each.ip()))); // DNS may rotate them
+    Collections.shuffle(order, new Random(shuffleSeed.getAsLong()));
+    return order;
   }
 
   public String hosts() {

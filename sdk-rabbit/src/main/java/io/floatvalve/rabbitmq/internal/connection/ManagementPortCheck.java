@@ -27,8 +27,7 @@ final class ManagementPortCheck {
       Endpoint endpoint, ClientFactory factory, String connectionName, AbortableSocket attempt) {
     Runnable probe =
         () -> {
-          if (HttpProbe.answers(
-                  factory.tls(connectionName), endpoint.host(), endpoint.port(), PROBE_TIME)
+          if (HttpProbe.answers(factory.tls(connectionName), endpoint.socketAddress(), PROBE_TIME)
               && !ended) {
             found = true;
             attempt.abort();

@@ -10,8 +10,9 @@ import io.floatvalve.internal.util.TlsProbe;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -194,9 +195,10 @@ public final class SharedConnection {
           Kind.REFUSED, "no credentials for " + address() + ": the supplier failed", e);
     }
     Kind kind = Kind.UNREACHABLE;
-    List<String> reasons = new ArrayList<>();
+    Set<String> reasons = new LinkedHashSet<>(); // the addresses of a host often fail alike
     Throwable first = null;
-    for (Endpoint endpoint : settings.endpoints()) {
+    for (Iterator<Endpoint> all = settings.resolveEndpoints(); all.hasNext(); ) {
+      Endpoint endpoint = all.next();
       ClientFactory factory = null;
       AbortableSocket socket = null;
       ManagementPortCheck portCheck = new ManagementPortCheck();
@@ -255,9 +257,9 @@ public final class SharedConnection {
     }
     SSLSocketFactory tls = factory.tls(name);
     if (tls != null) {
-      return TlsProbe.findFailure(tls, endpoint.host(), endpoint.port(), true, MAX_PROBE_TIME);
+      return TlsProbe.findFailure(tls, endpoint.socketAddress(), true, MAX_PROBE_TIME);
     }
-    return TlsProbe.usesTls(endpoint.host(), endpoint.port(), MAX_PROBE_TIME)
+    return TlsProbe.usesTls(endpoint.socketAddress(), MAX_PROBE_TIME)
         ? "this port uses TLS, use amqps:// (" + BrokerErrors.detail(failure) + ")"
         : null;
   }

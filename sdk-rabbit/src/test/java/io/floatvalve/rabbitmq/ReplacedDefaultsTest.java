@@ -1,0 +1,143 @@
+package io.floatvalve.rabbitmq;
+
+import static io.floatvalve.testkit.Eventually.eventually;
+import static io.floatvalve.testkit.FaultProxy.Direction.FROM_BROKER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.NoOpMetricsCollector;
+import io.floatvalve.Event;
+import io.floatvalve.testkit.FaultProxy;
+import io.floatvalve.testkit.NeedsRabbit;
+import io.floatvalve.testkit.RabbitNode;
+import io.floatvalve.testkit.TestAuthority;
+import io.floatvalve.testkit.TlsProxy;
+import java.net.Socket;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+/** Faults that amqp-client survives with a default that Floatvalve replaces. */
+@NeedsRabbit
+final class ReplacedDefaultsTest {
+  private static final int FRAME_BYTES = 120_000;
+
+  private final RabbitNode node = RabbitNode.shared();
+  private final List<Boolean> redelivered = new CopyOnWriteArrayList<>();
+
+  @Test
+  void pauseWithinAFrame_keepsTheConnection() throws Exception {
+    try (FaultProxy proxy = node.openProxy();
+        ConsumerFixture fixture = withHeartbeat(proxy, 4)) {
+      stallWithinAFrame(fixture, proxy);
+      Thread.sleep(2_500); // the client's read timeout is a quarter of the heartbeat
+      proxy.unlimited(FROM_BROKER).unstall();
+
+      eventually().until(() -> !redelivered.isEmpty());
+      assertThat(fixture.events).noneMatch(each -> each.type() == Event.Type.CONNECTION_LOST);
+      assertThat(redelivered).containsExactly(false);
+    }
+  }
+
+  @Test
+  void lastingSilenceWithinAFrame_isReportedAsMissedHeartbeats() throws Exception {
+    try (FaultProxy proxy = node.openProxy();
+        ConsumerFixture fixture = withHeartbeat(proxy, 2)) {
+      stallWithinAFrame(fixture, proxy);
+
+      eventually().until(() -> fixture.reported(Event.Type.CONNECTION_LOST, "eartbeat"));
+      proxy.unlimited(FROM_BROKER).unstall();
+      eventually().until(() -> redelivered.contains(true));
+    }
+  }
+
+  @Test
+  void tlsHandshakeThatTakesSixSeconds_succeeds() throws Exception {
+    TestAuthority authority = TestAuthority.named("ours");
+    List<Socket> sockets = new CopyOnWriteArrayList<>();
+    try (TlsProxy tls = TlsProxy.open(authority.context(authority.issue("localhost")), false);
+        FaultProxy proxy = FaultProxy.to("127.0.0.1", tls.port()).stall();
+        RabbitMessaging messaging =
+            RabbitMessaging.builder()
+                .uri(
+                    node.uri()
+                        .replaceFirst("^amqp", "amqps")
+                        .replace(node.host() + ":" + node.port(), "localhost:" + proxy.port()))
+                .sslContext(authority.context(null))
+                .connectionFactory(factory -> factory.setSocketConfigurator(sockets::add))
+                .build()) {
+      tls.setBrokerAddress(node.host(), node.port());
+      var opened =
+          CompletableFuture.runAsync(
+              () -> messaging.publisher(ConsumerFixture.newName("unused")).open(),
+              task -> new Thread(task).start());
+      eventually().until(() -> !sockets.isEmpty());
+      Thread.sleep(6_000);
+      proxy.unstall();
+
+      assertThat(opened).succeedsWithin(ConsumerFixture.TIMEOUT);
+      assertThat(sockets.get(0).isClosed()).as("the first attempt has failed").isFalse();
+    }
+  }
+
+  /** A later acknowledgement with {@code multiple} would include the message. */
+  @Test
+  void messageWhoseDeliveryThrows_isRedelivered() throws Exception {
+    AtomicInteger deliveries = new AtomicInteger();
+    NoOpMetricsCollector failsOnce =
+        new NoOpMetricsCollector() {
+          @Override
+          public void consumedMessage(Channel channel, long tag, String consumerTag) {
+            if (deliveries.incrementAndGet() == 5) {
+              throw new IllegalStateException("caused by the test");
+            }
+          }
+        };
+    var builder =
+        RabbitMessaging.builder()
+            .uri(node.uri())
+            .connectionFactory(factory -> factory.setMetricsCollector(failsOnce));
+    try (ConsumerFixture fixture = new ConsumerFixture(node, builder)) {
+      String queue = fixture.queue("classic");
+      for (int i = 0; i < 20; i++) {
+        fixture.publish(queue, null, new byte[] {(byte) i});
+      }
+      Set<Byte> handled = ConcurrentHashMap.newKeySet();
+
+      fixture.messaging.consumer(queue).start(each -> handled.add(each.value()[0]));
+
+      eventually().untilAsserted(() -> assertThat(handled).hasSize(20));
+    }
+  }
+
+  private ConsumerFixture withHeartbeat(FaultProxy proxy, int seconds) {
+    return new ConsumerFixture(
+        node,
+        ConsumerFixture.through(node, proxy)
+            .connectionFactory(factory -> factory.setRequestedHeartbeat(seconds)));
+  }
+
+  private void stallWithinAFrame(ConsumerFixture fixture, FaultProxy proxy) throws Exception {
+    String queue = fixture.queue("classic");
+    fixture.messaging.consumer(queue).start(each -> redelivered.add(each.redelivered()));
+    AtomicBoolean stalled = new AtomicBoolean();
+    AtomicLong received = new AtomicLong();
+    proxy
+        .rate(FROM_BROKER, FRAME_BYTES)
+        .tap(
+            (connection, direction, bytes) -> {
+              long before = direction == FROM_BROKER ? received.getAndAdd(bytes.remaining()) : 0;
+              if (before > FRAME_BYTES / 10 && !stalled.getAndSet(true)) {
+                proxy.stall(FROM_BROKER);
+              }
+            });
+    fixture.publish(queue, null, new byte[FRAME_BYTES]);
+    eventually().untilTrue(stalled);
+  }
+}
