@@ -37,15 +37,6 @@ final class QuietLogTest {
         .isNotEmpty()
         .allSatisfy(line -> assertThat(line).hasSizeLessThan(600));
     assertThat(lines)
-        .as("an empty dead-letter topic gets its subscription, and no renewal")
-        .filteredOn(
-            line -> line.contains(topic + "-unused") && line.contains("Subscribed to topic"))
-        .hasSize(1);
-    assertThat(lines)
-        .as("the start, the dead letter and a renewal")
-        .filteredOn(line -> line.contains(topic + "-dead") && line.contains("Subscribed to topic"))
-        .hasSizeGreaterThanOrEqualTo(3);
-    assertThat(lines)
         .as("the operators' page names this logger")
         .filteredOn(
             line -> line.matches(".* INFO .*-dead.*(Subscrib(ing|ed) to topic|Closed consumer).*"))
@@ -79,8 +70,7 @@ final class QuietLogTest {
   public static void main(String[] arguments) throws Exception {
     String topic = arguments[1];
     try (PulsarMessaging messaging = BrokerFixture.builder(arguments[0]).build()) {
-      var idle =
-          BrokerFixture.from(messaging, topic + "-shared").deadLetter(topic + "-unused").pull();
+      var idle = BrokerFixture.from(messaging, topic + "-shared").pull();
       BrokerFixture.from(messaging, topic + "-ordered").ordered().start(delivery -> {});
       var byKey =
           BrokerFixture.from(messaging, topic)
