@@ -1,5 +1,6 @@
 package io.floatvalve.internal;
 
+import io.floatvalve.internal.util.Bounds;
 import io.floatvalve.Event;
 import io.floatvalve.Interceptor;
 import io.floatvalve.internal.spi.Timeouts;
@@ -36,12 +37,14 @@ public record MessagingSettings(
     return new MessagingSettings(interceptors, plus(listeners, listener), closeTimeout, timeouts);
   }
 
+  /** A timeout that the application has set also applies to closing a single consumer. */
   public MessagingSettings withCloseTimeout(Duration timeout) {
     if (Objects.requireNonNull(timeout, "closeTimeout").isNegative()) {
       throw new IllegalArgumentException(
           "closeTimeout must not be negative, was " + TimeText.of(timeout));
     }
-    return new MessagingSettings(interceptors, listeners, timeout, timeouts);
+    return new MessagingSettings(
+        interceptors, listeners, timeout, timeouts.withConsumerClose(Bounds.waitOf(timeout)));
   }
 
   public MessagingSettings withTimeouts(Timeouts shortened) {

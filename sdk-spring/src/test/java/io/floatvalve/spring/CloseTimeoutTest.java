@@ -1,5 +1,6 @@
 package io.floatvalve.spring;
 
+import java.util.concurrent.CountDownLatch;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -134,5 +135,35 @@ final class CloseTimeoutTest {
                 method.getName().equals("close")
                     ? steps.add("close")
                     : method.invoke(identity, arguments));
+  }
+
+  @Test
+  void property_alsoLimitsTheCloseOfASingleConsumer(RabbitNode node) {
+    CountDownLatch started = new CountDownLatch(1);
+    CountDownLatch mayReturn = new CountDownLatch(1);
+    runner
+        .withPropertyValues("floatvalve.uri=" + node.uri(), "floatvalve.close-timeout=200ms")
+        .run(
+            context -> {
+              String queue = "orders-" + UUID.randomUUID();
+              Messaging messaging = context.getBean(Messaging.class);
+              messaging.declare(queue);
+              messaging.publisher(queue).open().publish(new byte[1]);
+              var consumer =
+                  messaging
+                      .consumer(queue)
+                      .start(
+                          delivery -> {
+                            started.countDown();
+                            mayReturn.await();
+                          });
+              started.await();
+              try {
+                assertThat(CompletableFuture.runAsync(consumer::close))
+                    .succeedsWithin(Duration.ofSeconds(20));
+              } finally {
+                mayReturn.countDown();
+              }
+            });
   }
 }

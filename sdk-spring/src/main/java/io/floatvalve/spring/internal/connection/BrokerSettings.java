@@ -1,5 +1,6 @@
 package io.floatvalve.spring.internal.connection;
 
+import java.util.Optional;
 import io.floatvalve.Event;
 import io.floatvalve.Interceptor;
 import io.floatvalve.spring.FloatvalveConnectionDetails;
@@ -10,11 +11,12 @@ import java.util.function.Consumer;
 /**
  * The settings for the builders of {@code RabbitMessaging} and {@code PulsarMessaging}.
  *
+ * @param closeTimeout empty unless the application has set it
  * @param interceptors in the order in which they are called
  * @param events called with each event of Floatvalve
  */
 public record BrokerSettings(
     FloatvalveConnectionDetails connection,
-    Duration closeTimeout,
+    Optional<Duration> closeTimeout,
     List<Interceptor> interceptors,
     Consumer<Event> events) {}
