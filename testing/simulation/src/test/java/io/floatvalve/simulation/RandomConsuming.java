@@ -149,7 +149,7 @@ final class RandomConsuming extends RandomSetUp {
       if (!pulls) {
         builder.concurrency(concurrency);
       }
-      if (keys == 1 && handler != Handler.BATCH) {
+      if (keys == 1) {
         builder.ordered();
       } else if (keys > 0) {
         builder.orderedBy(this::keyOf);

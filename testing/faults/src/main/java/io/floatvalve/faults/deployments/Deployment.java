@@ -116,7 +116,7 @@ record Deployment(
         draw.oneOf(
             "order",
             List.of(Order.NONE, Order.NONE, Order.ALL, Order.BY_KEY, Order.BY_KEY, Order.BY_KEY));
-    Style batch = order == Order.ALL ? Style.HANDLER : Style.BATCH; // ordered() has no batches
+    Style batch = order == Order.ALL ? Style.HANDLER : Style.BATCH;
     Style style =
         draw.oneOf(
             "style", List.of(Style.HANDLER, Style.HANDLER, batch, Style.NON_BLOCKING, Style.PULL));

@@ -78,7 +78,7 @@ record EpisodeSettings(
         order,
         order == Order.TOTAL && api == Api.BATCH
             ? Api.BLOCKING
-            : api, // the SDK refuses ordered() for batches
+            : api,
         pick(
             random,
             LastFailure.DEAD_LETTER,

@@ -1,5 +1,7 @@
 package io.floatvalve.testkit.contract;
 
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static io.floatvalve.testkit.contract.Waits.GRACE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -58,13 +60,14 @@ interface BatchContract {
     fixture.closeAndAssertAllAcknowledged(consumer);
   }
 
-  @Test
-  default void orderedBatch_holdsSeveralMessagesOfAKey(Fixture fixture) throws Exception {
+  @ParameterizedTest
+  @EnumSource(names = {"BY_KEY", "TOTAL"})
+  default void orderedBatch_holdsSeveralMessagesOfAKey(Ordering ordering, Fixture fixture) throws Exception {
     fixture.publish("m", 15);
     Queue<List<String>> batches = new ConcurrentLinkedQueue<>();
 
     MessageConsumer consumer =
-        fixture.consumer(Ordering.BY_KEY).startBatch(5, NEVER, recordIn(batches));
+        fixture.consumer(ordering).startBatch(5, NEVER, recordIn(batches));
 
     fixture.awaitAcknowledged(15);
     List<String> all = TestMessages.texts("m", 15);
@@ -72,15 +75,16 @@ interface BatchContract {
     fixture.closeAndAssertAllAcknowledged(consumer);
   }
 
-  @Test
+  @ParameterizedTest
+  @EnumSource(names = {"BY_KEY", "TOTAL"})
   @AllBrokerVersions
-  default void failureInAnOrderedBatch_leavesTheRestOfItsKeyAtTheBroker(Fixture fixture)
+  default void failureInAnOrderedBatch_leavesTheRestOfItsKeyAtTheBroker(Ordering ordering, Fixture fixture)
       throws Exception {
     fixture.publish("m", 5);
 
     MessageConsumer consumer =
         fixture
-            .consumer(Ordering.BY_KEY)
+            .consumer(ordering)
             .retryDelays(NEVER)
             .startBatch(
                 5,
