@@ -75,6 +75,17 @@ final class ReportFindingsTest {
     assertThat(output).contains("finding: " + code);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {301, 60})
+  void fullDeadLetterQueue_isTheCause_alsoIfMessagesWaitedOnlyLater(int from) throws IOException {
+    String stuck = finding("failed-messages-stuck", from, 360);
+
+    String output = logs.output(log("a", ReportFindingsTest::standstill, stuck));
+
+    assertThat(only(output).cause()).startsWith("failed messages could not be moved");
+    assertThat(output).contains("may be missing, full, or not permitted");
+  }
+
   @Test
   void findingOfAPublisherWithTheSameName_isNoCause() throws IOException {
     String other = finding("not-connected", 300, 325).replace("consumer=", "publisher=");

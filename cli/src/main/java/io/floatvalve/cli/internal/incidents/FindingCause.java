@@ -46,7 +46,8 @@ record FindingCause(Recording run, Instances instances, Findings findings) {
         incident.span().start() - Math.max(MAX_LEAD_SECONDS, incident.span().seconds());
     List<Occurrence> own =
         findings.during(incident.span()).stream()
-            .filter(each -> incident.concerns(each.finding()) && each.span().start() >= earliest)
+            .filter(each -> incident.concerns(each.finding()))
+            .filter(each -> each.span().start() >= earliest || accumulates(each))
             .toList();
     return Findings.grouped(own, incident.span()).stream()
         .flatMap(
@@ -68,6 +69,12 @@ record FindingCause(Recording run, Instances instances, Findings findings) {
                     ? ofBusyHandlers(incident, lacksInstances)
                     : incident.causedBy(meaning.cause, meaning.advice))
         .orElse(incident);
+  }
+
+  /** Stuck messages can pile up for long before they keep the consumer from receiving others. */
+  private static boolean accumulates(Occurrence time) {
+    return FindingMeaning.of(time.finding())
+        .equals(Optional.of(FindingMeaning.FAILED_MESSAGES_STUCK));
   }
 
   /** While handlers are free elsewhere, the trouble of one instance does not explain a backlog. */

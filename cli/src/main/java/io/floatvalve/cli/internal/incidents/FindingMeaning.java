@@ -46,6 +46,10 @@ public enum FindingMeaning {
       Effect.DELAYS,
       Incident.Kind.FAILURES.cause + " because of an outage",
       Incident.Kind.FAILURES.advice),
+  FAILED_MESSAGES_STUCK(
+      Effect.DELAYS,
+      "failed messages could not be moved to the retry queue or the dead letters",
+      "Look in the application's log for the broker's reason: the queue or topic may be missing, full, or not permitted."),
   WAITING_FOR_RETRY(
       Effect.DELAYS,
       "messages waited for the retry of a failed message",
