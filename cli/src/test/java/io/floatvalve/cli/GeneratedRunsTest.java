@@ -242,6 +242,27 @@ final class GeneratedRunsTest {
     assertThat(report()).contains("14 incidents");
   }
 
+  @Test
+  void recurringOutage_isOneRow_butAMuchLongerOneKeepsItsOwn() throws IOException {
+    service.seconds = 72 * 60;
+    service.perSecond = second -> 5;
+    service.failingShare =
+        (instance, second) ->
+            (second > 170 && second % 180 < 20) || (second >= 1_800 && second < 1_900) ? 1 : 0;
+
+    String output = report();
+
+    assertThat(output)
+        .containsPattern(
+            "1\\. 22 times from 2023-11-14 22:03:0\\d to 23:09:2\\d UTC, for about 2\\d s each and"
+                + " [\\d.]+ min in all: billing\\R cause: the handler failed")
+        .contains("23 incidents", "What to try for incidents 1 and 2:");
+    assertThat(ListedIncident.in(output))
+        .singleElement()
+        .matches(it -> it.start() == START + 1_800);
+    assertThat(logs.page()).containsPattern("(?s)>1</text>.{0,200}>2</text>.{0,200}>1</text>");
+  }
+
   private static boolean isIncident(double second) {
     return second >= 2_300 && second < 2_360;
   }

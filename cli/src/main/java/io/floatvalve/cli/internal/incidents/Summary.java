@@ -20,9 +20,12 @@ public final class Summary {
   private static final int MAX_ROWS = 50;
   private static final int MAX_NAMES_IN_A_ROW = 20;
 
-  /** An incident. {@code instances} is empty unless only some were affected. */
+  /**
+   * An incident, or all {@code times} of one that recurs. {@code instances} is empty unless only
+   * some were affected.
+   */
   public record Row(
-      Span span,
+      List<Span> times,
       String when,
       String length,
       String names,
@@ -45,7 +48,7 @@ public final class Summary {
   private final Recording run;
   private final FindingTexts findingTexts;
   private final List<Incident> incidents;
-  private final List<Incident> listed;
+  private final List<Recurrence> listed;
   private final List<List<Compared>> instances = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
 
@@ -57,13 +60,14 @@ public final class Summary {
     findingTexts = new FindingTexts(run, findings);
     List<Incident> separate = found.list(findings);
     incidents = new SharedIncidents(run, all).join(separate);
+    List<Recurrence> rows = Recurrence.findIn(incidents);
     listed =
-        incidents.stream()
-            .sorted(Comparator.comparingDouble((Incident each) -> each.span().seconds()).reversed())
+        rows.stream()
+            .sorted(Comparator.comparingDouble(Recurrence::totalSeconds).reversed())
             .limit(MAX_ROWS)
             .sorted(Comparator.comparingDouble(each -> each.span().start()))
             .toList();
-    if (listed.size() < incidents.size()) {
+    if (listed.size() < rows.size()) {
       notes.add("Only the " + MAX_ROWS + " longest incidents are listed.");
     }
     Incidents.worksIn(run).forEach(work -> compare(all.during(work, run.span()), separate));
@@ -147,23 +151,28 @@ public final class Summary {
   }
 
   public List<Row> rows() {
-    return listed.stream()
-        .map(
-            each ->
-                new Row(
-                    each.span(),
-                    each.span().describeStart(),
-                    Durations.ofSeconds(each.span().seconds()),
-                    Notes.list(names(each), MAX_NAMES_IN_A_ROW),
-                    Notes.list(each.instances()),
-                    measured(each),
-                    each.cause(),
-                    findingTexts.of(each)))
-        .toList();
+    return listed.stream().map(this::rowOf).toList();
+  }
+
+  private Row rowOf(Recurrence all) {
+    Incident longest = all.longest();
+    String which =
+        all.recurs()
+            ? "the longest time, from " + longest.span().describeAsPartOf(run.span()) + ": "
+            : "";
+    return new Row(
+        all.spans(),
+        all.describeTime(),
+        all.describeLength(),
+        Notes.list(names(longest), MAX_NAMES_IN_A_ROW),
+        Notes.list(longest.instances()),
+        which + measured(longest),
+        longest.cause(),
+        findingTexts.of(longest));
   }
 
   public List<Band> bands() {
-    return findingTexts.bands(listed);
+    return findingTexts.bands(listed.stream().flatMap(each -> each.times().stream()).toList());
   }
 
   private static List<String> names(Incident incident) {
@@ -227,7 +236,7 @@ public final class Summary {
   public List<String> notes() {
     Stream<String> advice =
         listed.stream()
-            .map(Incident::advice)
+            .map(each -> each.longest().advice())
             .filter(text -> !text.isEmpty())
             .distinct()
             .map(text -> "What to try for " + incidentsWith(text) + ": " + text);
@@ -237,7 +246,7 @@ public final class Summary {
   private String incidentsWith(String advice) {
     List<String> numbers =
         IntStream.range(0, listed.size())
-            .filter(i -> listed.get(i).advice().equals(advice))
+            .filter(i -> listed.get(i).longest().advice().equals(advice))
             .mapToObj(i -> Integer.toString(i + 1))
             .toList();
     int last = numbers.size() - 1;

@@ -22,7 +22,7 @@ public final class Chart {
 
   private record Readout(double reach, String heading) {}
 
-  private record Band(double from, double to) {}
+  private record Band(int number, double from, double to) {}
 
   private final String title;
   private final String xUnit;
@@ -55,9 +55,9 @@ public final class Chart {
     marks.put(x, label);
   }
 
-  /** Shades and numbers a part of the horizontal axis. Bands must be added from left to right. */
-  void band(double from, double to) {
-    bands.add(new Band(from, to));
+  /** Shades and numbers a part of the horizontal axis. */
+  void band(int number, double from, double to) {
+    bands.add(new Band(number, from, to));
   }
 
   /** Shows a heading, and each line's nearest value within {@code reach}, under the pointer. */
@@ -209,7 +209,9 @@ public final class Chart {
 
     private String svg() {
       IncidentBands incidents = new IncidentBands(TOP, bottom);
-      bands.forEach(band -> incidents.add(x(band.from), Math.min(right, x(band.to))));
+      bands.stream()
+          .sorted(Comparator.comparingDouble(Band::from))
+          .forEach(band -> incidents.add(band.number, x(band.from), Math.min(right, x(band.to))));
       svg.append(incidents.shadesSvg());
       drawGrid();
       marks.forEach(

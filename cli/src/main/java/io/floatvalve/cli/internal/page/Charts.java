@@ -140,7 +140,11 @@ public record Charts(Recording run, Recording baseline, List<Summary.Row> incide
                 title, timeUnit().name().toLowerCase(Locale.ROOT), unit, Scale.LINEAR, scale);
     chart.include(x(run, run.span().start()));
     chart.include(x(run, run.span().end()));
-    incidents.forEach(each -> chart.band(x(run, each.span().start()), x(run, each.span().end())));
+    for (int i = 0; i < incidents.size(); i++) {
+      for (Span time : incidents.get(i).times()) {
+        chart.band(i + 1, x(run, time.start()), x(run, time.end()));
+      }
+    }
     return chart;
   }
 

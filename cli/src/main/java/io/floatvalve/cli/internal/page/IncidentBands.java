@@ -9,7 +9,8 @@ import java.util.stream.IntStream;
 /**
  * Shades the incidents in one drawing, and puts the number of each on a bar as wide as its band.
  * Bars that would touch go into different rows. Bands that are too close to tell apart share a
- * label, such as "2–5". All lengths are in the units of the drawing.
+ * label if their numbers follow each other, such as "2–5". All lengths are in the units of the
+ * drawing.
  */
 final class IncidentBands {
   private static final double ROW_HEIGHT = 16;
@@ -33,29 +34,33 @@ final class IncidentBands {
   private final double bottom;
   private final StringBuilder shades = new StringBuilder();
   private final List<Label> labels = new ArrayList<>();
-  private int count;
 
   IncidentBands(double top, double bottom) {
     this.top = top;
     this.bottom = bottom;
   }
 
-  /** Adds the next incident, which must not begin before the previous one. */
-  void add(double left, double right) {
+  /** Adds a time of an incident, which must not begin before the previous one. */
+  void add(int number, double left, double right) {
     shades.append(
         Html.format(
             "<rect class=\"band\" x=\"%.1f\" y=\"%.0f\" width=\"%.1f\" height=\"%.0f\"/>",
             left, top, Math.max(2, right - left), bottom - top));
-    count++;
     if (!labels.isEmpty()) {
       Label previous = labels.get(labels.size() - 1);
-      Label both = new Label(previous.first, count, previous.left, Math.max(previous.right, right));
-      if (both.right - both.left <= MAX_SHARED_WIDTH) {
+      Label both =
+          new Label(
+              previous.first,
+              Math.max(previous.last, number),
+              previous.left,
+              Math.max(previous.right, right));
+      boolean follows = number >= previous.first && number <= previous.last + 1;
+      if (follows && both.right - both.left <= MAX_SHARED_WIDTH) {
         labels.set(labels.size() - 1, both);
         return;
       }
     }
-    labels.add(new Label(count, count, left, right));
+    labels.add(new Label(number, number, left, right));
   }
 
   String shadesSvg() {
