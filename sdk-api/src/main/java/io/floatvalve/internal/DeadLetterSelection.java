@@ -110,8 +110,7 @@ final class DeadLetterSelection implements DeadLetters {
     if (!(Objects.requireNonNull(limit, "limit") instanceof EvenRateLimit.Source rate)
         || rate.limiter().isByPartition()) {
       throw new IllegalArgumentException(
-          "rateLimit must come from RateLimit.messagesPerSecond or bytesPerSecond, without"
-              + " perPartition");
+          "rateLimit must come from a static method of RateLimit, without perPartition");
     }
     return with(s -> s.rate = rate.limiter());
   }

@@ -36,7 +36,8 @@ final class Descriptions {
       case "oldest.unacknowledged.seconds" -> "Age of the oldest unacknowledged message";
       case "busiest.second.messages" -> "Messages in the busiest second of the last minute";
       case "busiest.second.bytes" -> "Payload bytes in the busiest second of the last minute";
-      case "rate.limit.used.ratio" -> "Share of the rate limit that the busiest second has used";
+      case "rate.limit.used.ratio" ->
+          "Share of the rate limit that the busiest second, or its last longer period, has used";
       case "rate.limited.seconds" ->
           "Time for which the application's rate limits delayed messages";
       case "latency.seconds" -> "Recent latency percentiles of this process";

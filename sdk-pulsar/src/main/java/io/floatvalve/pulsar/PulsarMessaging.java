@@ -201,7 +201,10 @@ public interface PulsarMessaging extends Messaging {
     /** Sets the name in logs, metrics and health. Default: the address. */
     Builder name(String name);
 
-    /** Sets how long {@code close()} may take in total, and how long that of a single consumer waits for its handlers. Default: 25 s, and 30 s for a single consumer. */
+    /**
+     * Sets how long {@code close()} may take in total, and how long that of a single consumer waits
+     * for its handlers. Default: 25 s, and 30 s for a single consumer.
+     */
     Builder closeTimeout(Duration timeout);
 
     /**

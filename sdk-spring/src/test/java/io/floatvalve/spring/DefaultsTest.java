@@ -194,7 +194,7 @@ final class DefaultsTest {
     "virtualhots, virtual-host",
     "default.consumer.concurrency, defaults.consumer.concurrency",
     "defaults.consumer.concurency, defaults.consumer.concurrency",
-    "defaults.publisher.rate-limit.messages, defaults.publisher.rate-limit.messages-per-second",
+    "defaults.publisher.rate-limit.messages-per-sec, defaults.publisher.rate-limit.messages-per-second",
     "pasword, password"
   })
   void unknownProperty_isAWarningWithTheNearestName(

@@ -136,6 +136,19 @@ final class PropertyEffectsTest {
             });
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"consumers", "publishers"})
+  void rateLimitForAPeriod_spreadsTheMessages(String side) {
+    String prefix = "floatvalve." + side + ".orders.rate-limit.";
+    application(prefix + "messages=1200", prefix + "per=1m")
+        .run(
+            context -> {
+              messaging.consumer("orders").start(delivery -> {});
+
+              assertThat(timeToHandle(10)).isGreaterThan(Duration.ofMillis(350));
+            });
+  }
+
   static class Batches {
     @FloatvalveListener(value = "orders", batchWait = "500ms")
     void bill(List<byte[]> orders) {}

@@ -224,6 +224,8 @@ final class SettingOverridesTest {
         "consumers.audit.back-off-on=java.lang.String | consumers.audit | classes of exceptions",
         "consumers.audit.outages=network,db | consumers.audit | network or both, not 'db'",
         "consumers.audit.dead-letter-routing-key=x | consumers.audit | dead-letter-exchange",
+        "consumers.audit.rate-limit.messages=100 | consumers.audit | rate-limit.per together",
+        "consumers.audit.rate-limit.per=1m | consumers.audit | rate-limit.per together",
         "publishers.invoices.timeout=2d | publishers.invoices | timeout must",
         "publishers.invoices.rate-limit.messages-per-second=0 | publishers.invoices | is wrong"
       })

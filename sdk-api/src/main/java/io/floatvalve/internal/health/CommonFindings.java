@@ -5,7 +5,9 @@ import static io.floatvalve.internal.health.TextFormat.percent;
 import static io.floatvalve.internal.health.TextFormat.rate;
 import static io.floatvalve.internal.health.TextFormat.time;
 
+import io.floatvalve.internal.rate.Peaks;
 import io.floatvalve.internal.spi.BrokerException;
+import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -48,24 +50,27 @@ final class CommonFindings {
   }
 
   static Optional<Finding> rateLimitNear(@Nullable Peaks peaks) {
-    if (peaks == null || peaks.peakPerSecond() < NEAR_LIMIT_SHARE * peaks.quotaPerSecond()) {
+    if (peaks == null || peaks.share() < NEAR_LIMIT_SHARE) {
       return Optional.empty();
     }
+    String when =
+        peaks.isPerSecond() ? "the busiest second" : "the last " + TimeText.of(peaks.period());
     return Optional.of(
         new Finding(
             "rate-limit-near",
-            "the busiest second used "
-                + percent(peaks.peakPerSecond() / peaks.quotaPerSecond())
-                + " of the rate limit ("
-                + peaks.of()
-                + ")",
+            when + " used " + percent(peaks.share()) + " of the rate limit on " + peaks.unit(),
             List.of(
-                rate(peaks.peakPerSecond())
-                    + " in the busiest second, "
-                    + rate(peaks.averagePerSecond())
-                    + " per second on average, limit "
-                    + rate(peaks.quotaPerSecond())),
-            "distribute the load more evenly, or ask for a higher limit"));
+                peaks.used()
+                    + " in "
+                    + when
+                    + (peaks.isPerSecond()
+                        ? ", " + rate(peaks.averagePerSecond()) + " per second on average"
+                        : "")
+                    + ", limit "
+                    + peaks.limit()),
+            peaks.isPerSecond()
+                ? "distribute the load more evenly, or ask for a higher limit"
+                : "ask for a higher limit if messages wait too long"));
   }
 
   static Finding stalledForUnknownReason(long waiting, Duration since) {

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.health;
 
+import io.floatvalve.internal.rate.Peaks;
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
 import java.util.Collections;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param longestPause the longest pause of this process in the last seconds, such as a garbage
  *     collection; zero if there was none
  * @param throttle whether the broker seems to limit the rate of deliveries
- * @param peaks the busiest second and the rate limit, or null without a rate limit
+ * @param peaks the use of the nearest rate limit, or null without a rate limit
  * @param view the broker's own statistics, or null if unknown
  */
 public record ConsumerSnapshot(

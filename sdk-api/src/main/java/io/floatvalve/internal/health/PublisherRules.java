@@ -171,7 +171,9 @@ final class PublisherRules {
   }
 
   private static boolean isSilent(PublisherSnapshot s) {
-    return isLate(s, s.since().responded()) && !s.throttle().explainsPauses();
+    return !s.status().waitsOnlyForRateLimit()
+        && isLate(s, s.since().responded())
+        && !s.throttle().explainsPauses();
   }
 
   private static Optional<Finding> publishingThrottled(PublisherSnapshot s) {

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.health;
 
+import io.floatvalve.internal.rate.Peaks;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

@@ -54,8 +54,9 @@ public record PublisherStatus(
    *
    * @param bytes the total size of their payloads
    * @param blockedCallers how many threads wait in {@code publish} for space in the queue
+   * @param rateLimited whether the first message waits for a rate limit of the application
    */
-  public record Queued(long messages, long bytes, int blockedCallers) {}
+  public record Queued(long messages, long bytes, int blockedCallers, boolean rateLimited) {}
 
   /**
    * The messages that were sent and are not confirmed yet, including those that have timed out.
@@ -120,9 +121,17 @@ public record PublisherStatus(
     return queued.messages + inFlight.messages;
   }
 
-  /** Returns whether messages are queued or unconfirmed, and the publisher is not closing. */
+  /** Returns whether a rate limit of the application is all that the messages wait for. */
+  boolean waitsOnlyForRateLimit() {
+    return state == State.OPEN && queued.rateLimited && inFlight.messages == 0;
+  }
+
+  /** Returns whether messages wait for the broker, and the publisher is not closing. */
   public boolean hasWork() {
-    return state != State.CLOSING && state != State.CLOSED && pending() > 0;
+    return state != State.CLOSING
+        && state != State.CLOSED
+        && pending() > 0
+        && !waitsOnlyForRateLimit();
   }
 
   public enum State {

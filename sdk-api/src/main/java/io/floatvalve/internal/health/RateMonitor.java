@@ -1,23 +1,25 @@
 package io.floatvalve.internal.health;
 
 import io.floatvalve.Event;
-import io.floatvalve.RateLimit;
 import io.floatvalve.internal.event.Events;
 import io.floatvalve.internal.rate.BrokerLimitDetector;
 import io.floatvalve.internal.rate.PeakSecond;
+import io.floatvalve.internal.rate.Peaks;
 import io.floatvalve.internal.rate.RateLimitErrors;
 import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.rate.Usage;
+import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Watches the message rate of one publisher or consumer for metrics, events and health checks. It
- * measures the busiest second, and reports {@code RATE_LIMIT_NEAR} when that reaches 80 % of a rate
- * limit of the application. It reports {@code THROTTLED} when the broker limits the rate, which it
+ * measures the busiest second, and reports {@code RATE_LIMIT_NEAR} when 80 % of a rate limit of the
+ * application are used. It reports {@code THROTTLED} when the broker limits the rate, which it
  * learns from the broker's error messages or from a {@link BrokerLimitDetector}. It never delays a
  * message. Not thread-safe: the owner's lock guards it.
  */
@@ -25,7 +27,6 @@ public final class RateMonitor {
   private static final long SECOND = 1_000_000_000;
   private static final long CHECK_EVERY_NANOS = SECOND / 10;
   private static final long WARN_AGAIN_NANOS = 60 * SECOND;
-  private static final double NEAR_SHARE = 0.8;
 
   /** A rate limit that the broker reports is assumed to apply for this duration. */
   private static final long REPORT_VALID_NANOS = 10 * SECOND;
@@ -33,13 +34,13 @@ public final class RateMonitor {
   private final String name;
   private final PeakSecond messages;
   private final PeakSecond bytes;
-  private final Warning messageWarning;
-  private final Warning byteWarning;
+  private final RateLimits rateLimits;
   private final boolean publishes;
   private final BrokerLimitDetector limit;
 
   private boolean wasLikely;
   private long checkedNanos;
+  private long warnedNanos;
   private long limitedFrom;
   private long limitedUntil;
   private long limitedNanos;
@@ -60,19 +61,14 @@ public final class RateMonitor {
    * @param now the current time in nanoseconds; all later calls must use the same clock
    */
   public RateMonitor(
-      String name,
-      boolean publishes,
-      BrokerLimitDetector limit,
-      List<RateLimit> rateLimits,
-      long now) {
-    RateLimits limits = new RateLimits(rateLimits);
+      String name, boolean publishes, BrokerLimitDetector limit, RateLimits rateLimits, long now) {
     this.name = name;
     this.limit = limit;
     this.publishes = publishes;
     this.messages = new PeakSecond(now);
     this.bytes = new PeakSecond(now);
-    this.messageWarning = new Warning(messages, "messages", limits.messagesPerSecond(), now);
-    this.byteWarning = new Warning(bytes, "bytes", limits.bytesPerSecond(), now);
+    this.rateLimits = rateLimits;
+    this.warnedNanos = now - WARN_AGAIN_NANOS;
     this.checkedNanos = now - CHECK_EVERY_NANOS;
     this.limitedFrom = now;
     this.limitedUntil = now;
@@ -103,6 +99,11 @@ public final class RateMonitor {
     limitedUntil = now + waitNanos;
   }
 
+  /** Returns whether a rate limit of the application delays the next message now. */
+  public boolean isWaitingForRateLimit(long now) {
+    return limitedUntil - now > 0;
+  }
+
   private void updateRateLimitedTime(long now) {
     long end = Math.min(now, limitedUntil);
     if (end > limitedFrom) {
@@ -123,7 +124,12 @@ public final class RateMonitor {
 
   public Usage usage(long now) {
     updateRateLimitedTime(now);
-    return new Usage(messages.reading(now), bytes.reading(now), Duration.ofNanos(limitedNanos));
+    Peaks peaks = peaks(now);
+    return new Usage(
+        messages.reading(now),
+        bytes.reading(now),
+        peaks == null ? 0 : peaks.share(),
+        Duration.ofNanos(limitedNanos));
   }
 
   /** Returns whether the broker limits the rate. */
@@ -137,22 +143,9 @@ public final class RateMonitor {
         : new Throttle(Throttle.Level.LIKELY, RateAdvice.describe(rate, publishes), rate);
   }
 
-  /**
-   * Returns the message rate or the byte rate, whichever is closer to the limit that the
-   * application has set. Returns null if there is no limit.
-   */
+  /** Returns the use of the application's nearest rate limit, or null if there is no limit. */
   public @Nullable Peaks peaks(long now) {
-    PeakSecond.Reading count = messages.reading(now);
-    PeakSecond.Reading size = bytes.reading(now);
-    boolean ofBytes = size.peakOfQuota() > count.peakOfQuota() || Double.isInfinite(count.quota());
-    PeakSecond.Reading nearest = ofBytes ? size : count;
-    return Double.isInfinite(nearest.quota())
-        ? null
-        : new Peaks(
-            (publishes ? "publish, " : "consume, ") + (ofBytes ? "bytes" : "messages"),
-            nearest.peak(),
-            nearest.average(),
-            nearest.quota());
+    return rateLimits.peaks(now);
   }
 
   /**
@@ -179,43 +172,33 @@ public final class RateMonitor {
       reportedNanos = now;
       reportedLimit = null;
     }
-    messageWarning.addIfDue(now, events);
-    byteWarning.addIfDue(now, events);
+    addLimitWarning(now, events);
     return events;
   }
 
   /** Reports at most once a minute that one of the application's rate limits is nearly reached. */
-  private final class Warning {
-    private final PeakSecond peaks;
-    private final String unit;
-    private final double limit;
-    private long warnedNanos;
-
-    Warning(PeakSecond peaks, String unit, double limit, long now) {
-      this.peaks = peaks;
-      this.unit = unit;
-      this.limit = limit;
-      this.warnedNanos = now - WARN_AGAIN_NANOS;
-      peaks.setQuota(limit);
+  private void addLimitWarning(long now, List<Event> events) {
+    if (now - warnedNanos < WARN_AGAIN_NANOS
+        || !rateLimits.haveJustUsed(CommonFindings.NEAR_LIMIT_SHARE, now)) {
+      return;
     }
-
-    void addIfDue(long now, List<Event> events) {
-      long second = peaks.lastSecond(now);
-      if (second < NEAR_SHARE * limit || now - warnedNanos < WARN_AGAIN_NANOS) {
-        return;
-      }
-      warnedNanos = now;
-      String text =
-          String.format(
-              Locale.ROOT,
-              "%,d %s in one second, which is %.0f %% of the rate limit of %,.0f; the average of"
-                  + " the last minute is %,.0f per second",
-              second,
-              unit,
-              100 * second / limit,
-              limit,
-              peaks.reading(now).average());
-      events.add(Events.of(Event.Type.RATE_LIMIT_NEAR, name, text));
+    warnedNanos = now;
+    Peaks peaks = Objects.requireNonNull(peaks(now));
+    String text =
+        String.format(
+            Locale.ROOT,
+            "%,d %s in %s, which is %s of the rate limit of %,d",
+            peaks.used(),
+            peaks.unit(),
+            peaks.isPerSecond() ? "one second" : TimeText.of(peaks.period()),
+            TextFormat.percent(peaks.share()),
+            peaks.limit());
+    if (peaks.isPerSecond()) {
+      text +=
+          "; the average of the last minute is "
+              + TextFormat.rate(peaks.averagePerSecond())
+              + " per second";
     }
+    events.add(Events.of(Event.Type.RATE_LIMIT_NEAR, name, text));
   }
 }

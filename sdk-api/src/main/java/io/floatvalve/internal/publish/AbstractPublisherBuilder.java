@@ -8,9 +8,11 @@ import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
 import io.floatvalve.RateLimit;
 import io.floatvalve.internal.memory.MemoryLimit;
+import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.internal.spi.BrokerEndpoint;
 import io.floatvalve.internal.spi.Setting;
+import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -158,7 +160,18 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
     return new CodecPublisher<>(address.name(), publishers.open(settings()), codec, bound);
   }
 
+  /** The application may choose a timeout at which messages fail, but must not get one unasked. */
+  private void checkDefaultTimeout() {
+    Duration interval = RateLimits.interval(rateLimits);
+    if (!timeoutIsDeadline && interval.multipliedBy(2).compareTo(timeout) > 0) {
+      throw new IllegalStateException(
+          "publisher '%s': its rate limit allows one message every %s, so waiting messages could exceed the default timeout of %s. Set a timeout for as long as a message may wait"
+              .formatted(name, TimeText.of(interval), TimeText.of(timeout)));
+    }
+  }
+
   PublisherSettings settings() {
+    checkDefaultTimeout();
     return new PublisherSettings(
         address,
         name,

@@ -4,7 +4,6 @@ import io.floatvalve.internal.flow.InFlightWindow;
 import io.floatvalve.internal.health.BrokerStatistics;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;
-import io.floatvalve.internal.health.Peaks;
 import io.floatvalve.internal.health.PublisherStatus;
 import io.floatvalve.internal.health.PublisherStatus.Blocking;
 import io.floatvalve.internal.health.PublisherStatus.Connection;
@@ -14,6 +13,7 @@ import io.floatvalve.internal.health.PublisherStatus.Queued;
 import io.floatvalve.internal.health.PublisherStatus.Window;
 import io.floatvalve.internal.health.RateMonitor;
 import io.floatvalve.internal.health.Throttle;
+import io.floatvalve.internal.rate.Peaks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +67,11 @@ final class PublisherStatusReader {
         },
         connection(channel, now),
         blocking(channel, now),
-        new Queued(queue.size(), queue.bytes(), engine.admission().waiters()),
+        new Queued(
+            queue.size(),
+            queue.bytes(),
+            engine.admission().waiters(),
+            throttling.isWaitingForRateLimit(now)),
         inFlight(channel, now),
         window(channel),
         new Outcomes(

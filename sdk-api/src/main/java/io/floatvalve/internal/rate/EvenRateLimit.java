@@ -2,6 +2,7 @@ package io.floatvalve.internal.rate;
 
 import static io.floatvalve.internal.util.Bounds.within;
 
+import io.floatvalve.internal.util.TimeText;
 import io.github.resilience4j.ratelimiter.RateLimiter;
 import io.github.resilience4j.ratelimiter.RateLimiterConfig;
 import java.time.Duration;
@@ -9,23 +10,25 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Enforces one rate limit that the application has set, in messages or bytes per second, for the
- * whole topic or for each partition.
+ * Enforces one rate limit that the application has set, in messages or bytes, for the whole topic
+ * or for each partition. It never blocks: {@link #reserve} returns how long the caller must wait.
+ * Thread-safe.
  *
- * <p>A limiter that released all permits at the start of each second would cause bursts. So this
- * one divides the second into up to 50 periods, each with its share. For example, 1,000 messages
- * per second are 20 messages every 20 ms. It never blocks: {@link #reserve} returns how long the
- * caller must wait. Thread-safe.
+ * <p>Resilience4j releases its permits at the start of each cycle. With long cycles, that would
+ * cause bursts, and allow twice the limit around the end of a cycle. So a cycle takes at most 20
+ * ms. For example, 1,000 messages per second are 20 messages in each cycle. A payload that needs
+ * more permits than one cycle has waits for the following cycles too.
  *
- * <p>Short periods also keep the limit accurate: with periods of a second, Resilience4j would allow
- * twice the limit in a second that spans two of them. A message that needs more permits than one
- * period has reserves the following periods too.
+ * <p>Below 50 messages per second, a message takes the permits of several cycles. It starts with
+ * the first, and the others keep the next message at a distance. For example, with 40 messages a
+ * minute, each takes 75 cycles.
  */
 public final class EvenRateLimit {
-  private static final long SECOND = 1_000_000_000;
-  private static final long PERIODS_PER_SECOND = 50;
+  private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final double MAX_CYCLE_NANOS = 20_000_000;
+  private static final long MAX_COUNT = 1_000_000_000;
 
-  /** Resilience4j counts reserved messages or bytes in an int, which must not overflow. */
+  /** Resilience4j counts reserved permits in an int, which must not overflow. */
   private static final int MAX_RESERVED = 1 << 30;
 
   /** Implemented by the objects that the static methods of the public {@code RateLimit} return. */
@@ -33,53 +36,80 @@ public final class EvenRateLimit {
     EvenRateLimit limiter();
   }
 
-  private final long perSecond;
+  private final long count;
+  private final Duration per;
   private final boolean countsBytes;
   private final boolean byPartition;
+  private final int permitsPerMessage;
+  private final long cycleNanos;
   private final RateLimiterConfig config;
   private final RateLimiter shared;
   private final Map<String, RateLimiter> partitions = new ConcurrentHashMap<>();
 
-  private EvenRateLimit(long perSecond, boolean countsBytes, boolean byPartition) {
-    this.perSecond = perSecond;
+  private EvenRateLimit(long count, Duration per, boolean countsBytes, boolean byPartition) {
+    this.count = count;
+    this.per = per;
     this.countsBytes = countsBytes;
     this.byPartition = byPartition;
-    long perPeriod = (perSecond + PERIODS_PER_SECOND - 1) / PERIODS_PER_SECOND;
+    double nanosEach = (double) per.toNanos() / count;
+    this.permitsPerMessage = countsBytes ? 1 : (int) Math.ceil(nanosEach / MAX_CYCLE_NANOS);
+    double nanosPerPermit = nanosEach / permitsPerMessage;
+    int perCycle = permitsPerMessage > 1 ? 1 : (int) Math.max(1, MAX_CYCLE_NANOS / nanosPerPermit);
+    this.cycleNanos = (long) Math.ceil(perCycle * nanosPerPermit);
     this.config =
         RateLimiterConfig.custom()
-            .limitForPeriod((int) perPeriod)
-            .limitRefreshPeriod(Duration.ofNanos(perPeriod * SECOND / perSecond))
-            .timeoutDuration(Duration.ofSeconds(Math.max(1, MAX_RESERVED / perSecond)))
+            .limitForPeriod(perCycle)
+            .limitRefreshPeriod(Duration.ofNanos(cycleNanos))
+            .timeoutDuration(Duration.ofNanos((long) (MAX_RESERVED * nanosPerPermit)))
             .build();
     this.shared = RateLimiter.of("all", config);
   }
 
   public static EvenRateLimit ofMessages(long perSecond) {
-    return new EvenRateLimit(within("messagesPerSecond", perSecond, 1, SECOND), false, false);
+    return new EvenRateLimit(
+        within("messagesPerSecond", perSecond, 1, MAX_COUNT), SECOND, false, false);
+  }
+
+  public static EvenRateLimit ofMessages(long count, Duration per) {
+    return new EvenRateLimit(
+        within("the messages of a rate limit", count, 1, MAX_COUNT),
+        within("the period of a rate limit", per, SECOND, Duration.ofDays(1)),
+        false,
+        false);
   }
 
   public static EvenRateLimit ofBytes(long perSecond) {
-    return new EvenRateLimit(within("bytesPerSecond", perSecond, 1, SECOND), true, false);
+    return new EvenRateLimit(
+        within("bytesPerSecond", perSecond, 1, MAX_COUNT), SECOND, true, false);
   }
 
   public EvenRateLimit perPartition() {
-    return new EvenRateLimit(perSecond, countsBytes, true);
+    return new EvenRateLimit(count, per, countsBytes, true);
   }
 
   public boolean isByPartition() {
     return byPartition;
   }
 
+  /** Returns how many messages or bytes are allowed in the time {@link #per}. */
+  long count() {
+    return count;
+  }
+
+  Duration per() {
+    return per;
+  }
+
   /**
    * Returns the limit in messages or bytes per second. If each partition has its own limit, it is
    * the limit of one partition.
    */
-  public long perSecond() {
-    return perSecond;
+  double perSecond() {
+    return count / (per.toNanos() / 1e9);
   }
 
   /** Returns whether the limit applies to payload bytes, and not to messages. */
-  public boolean countsBytes() {
+  boolean countsBytes() {
     return countsBytes;
   }
 
@@ -92,25 +122,43 @@ public final class EvenRateLimit {
    *     caller must try again later
    */
   public long reserve(int bytes, String partition) {
-    RateLimiter limiter =
-        byPartition
-            ? partitions.computeIfAbsent(partition, name -> RateLimiter.of(name, config))
-            : shared;
-    return limiter.reservePermission(permits(bytes));
+    long untilLastPermit = limiterOf(partition).reservePermission(permits(bytes));
+    return untilLastPermit < 0
+        ? untilLastPermit
+        : Math.max(0, untilLastPermit - (permitsPerMessage - 1) * cycleNanos);
+  }
+
+  /** Keeps the next message at its distance from one that starts later than it was allowed to. */
+  void startsLate(long nanos, String partition) {
+    if (!countsBytes && nanos >= cycleNanos) {
+      int missed = (int) Math.min(permitsPerMessage, nanos / cycleNanos);
+      long unused = limiterOf(partition).reservePermission(missed);
+    }
+  }
+
+  private RateLimiter limiterOf(String partition) {
+    return byPartition
+        ? partitions.computeIfAbsent(partition, name -> RateLimiter.of(name, config))
+        : shared;
   }
 
   /** Returns the nanoseconds that a message must wait even if no other message uses the limit. */
   long shortestWait(int bytes) {
-    // The current period may be unused, and the next one may begin at once.
-    return Math.max(0, permits(bytes) - 2L * config.getLimitForPeriod()) * SECOND / perSecond;
+    // The current cycle may be unused, and the next one may begin at once.
+    return countsBytes
+        ? Math.max(0, permits(bytes) - 2L * config.getLimitForPeriod()) * per.toNanos() / count
+        : 0;
   }
 
   private int permits(int bytes) {
-    return countsBytes ? Math.min(bytes, MAX_RESERVED / 2) : 1;
+    return countsBytes ? Math.min(bytes, MAX_RESERVED / 2) : permitsPerMessage;
   }
 
   @Override
   public String toString() {
-    return perSecond + (countsBytes ? " bytes/s" : " messages/s") + (byPartition ? " each" : "");
+    return count
+        + (countsBytes ? " bytes" : " messages")
+        + (per.equals(SECOND) ? "/s" : " in " + TimeText.of(per))
+        + (byPartition ? " each" : "");
   }
 }

@@ -1,22 +1,25 @@
 package io.floatvalve.internal.rate;
 
 import io.floatvalve.RateLimit;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Combines the rate limits of one publisher or consumer: a message is delayed until all of them
- * allow it. The reservation for the waiting message is remembered, so that asking again does not
- * use up the limits twice. Not thread-safe.
+ * allow it. Each limit has a {@link Reservation} for the waiting message, so that asking again does
+ * not use it up twice, and a {@link LimitMeter}. Not thread-safe.
  */
 public final class RateLimits {
   private static final long TRY_AGAIN_NANOS = 100_000_000;
 
-  private final List<EvenRateLimit> limits = new ArrayList<>();
+  private final List<EvenRateLimit> limits;
+  private final Reservation[] reservations;
+  private final LimitMeter[] meters;
   private final boolean dependOnPartition;
-  private @Nullable Object reservedFor;
-  private long admittedNanos;
 
   /**
    * Combines rate limits.
@@ -24,16 +27,30 @@ public final class RateLimits {
    * @param limits created by the methods of {@link RateLimit}. Publishers and consumers that use
    *     the same objects share their rates
    */
-  public RateLimits(List<RateLimit> limits) {
+  public RateLimits(List<RateLimit> limits, long now) {
+    this.limits = limitersOf(limits);
+    this.reservations = this.limits.stream().map(Reservation::new).toArray(Reservation[]::new);
+    this.meters =
+        this.limits.stream().map(each -> new LimitMeter(each, now)).toArray(LimitMeter[]::new);
+    this.dependOnPartition = this.limits.stream().anyMatch(EvenRateLimit::isByPartition);
+  }
+
+  private static List<EvenRateLimit> limitersOf(List<RateLimit> limits) {
+    List<EvenRateLimit> limiters = new ArrayList<>();
     for (RateLimit each : limits) {
       if (!(each instanceof EvenRateLimit.Source source)) {
         throw new IllegalArgumentException(
             "rate limits must be created with the static methods of RateLimit, not by "
                 + each.getClass());
       }
-      this.limits.add(source.limiter());
+      limiters.add(source.limiter());
     }
-    this.dependOnPartition = this.limits.stream().anyMatch(EvenRateLimit::isByPartition);
+    return limiters;
+  }
+
+  /** Returns the time between two messages under the lowest limit on messages, or zero. */
+  public static Duration interval(List<RateLimit> limits) {
+    return Duration.ofMillis(Math.round(1e3 / lowest(limitersOf(limits), false)));
   }
 
   public boolean isEmpty() {
@@ -47,15 +64,15 @@ public final class RateLimits {
 
   /** Returns the lowest limit on messages per second; infinite if there is none. */
   public double messagesPerSecond() {
-    return lowest(false);
+    return lowest(limits, false);
   }
 
   /** Returns the lowest limit on payload bytes per second; infinite if there is none. */
   public double bytesPerSecond() {
-    return lowest(true);
+    return lowest(limits, true);
   }
 
-  private double lowest(boolean ofBytes) {
+  private static double lowest(List<EvenRateLimit> limits, boolean ofBytes) {
     return limits.stream()
         .filter(each -> each.countsBytes() == ofBytes)
         .mapToDouble(EvenRateLimit::perSecond)
@@ -72,24 +89,20 @@ public final class RateLimits {
    * @param partition the partition of the topic to which the message is sent
    */
   public long nanosUntilAdmitted(Object message, int bytes, String partition, long now) {
-    if (reservedFor != message) {
-      long longest = 0;
-      for (EvenRateLimit limit : limits) {
-        long wait = limit.reserve(bytes, partition);
-        if (wait < 0) {
-          return TRY_AGAIN_NANOS;
-        }
-        longest = Math.max(longest, wait);
+    long longest = 0;
+    for (Reservation each : reservations) {
+      if (!each.makeFor(message, bytes, partition, now)) {
+        return TRY_AGAIN_NANOS;
       }
-      reservedFor = message;
-      admittedNanos = now + longest;
+      longest = Math.max(longest, each.nanosLeft(now));
     }
-    long left = admittedNanos - now;
-    if (left > 0) {
-      return left;
+    if (longest == 0) {
+      for (int i = 0; i < reservations.length; i++) {
+        reservations[i].use(now);
+        meters[i].add(bytes, partition, now);
+      }
     }
-    reservedFor = null;
-    return 0;
+    return longest;
   }
 
   /**
@@ -98,9 +111,27 @@ public final class RateLimits {
    * if the message already has a reservation.
    */
   public boolean needsLongerThan(long nanos, Object message, int bytes) {
-    for (int i = 0; i < limits.size(); i++) {
-      if (limits.get(i).shortestWait(bytes) > Math.max(0, nanos)) {
-        return reservedFor != message;
+    for (Reservation each : reservations) {
+      if (each.wouldTakeLongerThan(nanos, message, bytes)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the use of the limit that is closest to being reached, or null if there is none. */
+  public @Nullable Peaks peaks(long now) {
+    return Stream.of(meters)
+        .map(each -> each.peaks(now))
+        .max(Comparator.comparingDouble(Peaks::share))
+        .orElse(null);
+  }
+
+  /** Returns whether the last period of a limit has used at least this share of it. */
+  public boolean haveJustUsed(double share, long now) {
+    for (LimitMeter each : meters) {
+      if (each.lastShare(now) >= share) {
+        return true;
       }
     }
     return false;

@@ -95,7 +95,8 @@ public interface Broker {
    * @param group the name of the Pulsar subscription; null on RabbitMQ
    * @param ordering the order in which messages must be handled. On Pulsar, it determines the
    *     subscription type
-   * @param handlers how many handlers may run at once
+   * @param handlers how many handlers may run at once, or fewer if a rate limit cannot keep them
+   *     busy
    * @param prefetch the first value for {@link ReceiveLink#setPrefetch}
    * @param maxPrefetch the most messages that wait although they could start
    * @param maxBytes the maximum total payload size of the messages that wait for a handler, in

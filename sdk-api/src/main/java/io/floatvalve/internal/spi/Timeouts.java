@@ -16,7 +16,11 @@ import java.time.Duration;
  * @param stallWarning the time without progress after which a stall is reported; zero for never
  */
 public record Timeouts(
-    Duration open, Duration consumerClose, Duration channelClose, Duration handlerWarning, Duration stallWarning) {
+    Duration open,
+    Duration consumerClose,
+    Duration channelClose,
+    Duration handlerWarning,
+    Duration stallWarning) {
   public static final Timeouts DEFAULTS =
       new Timeouts(
           Duration.ofSeconds(10),

@@ -8,6 +8,7 @@ import io.floatvalve.internal.health.BrokerStatistics.Member;
 import io.floatvalve.internal.health.BrokerStatistics.Spread;
 import io.floatvalve.internal.health.ConsumerSnapshot.Failing;
 import io.floatvalve.internal.health.ConsumerSnapshot.NotStarted;
+import io.floatvalve.internal.rate.Peaks;
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
 import java.util.List;
@@ -477,10 +478,13 @@ final class ConsumerRulesTest {
             }),
         situation(
             "80 % of the rate limit is reached",
-            consumer -> consumer.peaks = new Peaks("messages", 800, 300, 1_000), "rate-limit-near"),
+            consumer ->
+                consumer.peaks = new Peaks("messages", 800, 300, 1_000, Duration.ofSeconds(1)),
+            "rate-limit-near"),
         situation(
             "less than 80 % of the rate limit is reached",
-            consumer -> consumer.peaks = new Peaks("messages", 799, 300, 1_000)),
+            consumer ->
+                consumer.peaks = new Peaks("messages", 799, 300, 1_000, Duration.ofSeconds(1))),
         situation(
             "the connection is lost",
             consumer -> {

@@ -1,5 +1,6 @@
 package io.floatvalve.internal.health;
 
+import io.floatvalve.internal.rate.Peaks;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
@@ -204,7 +205,7 @@ final class ConsumerSnapshotBuilder {
     d.unsettledBytes = random.nextLong(0, d.maxBytes * 7 / 10);
     d.processPause = random.nextInt(10) == 0 ? millis(random.nextInt(0, 3_000)) : Duration.ZERO;
     if (random.nextBoolean()) {
-      d.peaks = new Peaks("messages", random.nextDouble(0, 799), 300, 1_000);
+      d.peaks = new Peaks("messages", random.nextLong(0, 799), 300, 1_000, Duration.ofSeconds(1));
     }
     if (random.nextBoolean()) {
       long undelivered = random.nextLong(0, 30);

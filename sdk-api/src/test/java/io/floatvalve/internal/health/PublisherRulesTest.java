@@ -5,6 +5,7 @@ import static io.floatvalve.internal.health.ConsumerSnapshotBuilder.timing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.internal.rate.BrokerLimitDetector;
+import io.floatvalve.internal.rate.Peaks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -79,7 +80,7 @@ final class PublisherRulesTest {
               state,
               new PublisherStatus.Connection(3, 0, 0, "", null),
               new PublisherStatus.Blocking(!blockedReason.isEmpty(), blockedReason, 0),
-              new PublisherStatus.Queued(queued, 0, 0),
+              new PublisherStatus.Queued(queued, 0, 0, false),
               new PublisherStatus.InFlight(inFlight, 0, oldest, laterConfirms),
               new PublisherStatus.Window(window, false, maxSpan),
               new PublisherStatus.Outcomes(Map.of(), Map.of(), 0),
@@ -241,7 +242,8 @@ final class PublisherRulesTest {
             "stalled-for-unknown-reason"),
         situation(
             "90 % of the rate limit is reached",
-            publisher -> publisher.peaks = new Peaks("messages", 900, 300, 1_000),
+            publisher ->
+                publisher.peaks = new Peaks("messages", 900, 300, 1_000, Duration.ofSeconds(1)),
             "rate-limit-near"),
         situation(
             "the publisher is closing",

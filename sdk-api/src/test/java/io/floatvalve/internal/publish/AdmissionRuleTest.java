@@ -94,7 +94,7 @@ final class AdmissionRuleTest {
   }
 
   private AdmissionRule rule(FixedLoad load) {
-    RateLimits limits = new RateLimits(List.of(RateLimit.messagesPerSecond(10)));
+    RateLimits limits = new RateLimits(List.of(RateLimit.messagesPerSecond(10)), 0);
     return new AdmissionRule(SETTINGS, queue, memory, limits, load);
   }
 

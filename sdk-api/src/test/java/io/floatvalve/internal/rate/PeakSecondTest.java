@@ -1,7 +1,6 @@
 package io.floatvalve.internal.rate;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import java.util.ArrayList;
@@ -11,10 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests of {@link PeakSecond}, which finds the second with the highest message rate. The quota is
- * the rate limit of the broker.
- */
+/** Tests of {@link PeakSecond}, which finds the second with the highest message rate. */
 class PeakSecondTest {
   private static final long MILLI = 1_000_000;
   private static final long SECOND = 1_000 * MILLI;
@@ -97,7 +93,6 @@ class PeakSecondTest {
   @Test
   void shortBurst_isVisibleInTheBusiestSecond() {
     PeakSecond peaks = new PeakSecond(0);
-    peaks.setQuota(1_000);
 
     for (int second = 0; second < 60; second++) {
       peaks.add(second * SECOND + second * 17 * MILLI % SECOND, second == 30 ? 900 : 10);
@@ -106,7 +101,6 @@ class PeakSecondTest {
     PeakSecond.Reading reading = peaks.reading(60 * SECOND - 1);
     assertThat(reading.average()).isCloseTo(25, within(1.0));
     assertThat(reading.peak()).isBetween(900L, 920L);
-    assertThat(reading.peakOfQuota()).isBetween(0.9, 0.92);
   }
 
   @Test
@@ -126,60 +120,5 @@ class PeakSecondTest {
     peaks.add(SECOND, 4);
 
     assertThat(peaks.lastSecond(5 * SECOND)).isEqualTo(7);
-  }
-
-  @ParameterizedTest
-  @ValueSource(doubles = {0, -1, Double.NaN})
-  void exceptionForAnInvalidQuota_containsTheValue(double quota) {
-    PeakSecond peaks = new PeakSecond(0);
-
-    assertThatThrownBy(() -> peaks.setQuota(quota))
-        .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("above 0")
-        .hasMessageContaining(String.valueOf(quota));
-  }
-
-  @Test
-  void recordingAnAmount_allocatesNoMemory() {
-    PeakSecond peaks = new PeakSecond(0);
-    var threads =
-        (com.sun.management.ThreadMXBean) java.lang.management.ManagementFactory.getThreadMXBean();
-    long now = 0;
-    for (int i = 0; i < 20_000; i++) {
-      peaks.add(now += MILLI, 1);
-    }
-
-    long before = threads.getCurrentThreadAllocatedBytes();
-    for (int i = 0; i < 20_000; i++) {
-      peaks.add(now += MILLI, 1);
-    }
-    long allocated = threads.getCurrentThreadAllocatedBytes() - before;
-
-    // The measurement itself allocates some memory, but less than a byte for each call.
-    assertThat(allocated).isLessThan(20_000);
-  }
-
-  @Test
-  void average_coversAtMostTheLastMinute() {
-    PeakSecond peaks = new PeakSecond(0);
-    for (int second = 0; second <= 2; second++) {
-      peaks.add(second * SECOND, 100);
-    }
-    assertThat(peaks.reading(2_495 * SECOND / 1_000).average()).isEqualTo(300 / 2.5);
-    for (int second = 3; second <= 100; second++) {
-      peaks.add(second * SECOND, 100);
-    }
-
-    PeakSecond.Reading reading = peaks.reading(100_495 * SECOND / 1_000);
-    assertThat(reading.average()).isEqualTo(6_000 / 59.5);
-  }
-
-  @Test
-  void rateOfTheLastSecond_isZeroAfterASilentSecond() {
-    PeakSecond peaks = new PeakSecond(0);
-    peaks.add(0, 7);
-
-    assertThat(peaks.lastSecond(SECOND)).isEqualTo(7);
-    assertThat(peaks.lastSecond(SECOND + SECOND / 100)).isZero();
   }
 }

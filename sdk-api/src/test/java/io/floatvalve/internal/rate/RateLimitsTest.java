@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.floatvalve.RateLimit;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests of the rate limits that applications set for their own messages. */
 final class RateLimitsTest {
@@ -57,7 +60,8 @@ final class RateLimitsTest {
   @Test
   void slowestRateLimit_determinesTheDelay() {
     RateLimits limits =
-        new RateLimits(List.of(RateLimit.messagesPerSecond(1_000), RateLimit.bytesPerSecond(10)));
+        new RateLimits(
+            List.of(RateLimit.messagesPerSecond(1_000), RateLimit.bytesPerSecond(10)), 0);
     Object message = new Object();
     long now = 0;
 
@@ -75,5 +79,29 @@ final class RateLimitsTest {
     assertThatThrownBy(() -> RateLimit.messagesPerSecond(0))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("messagesPerSecond must be from 1 to 1000000000, was 0");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "0 | PT1M | the messages of a rate limit must be from 1 to 1000000000, was 0",
+        "100 | PT0.06S | the period of a rate limit must be from 1 s to 24 h, was 60 ms",
+        "100 | -PT1S | the period of a rate limit must be from 1 s to 24 h, was -1 s",
+        "100 | P30D | the period of a rate limit must be from 1 s to 24 h, was 30 days"
+      })
+  void senselessLimitForAPeriod_throws(long count, Duration per, String text) {
+    assertThatThrownBy(() -> RateLimit.messages(count, per))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessage(text);
+  }
+
+  @Test
+  void lowestLimit_letsOneMessagePass_andTheNextADayLater() {
+    RateLimit limit = RateLimit.messages(1, Duration.ofDays(1));
+
+    assertThat(reserve(limit, 1, 1, "")).isZero();
+    assertThat(Duration.ofNanos(reserve(limit, 1, 1, "")))
+        .isCloseTo(Duration.ofDays(1), Duration.ofMinutes(5));
   }
 }

@@ -111,6 +111,17 @@ final class ConsumerHistory {
   }
 
   /**
+   * Must follow {@link #update} while a free handler waits for a rate limit. That time is no
+   * standstill, and the messages do not wait because the handlers are busy.
+   */
+  void recordRateLimitWait(long now) {
+    emptyNanos = now;
+    withoutWorkNanos = now;
+    hadWork = false;
+    long unused = stall.update(now, last.polled() + last.settled(), false);
+  }
+
+  /**
    * Keeps the last status if a sample is due. Reads the latencies only if they may have changed.
    */
   void sample(long now, Supplier<LatencySnapshot> latencies) {

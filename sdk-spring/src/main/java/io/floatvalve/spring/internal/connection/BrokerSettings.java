@@ -1,11 +1,11 @@
 package io.floatvalve.spring.internal.connection;
 
-import java.util.Optional;
 import io.floatvalve.Event;
 import io.floatvalve.Interceptor;
 import io.floatvalve.spring.FloatvalveConnectionDetails;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**

@@ -76,9 +76,7 @@ record EpisodeSettings(
     Api api = pick(random, Api.values());
     return new EpisodeSettings(
         order,
-        order == Order.TOTAL && api == Api.BATCH
-            ? Api.BLOCKING
-            : api,
+        order == Order.TOTAL && api == Api.BATCH ? Api.BLOCKING : api,
         pick(
             random,
             LastFailure.DEAD_LETTER,

@@ -1,7 +1,5 @@
 package io.floatvalve.testkit.contract;
 
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static io.floatvalve.testkit.contract.Waits.GRACE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +11,8 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Handlers that receive several messages at once. */
 interface BatchContract {
@@ -62,12 +62,12 @@ interface BatchContract {
 
   @ParameterizedTest
   @EnumSource(names = {"BY_KEY", "TOTAL"})
-  default void orderedBatch_holdsSeveralMessagesOfAKey(Ordering ordering, Fixture fixture) throws Exception {
+  default void orderedBatch_holdsSeveralMessagesOfAKey(Ordering ordering, Fixture fixture)
+      throws Exception {
     fixture.publish("m", 15);
     Queue<List<String>> batches = new ConcurrentLinkedQueue<>();
 
-    MessageConsumer consumer =
-        fixture.consumer(ordering).startBatch(5, NEVER, recordIn(batches));
+    MessageConsumer consumer = fixture.consumer(ordering).startBatch(5, NEVER, recordIn(batches));
 
     fixture.awaitAcknowledged(15);
     List<String> all = TestMessages.texts("m", 15);
@@ -78,8 +78,8 @@ interface BatchContract {
   @ParameterizedTest
   @EnumSource(names = {"BY_KEY", "TOTAL"})
   @AllBrokerVersions
-  default void failureInAnOrderedBatch_leavesTheRestOfItsKeyAtTheBroker(Ordering ordering, Fixture fixture)
-      throws Exception {
+  default void failureInAnOrderedBatch_leavesTheRestOfItsKeyAtTheBroker(
+      Ordering ordering, Fixture fixture) throws Exception {
     fixture.publish("m", 5);
 
     MessageConsumer consumer =

@@ -1,0 +1,56 @@
+package io.floatvalve.internal.rate;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The turn that one publisher or consumer has reserved in a rate limit for its next message.
+ *
+ * <p>A reservation cannot be undone. So if its message times out or is requeued, the next message
+ * takes it over where it fits. Otherwise messages that time out one after the other could use up a
+ * low limit, and none would ever be sent. Not thread-safe.
+ */
+final class Reservation {
+  private final EvenRateLimit limit;
+  private @Nullable Object message; // null if nothing is reserved
+  private String partition = "";
+  private long dueNanos;
+
+  Reservation(EvenRateLimit limit) {
+    this.limit = limit;
+  }
+
+  /** Reserves a turn unless there is one. Returns false if the caller must try again later. */
+  boolean makeFor(Object next, int bytes, String nextPartition, long now) {
+    if (!fits(next, nextPartition)) {
+      long wait = limit.reserve(bytes, nextPartition);
+      if (wait < 0) {
+        return false;
+      }
+      partition = nextPartition;
+      dueNanos = now + wait;
+    }
+    message = next;
+    return true;
+  }
+
+  private boolean fits(Object next, String nextPartition) {
+    return message != null
+        && (message == next || !limit.countsBytes())
+        && (!limit.isByPartition() || partition.equals(nextPartition));
+  }
+
+  long nanosLeft(long now) {
+    return dueNanos - now;
+  }
+
+  /** Must be called when the message starts. */
+  void use(long now) {
+    message = null;
+    limit.startsLate(now - dueNanos, partition);
+  }
+
+  /** Returns whether the size of a message without a reservation would delay it for longer. */
+  boolean wouldTakeLongerThan(long nanos, Object next, int bytes) {
+    return message != next && limit.shortestWait(bytes) > Math.max(0, nanos);
+  }
+}
