@@ -19,6 +19,7 @@ import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.ReplayProgress;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -499,6 +500,21 @@ final class DeadLettersTest {
     assertThat(progress.mostPending()).isGreaterThanOrEqualTo(atOnce);
     assertThat(f.broker.stored(origin)).isEqualTo(numbers(count));
     assertThat(f.broker.stored(dead)).isEmpty();
+  }
+
+  @Test
+  void replay_keepsToALimitForAMinute() throws Exception {
+    String origin = f.queue("classic");
+    String dead = f.queue("classic");
+    f.publish(dead, 0, 6);
+    DeadLetters letters = f.messaging.deadLetters(dead).defaultOrigin(origin);
+    long start = System.nanoTime();
+
+    assertThat(letters.rateLimit(RateLimit.messages(300, Duration.ofMinutes(1))).replay())
+        .isEqualTo(6);
+
+    assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(950));
+    assertThat(f.broker.stored(origin)).isEqualTo(numbers(6));
   }
 
   /** Holds back the data that begin with a frame of {@code basic.ack}: class 60, method 80. */

@@ -43,7 +43,10 @@ final class Facts {
             TextFormat.count(status.allWaiting(), "message")
                 + " in memory"
                 + (status.allWaitingInEngine() > 0
-                    ? ", for a key or a retry: " + status.allWaitingInEngine()
+                    ? (s.peaks() == null
+                            ? ", for a key or a retry: "
+                            : ", for a key, a retry or the rate limit: ")
+                        + status.allWaitingInEngine()
                     : "")));
     facts.add(
         new Fact(

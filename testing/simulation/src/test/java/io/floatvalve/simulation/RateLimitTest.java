@@ -224,6 +224,23 @@ final class RateLimitTest {
   }
 
   @Test
+  void failingHandler_isReported_althoughMinutesLieBetweenItsCalls() {
+    store(10);
+    Instance instance = connect();
+
+    instance
+        .consumer("q")
+        .rateLimit(RateLimit.messages(20, HOUR))
+        .start(
+            delivery -> {
+              throw new ArithmeticException();
+            });
+    Time.sleep(500);
+
+    assertThat(instance.health().findings()).map(Health.Finding::code).contains("handlers-failing");
+  }
+
+  @Test
   void publisherThatWaitsForItsLimit_isNotStalled() {
     Instance instance = connect();
     var publisher =
