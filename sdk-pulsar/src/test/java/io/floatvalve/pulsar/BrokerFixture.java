@@ -111,11 +111,13 @@ public final class BrokerFixture implements AutoCloseable {
 
   /** Returns a builder whose {@code close()} hardly waits for handlers or the broker. */
   static PulsarMessaging.Builder builder(String serviceUrl) {
-    return new MessagingBuilder()
+    MessagingBuilder builder = new MessagingBuilder();
+    builder.closeTimeout(CLOSE_TIMEOUT);
+    // These timeouts come second, so that the close of a single consumer still waits 30 seconds.
+    return builder
         .timeouts(Timeouts.DEFAULTS.withOpen(Duration.ofSeconds(30)))
         .serviceUrl(serviceUrl)
-        .onEvent(FailureReport.eventListener())
-        .closeTimeout(CLOSE_TIMEOUT);
+        .onEvent(FailureReport.eventListener());
   }
 
   public static PulsarMessaging.Builder builder(FaultProxy proxy) {
