@@ -192,7 +192,7 @@ public final class Message {
     return properties.expiration;
   }
 
-  /** Pulsar: returns the delay after which the broker delivers the message, or null. */
+  /** Returns the delay after which the broker delivers the message, or null. */
   public @Nullable Duration deliverAfter() {
     return properties.deliverAfter;
   }
@@ -368,9 +368,16 @@ public final class Message {
     }
 
     /**
-     * Pulsar: sets the delay after which the broker delivers the message. Only Shared and
-     * Key_Shared subscriptions support it. Others deliver immediately. A delay of zero or less has
-     * no effect.
+     * Sets the delay after which the broker delivers the message, up to 36,500 days. A delay of
+     * zero or less has no effect. Messages without a delay overtake it, also with the same key.
+     *
+     * <p>Pulsar: only Shared and Key_Shared subscriptions support it. Others deliver immediately.
+     *
+     * <p>RabbitMQ: only quorum queues of version 4.4 and later support it. The outcome is {@link
+     * PublishOutcome.NotSent} on an older broker, and for a classic queue or a stream that this
+     * {@link Messaging} has declared. If the message reaches such a queue through an exchange, or
+     * if somebody else has declared it, the queue delivers immediately, and its consumer logs a
+     * warning. The delay counts towards the {@link #expiration} and the TTL of the queue.
      */
     public Builder deliverAfter(@Nullable Duration delay) {
       this.deliverAfter = delay;

@@ -229,7 +229,7 @@ class PublishChannelTest {
     assertThat(channel.refusal(text("x").toBuilder().header("h", new byte[200_000]).build()))
         .startsWith("headers and properties must fit into a frame of 126976 bytes, take 200");
     assertThat(channel.refusal(text("x").toBuilder().deliverAfter(Duration.ofSeconds(1)).build()))
-        .startsWith("RabbitMQ cannot deliver a message later");
+        .startsWith("deliverAfter needs a quorum queue on RabbitMQ 4.4");
     assertThat(channel.refusal(text("x").toBuilder().deliverAfter(Duration.ZERO).build())).isNull();
 
     channel.send(1, text("x").toBuilder().header("h", new byte[120_000]).build());

@@ -13,7 +13,7 @@ import io.floatvalve.rabbitmq.RabbitMessaging;
  *
  * <p>Streams, exchange types of plugins and {@link #withChannel} throw a {@link
  * io.floatvalve.MessagingException}. Arguments of queues have no effect: messages never expire, and
- * a queue is never full.
+ * a queue is never full. As on RabbitMQ 4.4, only quorum queues support {@code deliverAfter}.
  */
 public interface InMemoryRabbitMessaging extends InMemoryMessaging, RabbitMessaging {
   /**

@@ -11,6 +11,7 @@ import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.ReceiveListener;
 import io.floatvalve.rabbitmq.internal.consume.ConsumerSession;
 import io.floatvalve.rabbitmq.internal.message.MessageMapper;
+import io.floatvalve.rabbitmq.internal.publish.DelaySupport;
 import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
 import io.floatvalve.rabbitmq.internal.publish.Routing;
 import io.floatvalve.rabbitmq.internal.retry.FailureQueues;
@@ -59,8 +60,11 @@ class MemoryRabbitBroker extends MemoryBroker {
             listener.returned(sequence, AMQP.NO_ROUTE, "NO_ROUTE", exchange, key);
           }
         };
+    var delays = new DelaySupport(DelaySupport.SINCE, topology::typeOf);
     return new MemoryPublisher(
-        message -> PublishChannel.refusal(message, PublishChannel.FRAME_MAX), delivery, listener);
+        message -> PublishChannel.refusal(message, PublishChannel.FRAME_MAX, routing, delays),
+        delivery,
+        listener);
   }
 
   /**
@@ -76,7 +80,11 @@ class MemoryRabbitBroker extends MemoryBroker {
 
   private synchronized boolean store(String exchange, List<String> keys, Message message) {
     Set<String> queues = topology.route(exchange, keys, message.headers());
-    queues.forEach(queue -> store(queue, delivered(message, keys.get(0)), Duration.ZERO));
+    for (String queue : queues) {
+      boolean delays = topology.typeOf(queue) == QueueType.QUORUM;
+      Duration delay = delays ? MessageMapper.delayOf(message) : Duration.ZERO;
+      store(queue, delivered(message, keys.get(0)), delay);
+    }
     return !queues.isEmpty();
   }
 
@@ -90,12 +98,16 @@ class MemoryRabbitBroker extends MemoryBroker {
     return keys;
   }
 
-  /** Converts a message to AMQP and back, so that it loses what it would lose on a broker. */
+  /**
+   * Converts a message to AMQP and back, so that it loses what it would lose on a broker. It also
+   * loses its delivery time, which {@code awaitIdle} would make untrue.
+   */
   private static Message delivered(Message message, String routingKey) {
     BasicProperties sent = MessageMapper.toAmqp(message, null);
     Map<String, Object> headers =
         new HashMap<>(Objects.requireNonNullElse(sent.getHeaders(), Map.of()));
     headers.remove("BCC");
+    headers.remove(MessageMapper.DELIVERY_TIME);
     return MessageMapper.toMessage(
             sent.builder().headers(headers).build(), message.payload().clone())
         .toBuilder()

@@ -5,6 +5,8 @@ import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.rabbitmq.internal.topology.Binding;
 import io.floatvalve.rabbitmq.internal.topology.ExchangeDeclaration;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
+import io.floatvalve.rabbitmq.internal.topology.QueueProperties;
+import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -43,6 +45,13 @@ final class MemoryTopology {
   boolean hasQueue(String name) {
     synchronized (lock) {
       return queues.containsKey(name) && !autoDeleted.contains(name);
+    }
+  }
+
+  QueueType typeOf(String name) {
+    synchronized (lock) {
+      QueueDeclaration queue = queues.get(name);
+      return queue == null ? QueueType.UNKNOWN : QueueProperties.of(queue).type();
     }
   }
 

@@ -47,6 +47,26 @@ final class InMemoryRabbitMessagingTest {
   }
 
   @Test
+  void delayedMessage_waitsOnlyInAQuorumQueue_untilAwaitIdle() throws Exception {
+    messaging.declare(RabbitQueue.quorum("quorum").bind("amq.fanout", ""));
+    messaging.declare(RabbitQueue.classic("classic").bind("amq.fanout", ""));
+    messaging
+        .exchangePublisher("amq.fanout", "", Codec.text())
+        .open()
+        .publish("later", message -> message.deliverAfter(Duration.ofHours(1)));
+
+    try (var quorum = messaging.consumer("quorum").pull();
+        var classic = messaging.consumer("classic").pull()) {
+      assertThat(classic.poll(Duration.ofSeconds(10))).matches(each -> each.ack());
+      assertThat(quorum.poll(Duration.ofMillis(50))).isNull();
+
+      messaging.awaitIdle();
+
+      assertThat(quorum.poll(Duration.ofSeconds(10))).matches(each -> each.ack());
+    }
+  }
+
+  @Test
   void unroutableDeadLetter_staysInItsQueue() {
     messaging.declare("orders");
     messaging

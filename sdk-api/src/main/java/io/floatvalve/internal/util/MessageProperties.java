@@ -12,7 +12,7 @@ public final class MessageProperties {
   /**
    * Returns whether a message has no properties, except those that are usually the same for all
    * messages of a publisher: content type, priority, persistence and the mandatory flag. The
-   * routing key and the delay are ignored, because they are not AMQP properties.
+   * routing key is ignored, because it is not an AMQP property.
    */
   public static boolean isPlain(Message message) {
     return message.headers().isEmpty()
@@ -22,6 +22,7 @@ public final class MessageProperties {
         && message.replyTo() == null
         && message.timestamp() == null
         && message.expiration() == null
+        && message.deliverAfter() == null
         && message.contentEncoding() == null
         && message.type() == null
         && message.appId() == null;

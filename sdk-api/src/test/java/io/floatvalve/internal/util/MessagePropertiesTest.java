@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Fails if {@link Message} has a new property that {@link MessageProperties} does not handle. */
 final class MessagePropertiesTest {
   private static final Set<String> PLAIN =
-      Set.of("contentType", "priority", "persistent", "mandatory", "routingKey", "deliverAfter");
+      Set.of("contentType", "priority", "persistent", "mandatory", "routingKey");
 
   static Stream<Method> properties() {
     return Arrays.stream(Message.Builder.class.getMethods())

@@ -106,7 +106,7 @@ final class ManagementStatistics implements BrokerStatisticsReader {
   private BrokerStatistics toStatistics(Answer answer, Duration age, String name) {
     Json queue = answer.queue();
     OptionalLong unknown = OptionalLong.empty();
-    OptionalLong backlog = queue == null ? unknown : queue.at("messages").number();
+    OptionalLong backlog = queue == null ? unknown : dueMessages(queue);
     OptionalLong unacked = queue == null ? unknown : queue.at("messages_unacknowledged").number();
     // The broker reports these numbers only after it has collected statistics. Those of a
     // stream include the messages that were consumed, so they are no backlog.
@@ -128,6 +128,12 @@ final class ManagementStatistics implements BrokerStatisticsReader {
         /* publishThrottled= */ unknown,
         queue == null ? unknown : queue.at("message_bytes").number(),
         answer.alarm());
+  }
+
+  /** The total of a quorum queue includes the messages that it holds back. */
+  private static OptionalLong dueMessages(Json queue) {
+    long notDue = queue.at("messages_delayed").number().orElse(0);
+    return queue.at("messages").number().stream().map(all -> Math.max(0, all - notDue)).findAny();
   }
 
   private static boolean isStream(Json queue) {

@@ -4,6 +4,7 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.LongString;
 import io.floatvalve.Message;
 import io.floatvalve.internal.util.MessageProperties;
+import io.floatvalve.internal.util.TimeText;
 import io.floatvalve.internal.util.Unicode;
 import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
 import java.nio.ByteBuffer;
@@ -34,6 +35,11 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("JavaUtilDate") // the type that RabbitMQ's client uses for timestamps
 public final class MessageMapper {
+  /**
+   * RabbitMQ's header with the time until which a quorum queue holds a message back: a long, in
+   * milliseconds since 1970.
+   */
+  public static final String DELIVERY_TIME = "x-opt-delivery-time";
 
   /**
    * The queue name of RabbitMQ's direct reply-to feature. If a channel publishes a message with
@@ -44,6 +50,7 @@ public final class MessageMapper {
   private static final Integer PERSISTENT = 2;
   private static final Integer TRANSIENT = 1;
   private static final Duration MAX_TTL = Duration.ofDays(49);
+  private static final Duration MAX_DELAY = Duration.ofDays(36_500);
 
   private MessageMapper() {}
 
@@ -74,7 +81,8 @@ public final class MessageMapper {
 
   private static @Nullable Map<String, Object> headers(Message message, byte @Nullable [] sendId) {
     String key = message.key();
-    if (message.headers().isEmpty() && key == null) {
+    Duration delay = delayOf(message);
+    if (message.headers().isEmpty() && key == null && delay.isZero()) {
       return sendId == null ? null : Map.of(StoredHeaders.SEND_ID, sendId);
     }
     Map<String, Object> headers = new HashMap<>();
@@ -87,12 +95,16 @@ public final class MessageMapper {
     if (key != null) {
       headers.put(StoredHeaders.KEY, key);
     }
+    if (!delay.isZero()) {
+      headers.put(DELIVERY_TIME, System.currentTimeMillis() + ceilMillis(delay));
+    }
     return headers.isEmpty() ? null : headers;
   }
 
-  /** Returns whether a delay is longer than zero. */
-  public static boolean isDelay(@Nullable Duration delay) {
-    return delay != null && !delay.isNegative() && !delay.isZero();
+  /** Returns the {@code deliverAfter} of a message, or zero if that is missing or negative. */
+  public static Duration delayOf(Message message) {
+    Duration delay = message.deliverAfter();
+    return delay == null || delay.isNegative() ? Duration.ZERO : delay;
   }
 
   /** Converts the values of a table to types that RabbitMQ's client can encode. */
@@ -153,6 +165,11 @@ public final class MessageMapper {
     }
     if (error == null) {
       error = AmqpLimits.instantError("timestamp", message.timestamp());
+    }
+    Duration delay = delayOf(message);
+    if (error == null && delay.compareTo(MAX_DELAY) > 0) {
+      error =
+          "deliverAfter is " + TimeText.of(delay) + ", the maximum is " + TimeText.of(MAX_DELAY);
     }
     if (error != null || (message.headers().isEmpty() && message.key() == null)) {
       // Without headers, the properties fit even into the smallest frame that AMQP allows.
@@ -222,6 +239,7 @@ public final class MessageMapper {
         + shortStringBytes(message.messageId())
         + 4
         + own
+        + (message.deliverAfter() == null ? 0 : 1 + DELIVERY_TIME.length() + 1 + Long.BYTES)
         + (key == null ? 0 : AmqpLimits.utf8Bytes(key))
         + AmqpLimits.tableBytes(message.headers());
   }

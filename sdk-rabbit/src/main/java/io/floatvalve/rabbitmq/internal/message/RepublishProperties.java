@@ -97,15 +97,16 @@ public final class RepublishProperties {
   }
 
   /**
-   * Returns all headers, including those about earlier failures, except for the delivery count and
-   * for {@code CC} and {@code BCC}, with which the broker would route the message to further
-   * queues.
+   * Returns all headers, including those about earlier failures, except for the delivery count, for
+   * {@code CC} and {@code BCC}, with which the broker would route the message to further queues,
+   * and for the delivery time, until which it would hold the message back.
    */
   public static Map<String, Object> headersWithHistory(BasicProperties original) {
     Map<String, Object> headers =
         new HashMap<>(Objects.requireNonNullElse(original.getHeaders(), Map.of()));
     headers.remove("CC");
     headers.remove("BCC");
+    headers.remove(MessageMapper.DELIVERY_TIME);
     headers.keySet().removeIf(MessageMapper::isDeliveryCount);
     return headers;
   }

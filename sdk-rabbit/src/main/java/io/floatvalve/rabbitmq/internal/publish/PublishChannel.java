@@ -63,6 +63,7 @@ public final class PublishChannel implements PublishLink {
   private final ConfirmHandler confirms;
   private final Address address;
   private final Routing routing;
+  private final DelaySupport delays;
   private final long generation;
   private final WriteBuffer out;
   private final int frameMax;
@@ -81,6 +82,7 @@ public final class PublishChannel implements PublishLink {
       ConfirmHandler confirms,
       Address address,
       Routing routing,
+      DelaySupport delays,
       long generation)
       throws IOException {
     this.connection = connection;
@@ -88,6 +90,7 @@ public final class PublishChannel implements PublishLink {
     this.confirms = confirms;
     this.address = address;
     this.routing = routing;
+    this.delays = delays;
     this.generation = generation;
     this.out = connection.socket().output();
     this.frameMax = connection.clientConnection().getFrameMax();
@@ -97,15 +100,16 @@ public final class PublishChannel implements PublishLink {
 
   @Override
   public @Nullable String refusal(Message message) {
-    return refusal(message, frameMax);
+    return refusal(message, frameMax, routing, delays);
   }
 
   /** Returns why a message cannot be sent in frames of this many bytes, or null if it can. */
-  public static @Nullable String refusal(Message message, int frameMax) {
-    if (MessageMapper.isDelay(message.deliverAfter())) {
-      return "RabbitMQ cannot deliver a message later: do not set deliverAfter";
-    }
+  public static @Nullable String refusal(
+      Message message, int frameMax, Routing routing, DelaySupport delays) {
     String error = AmqpLimits.shortStringError("routing key", message.routingKey());
+    if (error == null && !MessageMapper.delayOf(message).isZero()) {
+      error = delays.refusal(routing.exchange(), routing.key(message));
+    }
     return error == null ? MessageMapper.refusal(message, frameMax) : error;
   }
 

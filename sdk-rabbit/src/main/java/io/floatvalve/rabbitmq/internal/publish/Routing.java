@@ -25,8 +25,11 @@ public final class Routing {
 
   /** RabbitMQ 3.10 returns a mandatory direct reply even if it has delivered it. */
   private boolean isDirectReply(Message message) {
-    return PublishChannel.exchange(address).isEmpty()
-        && key(message).startsWith("amq.rabbitmq.reply-to.");
+    return exchange().isEmpty() && key(message).startsWith("amq.rabbitmq.reply-to.");
+  }
+
+  String exchange() {
+    return PublishChannel.exchange(address);
   }
 
   /**

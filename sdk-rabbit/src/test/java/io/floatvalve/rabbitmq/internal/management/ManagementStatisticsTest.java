@@ -107,6 +107,24 @@ class ManagementStatisticsTest {
   }
 
   @Test
+  void delayedMessages_areNoBacklog() throws Exception {
+    try (AdminServer admin = AdminServer.start()) {
+      admin.answer(
+          200,
+          """
+          {"type": "quorum", "messages": 10, "messages_unacknowledged": 1, "messages_delayed": 7,
+           "consumer_details": [{"consumer_tag": "mine-1"}]}""");
+      BrokerStatisticsReader reader = asGuest(admin.url()).statisticsReader();
+      BrokerStatistics view =
+          eventually()
+              .until(
+                  () -> reader.of(List.of(Address.queue("later")), null, "mine-").orElseThrow(),
+                  each -> !each.consumers().isEmpty());
+      assertThat(view.undelivered()).hasValue(2);
+    }
+  }
+
+  @Test
   void exceptionForInvalidAddress_containsNoPassword() {
     assertThatThrownBy(() -> asGuest("http://u:s3cret@h:1").statisticsReader())
         .isInstanceOf(IllegalArgumentException.class)
