@@ -20,7 +20,14 @@ final class ArchitectureTest {
   /** From the highest to the lowest. */
   private static final List<String> PACKAGES =
       List.of(
-          "container", "migration", "topology", "listener", "argument", "properties", "connection");
+          "hints",
+          "container",
+          "migration",
+          "topology",
+          "listener",
+          "argument",
+          "properties",
+          "connection");
 
   @Test
   void eachInternalPackage_isListed() throws IOException {

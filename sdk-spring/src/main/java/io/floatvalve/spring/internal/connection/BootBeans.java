@@ -5,7 +5,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -22,11 +24,16 @@ public final class BootBeans {
    */
   public static Optional<Object> find(
       BeanFactory beans, String simpleName, String... technologies) {
+    return classNames(simpleName, technologies)
+        .<Object>flatMap(each -> ofType(beans, each))
+        .findFirst();
+  }
+
+  /** Returns the names that such a type has in the versions of Spring Boot. */
+  public static Stream<String> classNames(String simpleName, String... technologies) {
     return Stream.of(technologies)
         .flatMap(each -> Stream.of("autoconfigure." + each, each + ".autoconfigure"))
-        .<Object>flatMap(
-            each -> ofType(beans, "org.springframework.boot." + each + "." + simpleName))
-        .findFirst();
+        .map(each -> "org.springframework.boot." + each + "." + simpleName);
   }
 
   /** Returns the beans of a type in their order, or none if the type is not on the class path. */
@@ -41,8 +48,17 @@ public final class BootBeans {
   public static boolean isAutoConfigured(BeanFactory beans, String name) {
     return beans instanceof ConfigurableListableBeanFactory listable
         && listable.containsBeanDefinition(name)
-        && String.valueOf(listable.getBeanDefinition(name).getFactoryBeanName())
+        && configurationOf(listable.getBeanDefinition(name))
             .matches("(org\\.springframework\\.boot|io\\.floatvalve\\.spring)\\..*");
+  }
+
+  /** The code that Spring Boot 3.2 generates ahead of time names only the factory method. */
+  private static String configurationOf(BeanDefinition bean) {
+    Method factory =
+        bean instanceof RootBeanDefinition root ? root.getResolvedFactoryMethod() : null;
+    return bean.getFactoryBeanName() == null && factory != null
+        ? factory.getDeclaringClass().getName()
+        : String.valueOf(bean.getFactoryBeanName());
   }
 
   /** Calls the public method that has this name and this number of parameters. */

@@ -130,7 +130,7 @@ public final class ListenerRegistry implements FloatvalveListeners {
     return found;
   }
 
-  private static Map<Method, FloatvalveListener> annotatedMethods(Class<?> type) {
+  public static Map<Method, FloatvalveListener> annotatedMethods(Class<?> type) {
     MethodIntrospector.MetadataLookup<FloatvalveListener> lookup =
         method -> AnnotatedElementUtils.findMergedAnnotation(method, FloatvalveListener.class);
     try {

@@ -21,7 +21,7 @@ public final class LatencyLogStarter implements BeanPostProcessor {
   private static final String PREFIX = "floatvalve.latency-log";
 
   /** An empty {@code folder} switches the log off, so that a profile can undo another. */
-  record Settings(
+  public record Settings(
       @Nullable String folder, @Nullable Duration interval, @Nullable DataSize maxSize) {}
 
   private final Environment environment;

@@ -1,0 +1,106 @@
+package io.floatvalve.spring.internal.hints;
+
+import static org.springframework.aot.hint.MemberCategory.INVOKE_DECLARED_METHODS;
+import static org.springframework.aot.hint.MemberCategory.INVOKE_PUBLIC_METHODS;
+
+import io.floatvalve.spring.internal.connection.BootBeans;
+import java.lang.reflect.Field;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aot.hint.ExecutableMode;
+import org.springframework.aot.hint.MemberCategory;
+import org.springframework.aot.hint.ReflectionHints;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * The hints for following Spring's connection to RabbitMQ, and for switched listeners. The starter
+ * recognizes the version of spring-rabbit by its members. So without a hint, it would silently
+ * treat failures as an older version does.
+ */
+final class SpringRabbitHints implements RuntimeHintsRegistrar {
+  private static final String AMQP = "org.springframework.amqp.";
+  private static final String LISTENER = AMQP + "rabbit.listener.";
+  private static final String SAMPLE =
+      "io.floatvalve.spring.internal.argument.MessageConverterWarnings$Sample";
+
+  /** Returns the types whose methods, or those of their subclasses, the starter calls by name. */
+  static List<Class<?>> calledTypes(@Nullable ClassLoader loader) {
+    Stream<String> ofBoot =
+        Stream.of(
+                "RabbitConnectionDetails",
+                "RabbitConnectionDetails$Address",
+                "PropertiesRabbitConnectionDetails",
+                "SimpleRabbitListenerContainerFactoryConfigurer")
+            .flatMap(each -> BootBeans.classNames(each, "amqp", "rabbitmq"));
+    Stream<String> ofSpringAmqp =
+        Stream.of(
+                "listener.FatalExceptionStrategy",
+                "listener.ConditionalRejectingErrorHandler$DefaultExceptionStrategy",
+                "rabbit.listener.FatalExceptionStrategy",
+                "rabbit.listener.ConditionalRejectingErrorHandler$DefaultExceptionStrategy",
+                "support.converter.Jackson2JsonMessageConverter",
+                "support.converter.JacksonJsonMessageConverter")
+            .map(each -> AMQP + each);
+    return Stream.concat(ofBoot, ofSpringAmqp)
+        .filter(name -> ClassUtils.isPresent(name, loader))
+        .<Class<?>>map(name -> ClassUtils.resolveClassName(name, loader))
+        .toList();
+  }
+
+  @Override
+  public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
+    ReflectionHints reflection = hints.reflection();
+    calledTypes(loader).forEach(each -> reflection.registerType(each, INVOKE_PUBLIC_METHODS));
+    if (!ClassUtils.isPresent(AMQP + "rabbit.core.RabbitAdmin", loader)) {
+      return;
+    }
+    JsonHints.register(reflection, ClassUtils.resolveClassName(SAMPLE, loader), loader);
+
+    Class<?> channel = ClassUtils.resolveClassName("com.rabbitmq.client.Channel", loader);
+    hints.proxies().registerJdkProxy(channel);
+    reflection.registerType(channel, INVOKE_PUBLIC_METHODS);
+
+    Class<?> factory =
+        ClassUtils.resolveClassName(AMQP + "rabbit.connection.AbstractConnectionFactory", loader);
+    registerField(reflection, factory, "addressResolver");
+    registerMethods(reflection, factory, "getAddresses");
+
+    registerFailureRules(reflection, loader);
+  }
+
+  private static void registerFailureRules(ReflectionHints hints, @Nullable ClassLoader loader) {
+    Class<?> container =
+        ClassUtils.resolveClassName(LISTENER + "SimpleMessageListenerContainer", loader);
+    registerField(hints, container, "exceptionStrategy");
+    // Spring 7 lists the nested classes of each type, and is about to remove this category.
+    Stream.of(MemberCategory.values())
+        .filter(each -> each.name().equals("DECLARED_CLASSES"))
+        .forEach(each -> hints.registerType(container, each));
+    for (Class<?> each : container.getDeclaredClasses()) {
+      hints.registerType(each, INVOKE_DECLARED_METHODS);
+    }
+    for (String name : List.of("MessagingMessageListenerAdapter", "MessageListenerAdapter")) {
+      Class<?> adapter = ClassUtils.resolveClassName(LISTENER + "adapter." + name, loader);
+      registerMethods(hints, adapter, "maySettleDelivery");
+    }
+  }
+
+  private static void registerField(ReflectionHints hints, Class<?> type, String name) {
+    Field field = ReflectionUtils.findField(type, name);
+    if (field != null) {
+      hints.registerField(field);
+    }
+  }
+
+  /** Includes the methods of the supertypes. */
+  private static void registerMethods(ReflectionHints hints, Class<?> type, String name) {
+    ReflectionUtils.doWithMethods(
+        type,
+        each -> hints.registerMethod(each, ExecutableMode.INVOKE),
+        each -> each.getName().equals(name));
+  }
+}
