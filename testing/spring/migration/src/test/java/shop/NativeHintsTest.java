@@ -72,6 +72,7 @@ final class NativeHintsTest {
 
   static final class Service extends BatchListener<Payment> {
     @Bean
+    @SuppressWarnings("DoNotCallSuggester") // only Spring could call it
     Publisher<List<Receipt>> receipts() {
       throw new AssertionError("no bean is created ahead of time");
     }
