@@ -39,6 +39,12 @@ final class RandomSetUpTest {
     assertThat(night.judged).isTrue();
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {0, 10})
+  void healthyService_hasNoFalseFinding_andItsTroubleIsFound(long first) {
+    LongStream.range(first, first + 10).forEach(seed -> RandomService.ofSeed(seed).run());
+  }
+
   @Test
   void window_isNoDisadvantage() {
     List<RandomTraffic> setUps = LongStream.range(0, 150).mapToObj(RandomTraffic::new).toList();

@@ -25,6 +25,7 @@ public final class Search {
           switch (kind) {
             case "--window" -> new RandomTraffic(seed);
             case "--night" -> RandomNight.ofSeed(seed);
+            case "--healthy" -> RandomService.ofSeed(seed);
             default -> RandomSetUp.of(seed);
           };
       try {
