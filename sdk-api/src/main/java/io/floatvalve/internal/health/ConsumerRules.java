@@ -125,8 +125,7 @@ final class ConsumerRules {
 
   private static Optional<Finding> stalled(ConsumerSnapshot s) {
     ConsumerStatus status = s.status();
-    long waiting =
-        status.allWaiting() + (status.inHandlers() == 0 ? (long) status.republishing() : 0);
+    long waiting = status.allWaiting();
     BrokerStatistics view = s.view();
     if (waiting == 0
         && view != null

@@ -3,7 +3,6 @@ package io.floatvalve.internal.health;
 import io.floatvalve.internal.rate.Peaks;
 import io.floatvalve.internal.spi.Ordering;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param displayName the name for health reports, such as {@code consumer 'orders'}
  * @param earlier the status at the start of {@code recent}
  * @param handlingBefore the earlier handling times, without those of the last seconds
+ * @param longestCall how long a call may take according to {@link LastCalls}
  * @param overdue messages that have been in handlers for much longer than usual
  * @param reported problems that the engine or the adapter has noticed itself
  * @param waitsForCallbacks whether slow callbacks of publish futures delay the stages of handlers
@@ -31,6 +31,7 @@ public record ConsumerSnapshot(
     Since since,
     Recent recent,
     Timing handlingBefore,
+    Duration longestCall,
     Overdue overdue,
     Failing failing,
     List<Finding> reported,
@@ -87,7 +88,7 @@ public record ConsumerSnapshot(
    * @param broken messages that could not be read
    * @param handling how long handlers took
    * @param handlingLastSecond how long handlers took in about the last second
-   * @param lastCalls how long the last 20 or more calls took, even if they are older
+   * @param lastCalls how long the last 20 calls took, even if they are older
    * @param waited how long messages waited in memory for a handler
    * @param age how old messages were when they arrived
    */
@@ -96,7 +97,7 @@ public record ConsumerSnapshot(
       long broken,
       Timing handling,
       Timing handlingLastSecond,
-      Timing lastCalls,
+      LastCalls.Latest lastCalls,
       Timing waited,
       Timing age) {}
 
@@ -144,27 +145,6 @@ public record ConsumerSnapshot(
     public static final NotStarted NONE = new NotStarted(Duration.ZERO, "");
   }
 
-  private static final long MIN_SAMPLES = 20;
-  private static final Duration MIN_OVERDUE = Duration.ofSeconds(3);
-
-  /** A call that has hung all night must not hide the next one. */
-  private static final Duration MAX_OUTLIER = Duration.ofMinutes(10);
-
-  /**
-   * Returns the time after which a message in a handler is {@link Overdue}. It is the largest of
-   * three values: ten times the 99th percentile, three times the maximum but at most 30 minutes,
-   * and 3 s. With fewer than 20 samples, it is {@code handlerWarning}.
-   */
-  public static Duration overdueLimit(Timing handling, Duration handlerWarning) {
-    if (handling.count() < MIN_SAMPLES) {
-      return handlerWarning;
-    }
-    Duration tail = handling.p99().multipliedBy(10);
-    Duration longest = Collections.min(List.of(handling.max(), MAX_OUTLIER)).multipliedBy(3);
-    Duration largest = tail.compareTo(longest) > 0 ? tail : longest;
-    return largest.compareTo(MIN_OVERDUE) > 0 ? largest : MIN_OVERDUE;
-  }
-
   /** Returns by how much a counter has grown in the last seconds. */
   long recently(ToLongFunction<ConsumerStatus> counter) {
     return Math.max(0, counter.applyAsLong(status) - counter.applyAsLong(earlier));
@@ -186,10 +166,12 @@ public record ConsumerSnapshot(
   /**
    * Returns whether messages have been in this consumer for this long, and none was settled. The
    * time since the last settled message alone also includes the time in which there was nothing to
-   * do.
+   * do. While a call runs, it is no standstill until that call could have ended.
    */
   boolean hasStoodStill(Duration enough) {
-    return hasLasted(since.settled(), enough) && hasLasted(since.withoutWork(), enough);
+    boolean awaitsCall = status.handlers().calls() > 0 && longestCall.compareTo(enough) > 0;
+    Duration time = awaitsCall ? longestCall : enough;
+    return hasLasted(since.settled(), time) && hasLasted(since.withoutWork(), time);
   }
 
   boolean looksIdle(Duration silence) {
@@ -216,7 +198,8 @@ public record ConsumerSnapshot(
   }
 
   int unsettled() {
-    return status.inHandlers() + status.allWaitingInEngine() + status.republishing();
+    int waiting = status.allWaitingInEngine() + status.unsettled().collected();
+    return status.inHandlers() + waiting + status.republishing();
   }
 
   /** Returns the broker's statistics of this consumer, or null if unknown. */

@@ -18,13 +18,17 @@ final class Facts {
     ConsumerStatus status = s.status();
     ConsumerSnapshot.Recent recent = s.recent();
     ConsumerSnapshot.Limits limits = s.limits();
+    long settled = s.recently(ConsumerStatus::settled);
+    long succeeded = s.recently(each -> each.outcomes().acknowledged());
     List<Fact> facts = new ArrayList<>();
     facts.add(
         new Fact(
             "processed",
-            TextFormat.rate(
-                    ConsumerRules.perSecond(s.recently(ConsumerStatus::settled), recent.length()))
+            TextFormat.rate(ConsumerRules.perSecond(settled, recent.length()))
                 + " per second, "
+                + (succeeded < settled
+                    ? TextFormat.percent(succeeded / (double) settled) + " successfully, "
+                    : "")
                 + (status.settled() == 0
                     ? "none since the start"
                     : "the last " + TextFormat.time(s.since().settled()) + " ago")));
@@ -47,6 +51,9 @@ final class Facts {
                             ? ", for a key or a retry: "
                             : ", for a key, a retry or the rate limit: ")
                         + status.allWaitingInEngine()
+                    : "")
+                + (status.unsettled().collected() > 0
+                    ? "; in the next batch: " + status.unsettled().collected()
                     : "")));
     facts.add(
         new Fact(

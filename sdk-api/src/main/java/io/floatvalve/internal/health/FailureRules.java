@@ -103,7 +103,8 @@ final class FailureRules {
   static Optional<Finding> failedMessagesStuck(ConsumerSnapshot s) {
     // Attempts to move a message can be rare. So a long time without a settled message also counts.
     long failures = s.recently(each -> each.failures().notRepublished());
-    boolean failing = failures > 0 || s.hasStoodStill(LONG_SILENCE);
+    boolean failing =
+        failures > 0 || (s.earlier().republishing() > 0 && s.hasStoodStill(LONG_SILENCE));
     if (!failing || s.status().republishing() == 0 || s.isReported("failed-messages-stuck")) {
       return Optional.empty();
     }
@@ -120,7 +121,7 @@ final class FailureRules {
   static Optional<Finding> waitingForRetry(ConsumerSnapshot s) {
     ConsumerStatus status = s.status();
     if (s.status().state() != State.RUNNING
-        || status.allWaitingInEngine() == 0
+        || status.failures().delayed() == 0
         || s.isReported("replies-waiting")
         || s.isReported("waiting-for-retry")
         || status.handlers().calls() + status.republishing() > 0

@@ -28,6 +28,7 @@ final class HandlerRules {
   private static final int SLOWER_FACTOR = 3;
   private static final double LASTING_FACTOR = 1.75;
   private static final int MIN_EARLIER_SAMPLES = 50;
+  private static final int MIN_CALLS = 10;
 
   private HandlerRules() {}
 
@@ -78,17 +79,18 @@ final class HandlerRules {
       return Optional.empty();
     }
     Overdue overdue = s.overdue();
-    Timing now =
-        hasStayedSlower(s) && !isSuddenlySlower(s) ? s.recent().lastCalls() : recentHandling(s);
+    Duration median = isSuddenlySlower(s) ? recentHandling(s).p50() : s.recent().lastCalls().p50();
     return Optional.of(
         new Finding(
             "handler-slow",
             !stuckOne
                 ? "handlers are slow: "
-                    + (now.count() == 0
-                        ? "none has finished in the last seconds"
-                        : time(now.p50()) + " for a message (median)")
-                    + (isSlower(s) ? ", was " + time(s.handlingBefore().p50()) + " before" : "")
+                    + (isSlower(s)
+                        ? time(median)
+                            + " for a message (median), was "
+                            + time(s.handlingBefore().p50())
+                            + " before"
+                        : "none has finished in the last seconds")
                 : overdue.message() + " has been in its handler for " + time(overdue.age()),
             List.of(
                 s.status().handlers().calls()
@@ -189,9 +191,7 @@ final class HandlerRules {
     boolean none =
         s.status().handlers().calls() > 0
             && s.recent().handling().count() == 0
-            && s.hasLasted(s.since().settled(), MIN_SILENCE)
-            && s.since().settled().compareTo(s.handlingBefore().p50().multipliedBy(SLOWER_FACTOR))
-                >= 0;
+            && s.hasStoodStill(MIN_SILENCE);
     return none || isSlower(s);
   }
 
@@ -204,33 +204,35 @@ final class HandlerRules {
   }
 
   private static boolean isSlower(ConsumerSnapshot s) {
-    return isSuddenlySlower(s) || hasStayedSlower(s);
+    return (isSuddenlySlower(s) || hasStayedSlower(s)) && isBeyondChance(s);
+  }
+
+  /**
+   * With uneven calls, a median can be high by chance. But hardly ever do half of the last 20 calls
+   * belong to the slowest tenth, or recent calls take twice the 99th percentile.
+   */
+  private static boolean isBeyondChance(ConsumerSnapshot s) {
+    LastCalls.Latest last = s.recent().lastCalls();
+    Timing before = s.handlingBefore();
+    return last.count() >= MIN_CALLS
+        && (last.p50().compareTo(before.p90()) > 0
+            || recentHandling(s).p50().compareTo(before.p99().multipliedBy(2)) > 0);
   }
 
   /** Too few long calls end in one second to show that they take twice as long. */
   private static boolean hasStayedSlower(ConsumerSnapshot s) {
-    Timing now = s.recent().lastCalls();
+    Duration now = s.recent().lastCalls().p50();
     Timing before = s.handlingBefore();
     return before.count() >= MIN_EARLIER_SAMPLES
-        && now.p50().compareTo(LONG_HANDLING) >= 0
-        && (double) now.p50().toNanos() >= LASTING_FACTOR * (double) before.p50().toNanos()
-        && hasHigherMean(now, before);
-  }
-
-  /** With two kinds of calls, the median jumps from one to the other by chance. */
-  private static boolean hasHigherMean(Timing now, Timing before) {
-    return (double) now.mean().toNanos() >= LASTING_FACTOR * (double) before.mean().toNanos();
+        && now.compareTo(LONG_HANDLING) >= 0
+        && (double) now.toNanos() >= LASTING_FACTOR * (double) before.p50().toNanos();
   }
 
   private static boolean isSuddenlySlower(ConsumerSnapshot s) {
-    Timing now = recentHandling(s);
+    Duration now = recentHandling(s).p50();
     Timing before = s.handlingBefore();
-    // The median of a few calls can be high by chance, if earlier calls were as much below it.
-    long spread = before.p50().toNanos() / Math.max(1, before.min().toNanos());
-    long factor = now.count() >= 5 ? SLOWER_FACTOR : Math.max(SLOWER_FACTOR, Math.min(5, spread));
-    return before.count() >= (now.p50().compareTo(LONG_HANDLING) >= 0 ? 10 : MIN_EARLIER_SAMPLES)
-        && now.count() > 0
-        && now.p50().compareTo(MIN_SLOWER_HANDLING) >= 0
-        && now.p50().compareTo(s.handlingBefore().p50().multipliedBy(factor)) >= 0;
+    return before.count() >= (now.compareTo(LONG_HANDLING) >= 0 ? MIN_CALLS : MIN_EARLIER_SAMPLES)
+        && now.compareTo(MIN_SLOWER_HANDLING) >= 0
+        && now.compareTo(before.p50().multipliedBy(SLOWER_FACTOR)) >= 0;
   }
 }

@@ -26,6 +26,7 @@ final class PublisherRules {
   private static final Duration MAX_CONFIRM_TIME = Duration.ofSeconds(20);
   private static final int LATE_FACTOR = 5;
   private static final int MIN_CONFIRMS = 10;
+  private static final long SLOW_LINK_BYTES_PER_MILLI = 100;
 
   /**
    * The order matters: a rule for a cause comes before the rules for its consequences, so that the
@@ -260,12 +261,15 @@ final class PublisherRules {
 
   /**
    * Returns whether a confirm takes unusually long: more than 1 s and five times the 99th
-   * percentile, or more than 20 s.
+   * percentile, or more than 20 s. A large message may still be on its way, so it gets a further
+   * second for each 100 kB.
    */
   private static boolean isLate(PublisherSnapshot s, Duration passed) {
-    return s.hasLasted(passed, MIN_SILENCE)
-        && (s.hasLasted(passed, MAX_CONFIRM_TIME)
-            || passed.compareTo(s.confirmSinceStart().p99().multipliedBy(LATE_FACTOR)) >= 0);
+    Duration waited =
+        passed.minusMillis(s.status().inFlight().oldestBytes() / SLOW_LINK_BYTES_PER_MILLI);
+    return s.hasLasted(passed, MAX_CONFIRM_TIME)
+        || (s.hasLasted(waited, MIN_SILENCE)
+            && waited.compareTo(s.confirmSinceStart().p99().multipliedBy(LATE_FACTOR)) >= 0);
   }
 
   static double perSecond(PublisherSnapshot s) {

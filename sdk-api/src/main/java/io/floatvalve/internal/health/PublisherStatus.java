@@ -63,9 +63,11 @@ public record PublisherStatus(
    *
    * @param bytes the total size of their payloads
    * @param oldest the time since the oldest one was sent; zero if there is none
+   * @param oldestBytes the size of its payload
    * @param confirmedAfterOldest how many messages were sent after that one and are confirmed
    */
-  public record InFlight(int messages, long bytes, Duration oldest, long confirmedAfterOldest) {}
+  public record InFlight(
+      int messages, long bytes, Duration oldest, int oldestBytes, long confirmedAfterOldest) {}
 
   /**
    * The limits on unconfirmed messages.

@@ -9,7 +9,7 @@ import java.time.Duration;
  * zero if there are no samples.
  */
 public record Timing(
-    long count, Duration min, Duration p50, Duration p99, Duration max, Duration mean) {
+    long count, Duration min, Duration p50, Duration p90, Duration p99, Duration max) {
   public static final Timing NONE =
       new Timing(0, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO, Duration.ZERO);
 
@@ -26,9 +26,9 @@ public record Timing(
         latencies.count(),
         Duration.ofNanos(latencies.nanosAt(0)),
         Duration.ofNanos(latencies.nanosAt(50)),
+        Duration.ofNanos(latencies.nanosAt(90)),
         Duration.ofNanos(latencies.nanosAt(99)),
-        Duration.ofNanos(latencies.nanosAt(100)),
-        Duration.ofNanos((long) (latencies.sumNanos() / latencies.count())));
+        Duration.ofNanos(latencies.nanosAt(100)));
   }
 
   /** Returns the percentiles of those samples of a stage that are not also in another one. */

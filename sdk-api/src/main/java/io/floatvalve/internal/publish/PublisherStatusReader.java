@@ -101,7 +101,9 @@ final class PublisherStatusReader {
     InFlightWindow<PendingPublish> sent = channel.inFlight();
     PendingPublish oldest = channel.oldest();
     Duration age = Duration.ofNanos(oldest == null ? 0 : Math.max(0, now - oldest.sentNanos));
-    return new InFlight(sent.size(), sent.bytes(), age, sent.next() - sent.oldest() - sent.size());
+    long confirmedLater = sent.next() - sent.oldest() - sent.size();
+    return new InFlight(
+        sent.size(), sent.bytes(), age, oldest == null ? 0 : oldest.bytes, confirmedLater);
   }
 
   private Window window(ConfirmTracker channel) {

@@ -47,15 +47,6 @@ final class ConsumerExplanationTest {
   }
 
   @Test
-  void timeUntilAMessageIsOverdue_dependsOnTheHandlerTime() {
-    Duration warning = Duration.ofSeconds(30);
-
-    assertThat(ConsumerSnapshot.overdueLimit(timing(19, 1), warning)).isEqualTo(warning);
-    assertThat(ConsumerSnapshot.overdueLimit(timing(20, 1), warning)).isEqualTo(THREE_SECONDS);
-    assertThat(ConsumerSnapshot.overdueLimit(timing(20, 500), warning)).isEqualTo(TEN_SECONDS);
-  }
-
-  @Test
   void idleConsumer_explainsHowToAddBrokerStatistics() {
     Explanation idle = new ConsumerSnapshotBuilder().idle(TEN_SECONDS).explain();
 

@@ -542,6 +542,7 @@ final class ConsumerRulesTest {
               consumer.idle(FOUR_SECONDS);
               consumer.waiting = 5;
               consumer.waitingInEngine = 5;
+              consumer.delayed = 1;
             },
             "waiting-for-retry"),
         situation(

@@ -474,10 +474,10 @@ final class ConsumerRulesThresholdsTest {
     "0, 0, 1, 5000, failed-messages-stuck"
   })
   void quietTimeBeforeAMessage_isNoStandstill(
-      int waiting, int inEngine, int republishing, long millis, String code) {
+      int waiting, int delayed, int republishing, long millis, String code) {
     ConsumerSnapshotBuilder consumer = new ConsumerSnapshotBuilder().idle(TEN_SECONDS);
     consumer.waiting = waiting;
-    consumer.waitingInEngine = inEngine;
+    consumer.delayed = delayed;
     consumer.republishing = republishing;
 
     consumer.withoutWork = Duration.ofMillis(1_999);

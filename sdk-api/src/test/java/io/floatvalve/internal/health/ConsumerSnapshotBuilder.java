@@ -23,6 +23,7 @@ final class ConsumerSnapshotBuilder {
   int waiting;
   long bufferedBytes;
   int waitingInEngine;
+  int delayed;
   int inHandlers = 4;
   int republishing;
   long unsettledBytes = 4_000;
@@ -62,9 +63,9 @@ final class ConsumerSnapshotBuilder {
         count,
         millis(millis / 2),
         millis(millis),
+        millis(1.5 * millis),
         millis(2 * millis),
-        millis(4 * millis),
-        millis(millis));
+        millis(4 * millis));
   }
 
   static Duration millis(double millis) {
@@ -112,10 +113,11 @@ final class ConsumerSnapshotBuilder {
             broken,
             handling,
             latestHandling,
-            handling,
+            new LastCalls.Latest(20, handling.p50()),
             timing(messages, 1),
             timing(messages, 5)),
         earlierHandling,
+        earlierHandling.p50().multipliedBy(3),
         overdue,
         failing,
         reported,
@@ -140,11 +142,12 @@ final class ConsumerSnapshotBuilder {
             /* generation= */ 1, reopened, lastLoss, openError, Duration.ZERO),
         new ConsumerStatus.Buffer(
             prefetch, unusedPrefetch, bufferedBytes, /* retries= */ 0, partlyAcked),
-        new ConsumerStatus.Unsettled(waiting, waitingInEngine, unsettledBytes, Duration.ZERO),
+        new ConsumerStatus.Unsettled(
+            waiting, waitingInEngine, /* collected= */ 0, unsettledBytes, Duration.ZERO),
         new ConsumerStatus.Handlers(
             inHandlers, /* calls= */ inHandlers, maxHandlers, busyNanos, pollLimited),
         new ConsumerStatus.Failures(
-            republishing, /* delayed= */ 0, /* localRetries= */ 0, periods * notRepublished),
+            republishing + delayed, delayed, /* localRetries= */ 0, periods * notRepublished),
         new ConsumerStatus.Totals(polled, polled, repeated, repeated, periods * broken),
         new ConsumerStatus.Outcomes(0, periods * retried, periods * rejected, 0, 0, 0));
   }

@@ -81,7 +81,7 @@ final class PublisherRulesTest {
               new PublisherStatus.Connection(3, 0, 0, "", null),
               new PublisherStatus.Blocking(!blockedReason.isEmpty(), blockedReason, 0),
               new PublisherStatus.Queued(queued, 0, 0, false),
-              new PublisherStatus.InFlight(inFlight, 0, oldest, laterConfirms),
+              new PublisherStatus.InFlight(inFlight, 0, oldest, 0, laterConfirms),
               new PublisherStatus.Window(window, false, maxSpan),
               new PublisherStatus.Outcomes(Map.of(), Map.of(), 0),
               new PublisherStatus.Ignored(0, 0, 0, 0, 0)),

@@ -79,14 +79,14 @@ final class HungCallFindingTest {
   }
 
   @Test
-  void callThatHungForLong_hidesTheNextForAtMostHalfAnHour() {
+  void callThatHungForLong_hidesTheNextForAtMost30Seconds() {
     start();
     CompletableFuture<Void> first = hang();
     Time.sleep(15 * 60);
     first.complete(null);
     CompletableFuture<Void> second = hang();
 
-    Time.sleep(30 * 60);
+    Time.sleep(21);
 
     assertThat(codes()).containsExactly("handler-slow");
     second.complete(null);

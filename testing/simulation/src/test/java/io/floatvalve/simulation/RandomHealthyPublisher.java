@@ -62,11 +62,12 @@ final class RandomHealthyPublisher extends RandomSetUp {
 
   /** Uses at most half of the link and of the rate limit. No burst needs more than 10 s. */
   private void publishWhileHealthy(Publisher<byte[]> publisher) {
+    double speed = Math.min(linkSpeed, 2e6); // the broker keeps all messages in the heap
     while (Time.now() < HEALTHY_SECONDS) {
       double seconds = 0;
       for (int i = 0; i < burst && seconds < 2; i++) {
         byte[] payload = random.nextInt(largeOneIn) == 0 ? large : small;
-        seconds += Math.max(payload.length / linkSpeed, rateLimit == 0 ? 0 : 1.0 / rateLimit);
+        seconds += Math.max(payload.length / speed, rateLimit == 0 ? 0 : 1.0 / rateLimit);
         var unused = publisher.publishAsync(payload).thenAccept(this::requireConfirmed);
       }
       Time.sleep(2 * seconds + Math.max(pause, burst / 10.0) * random.nextDouble(0.5, 1.5));

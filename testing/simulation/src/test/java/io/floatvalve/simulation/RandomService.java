@@ -222,7 +222,8 @@ final class RandomService extends RandomSetUp {
   }
 
   private void overloadAKey(HealthWatch health) {
-    jobs.fails = delivery -> delivery.attempt() == 1 && jobs.startedMessages % 20 == 0;
+    int before = jobs.startedMessages;
+    jobs.fails = delivery -> (jobs.startedMessages - before) % 20 == 0;
     for (int i = 0; i < 2_000; i++) {
       publish("k0");
     }

@@ -3,10 +3,10 @@ package io.floatvalve.internal.consume.diagnosis;
 import io.floatvalve.internal.health.ConsumerSnapshot.Recent;
 import io.floatvalve.internal.health.ConsumerSnapshot.Since;
 import io.floatvalve.internal.health.ConsumerStatus;
+import io.floatvalve.internal.health.LastCalls;
 import io.floatvalve.internal.health.LastSeconds;
 import io.floatvalve.internal.health.StallDetector;
 import io.floatvalve.internal.health.Timing;
-import io.floatvalve.internal.latency.Distribution;
 import io.floatvalve.internal.latency.LatencySnapshot;
 import io.floatvalve.internal.latency.LatencyView;
 import io.floatvalve.internal.spi.Observation;
@@ -29,8 +29,6 @@ final class ConsumerHistory {
     }
   }
 
-  private static final int LAST_CALLS = 20;
-
   private final LastSeconds<Sample> samples;
   private final StallDetector stall = new StallDetector();
   private ConsumerStatus last;
@@ -38,10 +36,6 @@ final class ConsumerHistory {
   private long receivedByChannel;
   private long broken; // messages of the current channel that could not be read
   private long openedNanos;
-
-  // At least `LAST_CALLS` lie between these two, once there have been so many.
-  private Distribution olderMark = Distribution.EMPTY;
-  private Distribution newerMark = olderMark;
 
   private long arrivedNanos;
   private long settledNanos;
@@ -64,15 +58,13 @@ final class ConsumerHistory {
    * Records when the counters last changed.
    *
    * @param foundNoMessage whether a free handler has found no message since the last call
-   * @param collected how many messages wait only for their batch to fill, which is no standstill
    */
   void update(
       long now,
       ConsumerStatus status,
       boolean connectedNow,
       @Nullable Observation observation,
-      boolean foundNoMessage,
-      int collected) {
+      boolean foundNoMessage) {
     long number = status.channel().generation() == 0 ? generation : status.channel().generation();
     if (connectedNow && (!connected || number != generation)) {
       openedNanos = now;
@@ -98,10 +90,10 @@ final class ConsumerHistory {
         || (foundNoMessage && status.unsettled().waitingInEngine() == 0)) {
       emptyNanos = now;
     }
-    int waiting = status.unsettled().waiting() - collected;
+
     boolean hasWork =
         status.state() == ConsumerStatus.State.RUNNING
-            && waiting + status.inHandlers() + status.failures().pending() > 0;
+            && status.unsettled().waiting() + status.inHandlers() + status.failures().pending() > 0;
     if (!hasWork || !hadWork) {
       withoutWorkNanos = now;
     }
@@ -130,16 +122,7 @@ final class ConsumerHistory {
       boolean same =
           last.polled() == newest.status.polled() && last.settled() == newest.status.settled();
       samples.add(now, new Sample(now, last, broken, same ? newest.latencies : latencies.get()));
-      Distribution calls = calls(samples.newest().latencies);
-      if (calls.count() >= newerMark.count() + LAST_CALLS) {
-        olderMark = newerMark;
-        newerMark = calls;
-      }
     }
-  }
-
-  private static Distribution calls(LatencySnapshot latencies) {
-    return latencies.stageOrEmpty("started-handled");
   }
 
   /** Returns whether the consumer runs, has no messages, and has not changed for this time. */
@@ -164,7 +147,7 @@ final class ConsumerHistory {
         samples.twoSecondsAgo(now).latencies, "started-handled", LatencyView.FAILED);
   }
 
-  Recent recent(long now, LatencySnapshot all) {
+  Recent recent(long now, LatencySnapshot all, LastCalls.Latest lastCalls) {
     Sample base = samples.twoSecondsAgo(now);
     Timing age = base.until(all, "stored-arrived");
     return new Recent(
@@ -172,7 +155,7 @@ final class ConsumerHistory {
         Math.max(0, broken - base.broken),
         base.until(all, "started-handled"),
         samples.oneSecondAgo(now).until(all, "started-handled"),
-        Timing.of(calls(all).since(olderMark)),
+        lastCalls,
         base.until(all, "arrived-started"),
         age.count() > 0 ? age : base.until(all, "published-arrived"));
   }

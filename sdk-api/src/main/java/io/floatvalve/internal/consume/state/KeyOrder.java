@@ -155,6 +155,11 @@ public final class KeyOrder {
     return (int) keys.values().stream().filter(key -> !key.waiting.isEmpty()).count();
   }
 
+  /** Returns how many messages wait for a key whose current message has not failed. */
+  public int waitingBehindWorkingKeys() {
+    return keys.values().stream().mapToInt(key -> key.failing ? 0 : key.waiting.size()).sum();
+  }
+
   public boolean isAnyBusy() {
     return !keys.isEmpty();
   }

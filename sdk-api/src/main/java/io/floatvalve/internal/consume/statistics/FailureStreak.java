@@ -9,15 +9,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Counts how many attempts of a consumer have failed in a row, over all its messages, and remembers
- * the kind of the last error. The count is reset when any message succeeds, or when no attempt has
- * failed for the last retry delay plus a minute. The finding {@code handlers-failing} uses it to
- * tell a handler that always fails from a few bad messages.
+ * the kind of the last error. The count is reset when any message succeeds, or when no call has run
+ * for a minute after the next attempt was due. The finding {@code handlers-failing} uses it to tell
+ * a handler that always fails from a few bad messages.
  *
  * <p>Guarded by the consumer's lock.
  */
 final class FailureStreak {
   /**
-   * If no attempt fails for this long after the retry delay, the count restarts at 0, because
+   * If no call runs for this long after the next attempt was due, the count restarts at 0, because
    * another consumer may have handled the failed message.
    */
   private static final long KEPT_NANOS = 60_000_000_000L;
@@ -58,6 +58,13 @@ final class FailureStreak {
     attempts++;
     untilNanos = now + delayNanos + KEPT_NANOS;
     last = failure;
+  }
+
+  /** Lets the count last for at least another minute, unless it is already over. */
+  void keep(long now) {
+    if (now - untilNanos <= 0) {
+      untilNanos = now + Math.max(untilNanos - now, KEPT_NANOS);
+    }
   }
 
   private boolean isOver(long now, long acknowledgedNow) {

@@ -1,0 +1,79 @@
+package io.floatvalve.internal.health;
+
+import java.time.Duration;
+import java.util.Arrays;
+
+/**
+ * Remembers how long the last 100 calls of a handler took, to tell a call that hangs from one that
+ * is only long. Not thread-safe.
+ *
+ * <p>A call may take ten times as long as the second longest of them. So neither a single long call
+ * nor an earlier incident hides a call that hangs. It may also take three times as long as any call
+ * since the start, but that allows at most {@code handlerWarning}. For example, if calls take 20 ms
+ * and one took 10 minutes, the limit is 30 s. If all take 10 s, it is 100 s.
+ */
+public final class LastCalls {
+  private static final int KEPT = 100;
+  private static final int LATEST = 20;
+  private static final int MIN_CALLS_FOR_AN_OUTLIER = 10;
+  private static final int MIN_MESSAGES = 20;
+  private static final int USUAL_FACTOR = 10;
+  private static final int RARE_FACTOR = 3;
+  private static final Duration MIN_OVERDUE = Duration.ofSeconds(3);
+
+  private final long[] durations = new long[KEPT];
+  private long calls;
+  private long messages;
+  private long lastStartNanos;
+  private long longestEver;
+
+  /**
+   * What the calls so far say about the next one.
+   *
+   * @param longest how long a call may take; zero before the first one has ended
+   * @param overdue the time after which a message is {@link ConsumerSnapshot.Overdue}
+   * @param isEstablished whether enough messages were handled to know what is usual
+   */
+  public record Expectation(Duration longest, Duration overdue, boolean isEstablished) {}
+
+  /** Records the call of a message. The messages of a batch start together, and are one call. */
+  public void record(long startNanos, long endNanos) {
+    if (calls == 0 || startNanos != lastStartNanos) {
+      calls++;
+    }
+    messages++;
+    lastStartNanos = startNanos;
+    durations[(int) ((calls - 1) % KEPT)] = endNanos - startNanos;
+    longestEver = Math.max(longestEver, endNanos - startNanos);
+  }
+
+  public Expectation expectation(Duration handlerWarning) {
+    long rare = Math.min(RARE_FACTOR * longestEver, handlerWarning.toNanos());
+    Duration longest = Duration.ofNanos(Math.max(USUAL_FACTOR * longestUsual(), rare));
+    boolean isEstablished = messages >= MIN_MESSAGES;
+    Duration least = isEstablished ? MIN_OVERDUE : handlerWarning;
+    return new Expectation(longest, longest.compareTo(least) > 0 ? longest : least, isEstablished);
+  }
+
+  private long longestUsual() {
+    long first = 0;
+    long second = 0;
+    for (long each : durations) {
+      second = Math.max(second, Math.min(first, each));
+      first = Math.max(first, each);
+    }
+    return calls < MIN_CALLS_FOR_AN_OUTLIER ? first : second;
+  }
+
+  /** Returns the number and the median of the last 20 calls. */
+  public Latest latest() {
+    long[] sorted = new long[(int) Math.min(calls, LATEST)];
+    Arrays.setAll(sorted, i -> durations[(int) ((calls - 1 - i) % KEPT)]);
+    Arrays.sort(sorted);
+    long median = sorted.length == 0 ? 0 : sorted[(sorted.length - 1) / 2];
+    return new Latest(sorted.length, Duration.ofNanos(median));
+  }
+
+  /** The latest calls, however long ago they were. */
+  public record Latest(int count, Duration p50) {}
+}
