@@ -245,7 +245,7 @@ final class RandomService extends RandomSetUp {
       builder.rateLimit(RateLimit.messagesPerSecond(rateLimit));
     }
     if (littleMemory) {
-      builder.memoryLimit(batchSize * PAYLOAD * 11L / 10);
+      builder.memoryLimit(11L * batchSize * PAYLOAD / 10);
     }
     return prefetch == 0 ? builder : builder.prefetch(prefetch);
   }

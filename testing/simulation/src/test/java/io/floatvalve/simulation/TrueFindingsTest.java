@@ -61,9 +61,9 @@ final class TrueFindingsTest {
 
   @Test
   void batchThatFillsBesideACall_isNoFinding() {
-    consumer().startBatch(100, Duration.ofSeconds(5), batch -> Time.sleep(3));
-    trickle(300, 0.2);
-    Time.sleep(10);
+    consumer().startBatch(500, Duration.ofSeconds(20), batch -> Time.sleep(3));
+    trickle(400, 0.2);
+    Time.sleep(25);
 
     assertThat(findingsFor(50)).containsExactly(UP);
   }
