@@ -223,7 +223,8 @@ final class HandlerRules {
   private static boolean hasStayedSlower(ConsumerSnapshot s) {
     Duration now = s.recent().lastCalls().p50();
     Timing before = s.handlingBefore();
-    return before.count() >= MIN_EARLIER_SAMPLES
+    // Of the first calls, the short ones end first. So each handler must have made several.
+    return before.count() >= Math.max(MIN_EARLIER_SAMPLES, 4L * s.limits().concurrency())
         && now.compareTo(LONG_HANDLING) >= 0
         && (double) now.toNanos() >= LASTING_FACTOR * (double) before.p50().toNanos();
   }

@@ -1,7 +1,8 @@
 package io.floatvalve.internal.health;
 
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.Comparator;
+import java.util.stream.IntStream;
 
 /**
  * Remembers how long the last 100 calls of a handler took, to tell a call that hangs from one that
@@ -21,6 +22,7 @@ public final class LastCalls {
   private static final int RARE_FACTOR = 3;
   private static final Duration MIN_OVERDUE = Duration.ofSeconds(3);
 
+  private final long[] starts = new long[KEPT];
   private final long[] durations = new long[KEPT];
   private long calls;
   private long messages;
@@ -43,7 +45,9 @@ public final class LastCalls {
     }
     messages++;
     lastStartNanos = startNanos;
-    durations[(int) ((calls - 1) % KEPT)] = endNanos - startNanos;
+    int index = (int) ((calls - 1) % KEPT);
+    starts[index] = startNanos;
+    durations[index] = endNanos - startNanos;
     longestEver = Math.max(longestEver, endNanos - startNanos);
   }
 
@@ -65,11 +69,18 @@ public final class LastCalls {
     return calls < MIN_CALLS_FOR_AN_OUTLIER ? first : second;
   }
 
-  /** Returns the number and the median of the last 20 calls. */
+  /**
+   * Returns the 20 calls that have started last. Those that end last in a burst are its longest.
+   */
   public Latest latest() {
-    long[] sorted = new long[(int) Math.min(calls, LATEST)];
-    Arrays.setAll(sorted, i -> durations[(int) ((calls - 1 - i) % KEPT)]);
-    Arrays.sort(sorted);
+    long[] sorted =
+        IntStream.range(0, (int) Math.min(calls, KEPT))
+            .boxed()
+            .sorted(Comparator.comparingLong(i -> lastStartNanos - starts[i]))
+            .limit(LATEST)
+            .mapToLong(i -> durations[i])
+            .sorted()
+            .toArray();
     long median = sorted.length == 0 ? 0 : sorted[(sorted.length - 1) / 2];
     return new Latest(sorted.length, Duration.ofNanos(median));
   }

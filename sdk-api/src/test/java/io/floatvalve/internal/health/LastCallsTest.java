@@ -50,6 +50,15 @@ final class LastCallsTest {
     assertThat(calls.latest()).isEqualTo(new LastCalls.Latest(3, Duration.ofSeconds(10)));
   }
 
+  @Test
+  void latestCalls_areThoseThatStartedLast_andNotTheStragglersOfABurst() {
+    for (int i = 0; i < 40; i++) {
+      long start = 40L - i;
+      calls.record(start, start + (i < 20 ? 1_000 : 9_000));
+    }
+    assertThat(calls.latest().p50()).hasNanos(1_000);
+  }
+
   private void record(int count, int millis) {
     for (int i = 0; i < count; i++) {
       long start = now;

@@ -132,7 +132,8 @@ final class RandomService extends RandomSetUp {
 
   private void publishWhileHealthy() {
     int lanes = keys == 0 ? concurrency : Math.min(concurrency, keys);
-    double capacity = lanes * Math.max(1, batchSize / 2) / longest;
+    // Under a rate limit, a batch whose maxWait has passed gets only a few messages.
+    double capacity = lanes * (rateLimit > 0 ? 1 : Math.max(1, batchSize / 2)) / longest;
     double rate = Math.min(oneOf(0.2, 0.7) * capacity, MAX_MESSAGES / healthySeconds);
     rate = rateLimit == 0 ? rate : Math.min(rate, 0.7 * rateLimit);
     rate = traffic == Traffic.RARE ? Math.min(rate, 1 / Math.max(45, 2 * longest)) : rate;

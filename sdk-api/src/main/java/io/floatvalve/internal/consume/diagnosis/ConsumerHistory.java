@@ -91,9 +91,11 @@ final class ConsumerHistory {
       emptyNanos = now;
     }
 
+    // While a batch fills, messages that wait for a rate limit to join it are no standstill.
+    int waiting = status.unsettled().collected() > 0 ? 0 : status.unsettled().waiting();
     boolean hasWork =
         status.state() == ConsumerStatus.State.RUNNING
-            && status.unsettled().waiting() + status.inHandlers() + status.failures().pending() > 0;
+            && waiting + status.inHandlers() + status.failures().pending() > 0;
     if (!hasWork || !hadWork) {
       withoutWorkNanos = now;
     }
