@@ -7,7 +7,29 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Wraps each publish and each call of a handler, for example for tracing or a logging context. */
+/**
+ * Wraps each publish and each call of a handler, for example for tracing or a logging context.
+ *
+ * <p>This one puts the message ID into SLF4J's MDC while the handler runs:
+ *
+ * <pre>{@code
+ * class LoggingContext implements Interceptor {
+ *   public java.util.concurrent.CompletionStage<?> handle(
+ *       String source,
+ *       Delivery<?> delivery,
+ *       java.util.concurrent.Callable<java.util.concurrent.CompletionStage<?>> next)
+ *       throws Exception {
+ *     String id = String.valueOf(delivery.message().messageId());
+ *     try (var context = org.slf4j.MDC.putCloseable("messageId", id)) {
+ *       return next.call();
+ *     }
+ *   }
+ * }
+ * }</pre>
+ *
+ * <p>To add a header to every published message, override {@link #publish}, and return {@code
+ * next.apply(message.toBuilder().header(name, value).build())}.
+ */
 public interface Interceptor {
   /**
    * Called for each message to publish. The implementation publishes it by calling {@code next}.

@@ -5,6 +5,9 @@ import org.HdrHistogram.Histogram;
 /**
  * The latencies of a publisher or consumer since it was opened. {@code toString} returns them as a
  * table. The error of a value is at most 1 % or 1 µs. A latency above 30 days counts as 30 days.
+ *
+ * <p>{@code TRANSIT} and {@code END_TO_END} are up to 1 ms too long, because a timestamp has only
+ * whole milliseconds.
  */
 public interface Latency {
   /** The stages of publishing and consuming that are measured. */

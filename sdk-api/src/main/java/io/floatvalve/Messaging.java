@@ -102,6 +102,8 @@ public interface Messaging extends AutoCloseable {
    * Describes in plain text the state of each publisher and consumer, and its problems. While
    * handlers are slow, it takes the stacks of up to eight of them for each consumer, and says where
    * most of them wait. For frequent checks, use {@link #health}.
+   *
+   * <p>There are no stacks for a pull consumer or for an incomplete {@code CompletionStage}.
    */
   String explain();
 

@@ -34,6 +34,9 @@ public final class Outages {
   /**
    * Matches if a JDBC driver cannot connect, HikariCP has no connection in time, or the database is
    * shutting down, read-only or out of connections. It knows PostgreSQL, MariaDB and MySQL.
+   *
+   * <p>It also matches a write in a read-only transaction, although that is a bug in the
+   * application.
    */
   public static Predicate<Throwable> database() {
     return error -> isAnyOf(JDBC, error) && JdbcOutage.matches(error);

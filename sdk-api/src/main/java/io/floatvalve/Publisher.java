@@ -69,6 +69,8 @@ public interface Publisher<T> extends AutoCloseable {
    *
    * <p>The call ends early if the broker neither confirms nor rejects any message for one publish
    * timeout. The remaining messages are then not sent.
+   *
+   * <p>It cannot set properties, so use {@code publishAsync} for many messages with properties.
    */
   void publishAll(Iterable<? extends T> values);
 
@@ -86,6 +88,10 @@ public interface Publisher<T> extends AutoCloseable {
    * In a callback of a returned future, the call never blocks. It may fill the queue up to the
    * {@link PublisherBuilder#memoryLimit memoryLimit}, and beyond that the outcome is {@code
    * NotSent(QUEUE_FULL)}.
+   *
+   * <p>An exception in a callback only fails the future that {@code thenAccept} has returned. If
+   * {@code main} ends without {@code close}, the JVM waits for the callbacks as {@code close} does.
+   * {@code System.exit} waits for neither outcomes nor callbacks.
    */
   CompletableFuture<PublishOutcome> publishAsync(T value);
 
@@ -97,6 +103,9 @@ public interface Publisher<T> extends AutoCloseable {
 
   /**
    * Like {@link #publishAsync(Object)}, for a message that needs no codec, such as a received one.
+   *
+   * <p>{@code Codec.bytes()} copies its array, so you can reuse it. To publish a large payload
+   * without that copy, pass {@code Message.of(bytes)} here, and do not change the array afterwards.
    */
   CompletableFuture<PublishOutcome> publishAsync(Message message);
 
@@ -125,6 +134,8 @@ public interface Publisher<T> extends AutoCloseable {
    * Accepts no more messages, and waits for the outcomes of earlier ones. If you have set a
    * timeout, it waits at most that long. Otherwise it gives up after 30 seconds without a confirm.
    * Then it waits for the remaining callbacks, until none has ended for 3 seconds.
+   *
+   * <p>A message that is published afterwards is {@code NotSent(CLOSED)}.
    */
   @Override
   void close();

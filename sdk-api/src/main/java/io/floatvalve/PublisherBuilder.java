@@ -30,6 +30,9 @@ public interface PublisherBuilder<T> {
   /**
    * Sets one or more rate limits, such as one for the cluster and one for the topic. All of them
    * apply.
+   *
+   * <p>A message with more bytes than a limit allows in a whole timeout could never be sent in
+   * time, so it is {@code NotSent(TOO_LARGE)} at once.
    */
   PublisherBuilder<T> rateLimit(RateLimit... limits);
 
@@ -43,12 +46,21 @@ public interface PublisherBuilder<T> {
    * Limits the payload bytes of all messages in the send queue and all unconfirmed messages, from 1
    * byte to 1 TiB. Default: 64 MiB, as long as all publishers with this default stay within a
    * quarter of the heap, or within three eighths if they never block.
+   *
+   * <p>With a limit of only a few MiB, large messages can time out beside many small ones. Raise
+   * the limit then, or give the large messages their own publisher.
    */
   PublisherBuilder<T> memoryLimit(long bytes);
 
   /**
    * Sets whether {@code publish} blocks while the send queue is full. If false, the outcome is
    * {@code NotSent(QUEUE_FULL)}. Default: true.
+   *
+   * <p>A caller can stay blocked beyond the timeout while the broker makes progress. To protect the
+   * heap, it still gets {@code NotSent} after the timeout if more than 10,000 callers are blocked,
+   * or more than 16 whose messages take over an eighth of the heap. If they take over half of the
+   * heap, it waits only for half the timeout. Each blocked virtual thread also keeps its stack on
+   * the heap, so limit their number in a small heap.
    */
   PublisherBuilder<T> blockIfQueueFull(boolean block);
 
@@ -60,6 +72,10 @@ public interface PublisherBuilder<T> {
    * new message waits only if no other one does. All others are {@code NotSent} at once, until the
    * broker answers again. Idle time, a {@link #rateLimit}, and an unavailable partition beside
    * working ones do not count.
+   *
+   * <p>Messages that are already queued or sent keep their timeouts, and {@code publishAll} waits
+   * at most for its first message. A rejected message has the same reason as after a timeout, such
+   * as {@code NO_CONNECTION}, and its {@code detail()} names {@code failFast}.
    *
    * @since 0.5.0
    */

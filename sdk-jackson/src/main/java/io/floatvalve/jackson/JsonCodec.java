@@ -31,6 +31,15 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <p>A value of a subtype is written with all its fields. To decode it as that subtype, annotate
  * the declared type with {@code @JsonTypeInfo}.
+ *
+ * <p>A name that differs in case from its field is read in a second attempt, so a mapper with the
+ * publisher's naming strategy is faster. A null value cannot be encoded.
+ *
+ * <p>Some types of Kotlin need the module's own mapper: an unsigned number that is nullable, in a
+ * collection or too large for the signed type, and a value class in a collection or a nullable
+ * property if its value is private or is itself an object. {@code kotlin.time.Duration} cannot be
+ * read, so use {@code java.time.Duration}. Kotlin's names are not the default, because that would
+ * change what existing consumers receive.
  */
 public final class JsonCodec<T> implements Codec<T> {
   private final Function<Object, byte[]> writer;

@@ -16,6 +16,9 @@ import java.util.concurrent.CompletableFuture;
  * <p>One client with {@code connectionsPerBroker} would not separate the topics, because each
  * partition and each lookup picks a connection at random. A producer counts until the request to
  * close it has succeeded or failed, because its connection may still be paused.
+ *
+ * <p>Topics keep sharing a client even if another one becomes free. The partitions of a topic on
+ * one broker always share their connection.
  */
 final class ClientChooser {
   private record Use(String topic, Purpose client, CompletableFuture<?> ended) {}

@@ -30,7 +30,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A consumer with one permit continues after each kind of entry that never reaches a handler. */
+/**
+ * A consumer with one permit continues after each kind of entry that never reaches a handler.
+ *
+ * <p>These entries lose no permit: a chunk that is not the last, a repeated start position that is
+ * a batch, a duplicate whose acknowledgement waits to be sent, the messages before the position of
+ * a seek, those that compaction has removed, a delayed message and a marker. According to Pulsar's
+ * source, neither do an aborted transaction, an entry filter, the acknowledged part of a batch, a
+ * message of an old consumer epoch or in a cleared queue, and an entry whose hash is draining.
+ */
 @NeedsPulsar(ownProcess = true)
 final class LostPermitsTest {
   private static final int RECONNECTS = Integer.getInteger("floatvalve.reconnects", 1);

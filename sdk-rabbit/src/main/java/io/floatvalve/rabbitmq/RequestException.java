@@ -10,15 +10,28 @@ public final class RequestException extends MessagingException {
 
   /** Why a request has no usable reply. */
   public enum Reason {
-    /** The request was never sent. */
+    /**
+     * The request was never sent.
+     *
+     * <p>This is thrown at once if the request is invalid or the requester is closed, and otherwise
+     * after the timeout.
+     */
     NOT_SENT,
     /** The broker could not route the request to any queue. */
     RETURNED,
     /** A queue rejected (nacked) the request. Another queue of the exchange may have stored it. */
     NACKED,
-    /** No reply came within the timeout. */
+    /**
+     * No reply came within the timeout.
+     *
+     * <p>A reply that comes later is dropped.
+     */
     TIMEOUT,
-    /** The reply queue was deleted, usually because its connection was lost or closed. */
+    /**
+     * The reply queue was deleted, usually because its connection was lost or closed.
+     *
+     * <p>After a lost connection, new requests wait for the reconnect.
+     */
     REPLY_QUEUE_LOST,
     /** The calling thread was interrupted while it waited for the reply. */
     INTERRUPTED,
@@ -48,7 +61,11 @@ public final class RequestException extends MessagingException {
     return reason;
   }
 
-  /** Returns whether a handler may have run, or may still run. If not, a second request is safe. */
+  /**
+   * Returns whether a handler may have run, or may still run. If not, a second request is safe.
+   *
+   * <p>It is false only for {@code NOT_SENT} and {@code RETURNED}.
+   */
   public boolean mayBeHandled() {
     return reason.mayBeHandled();
   }

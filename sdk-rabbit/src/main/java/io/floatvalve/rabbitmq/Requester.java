@@ -43,6 +43,9 @@ public interface Requester<T, R> extends AutoCloseable {
   /**
    * Accepts no more requests, and waits until each open one has its reply or its timeout. Also
    * waits for their callbacks: for the timeout, and then until none has ended for 3 seconds.
+   *
+   * <p>{@code Messaging.close} does not wait for open requests. It runs the callbacks of the
+   * replies that have arrived, closes the publishers, and then fails the open requests.
    */
   @Override
   void close();
@@ -52,7 +55,12 @@ public interface Requester<T, R> extends AutoCloseable {
     /** Sets the name of the requests' publisher in metrics and logs. Default: the destination. */
     Builder<T, R> name(String name);
 
-    /** Sets the maximum time from the call to the reply, from 1 ms to 1 day. Default: 30 s. */
+    /**
+     * Sets the maximum time from the call to the reply, from 1 ms to 1 day. Default: 30 s.
+     *
+     * <p>A request can take up to twice as long if it waits first because of {@code
+     * maxOpenRequests}, and then because the send queue is full.
+     */
     Builder<T, R> timeout(Duration timeout);
 
     /** Sets how many requests may wait for their replies, from 1 to 1,000,000. Default: 1,000. */

@@ -28,6 +28,13 @@ import org.springframework.util.ClassUtils;
  * a bean comes too early, this class destroys the following beans first, in Spring's order. For
  * example, if Spring has created a pool, {@code Messaging}, a cache and a database, the order is:
  * cache, pool, {@code Messaging}, database.
+ *
+ * <p>The last jobs of a pool can still publish, but requesters may already be closed. While {@code
+ * Messaging} stays open for them, a publisher closes after 2 to 4 s without a confirm, so that
+ * blocked jobs can still save their messages. The shutdown waits for callbacks after each pool, and
+ * after other beans until those waits have taken 3 s. After that, the callbacks of a
+ * {@code @PreDestroy} method can rely only on the databases, unless its bean depends on {@code
+ * Messaging}.
  */
 final class DestructionOrder {
   /** While a job keeps publishing, the wait after each further bean would find new messages. */

@@ -37,6 +37,16 @@ import java.lang.annotation.Target;
  * floatvalve.consumers.NAME.*} replace the attributes, and have further settings. Those of {@code
  * floatvalve.defaults.consumer.*} apply to settings that have neither an attribute nor such a
  * property.
+ *
+ * <p>If the method has an unsupported signature, or {@code @Header} on its parameter, the
+ * application fails to start. Other annotations that have no effect cause a warning at startup. For
+ * a sealed type, a message that names none of its subclasses cannot be decoded. If a validator
+ * itself throws, the message may still be valid, so it is retried.
+ *
+ * <p>The property {@code ordered=false} exempts a consumer from a default {@code ordered} or {@code
+ * ordered-by-key}. With {@code discard-failed=false}, it ignores a default {@code dead-letter} and
+ * {@code max-attempts} too. A consumer with {@code no-retry-on} must dead-letter or discard, or it
+ * fails to start.
  */
 @Documented
 @Target(ElementType.METHOD)

@@ -19,6 +19,12 @@ import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
  * <p>A listener with a setting that Floatvalve cannot honour, such as manual acknowledgements,
  * keeps Spring's consumers, and logs the reason when it starts. With {@code
  * floatvalve.rabbit-listeners=false}, all listeners do.
+ *
+ * <p>The consumer tag of a message is the listener's ID. If a listener calls {@code basicRecover}
+ * on its {@code Channel}, the message is requeued. So it is after {@code close} or {@code abort},
+ * unless the listener catches the exception. After {@code basicGet}, {@code basicConsume}, {@code
+ * basicCancel} or {@code txSelect}, the listener stops even if it catches the exception, and health
+ * reports {@code listener-stopped}. Its messages stay in the queue.
  */
 public class FloatvalveListenerContainerFactory extends SimpleRabbitListenerContainerFactory {
   /** Creates a factory with the defaults of spring-rabbit. It must become a bean. */

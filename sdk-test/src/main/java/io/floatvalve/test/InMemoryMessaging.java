@@ -26,6 +26,10 @@ public interface InMemoryMessaging extends Messaging {
    * ones. It skips the same names as a consumer of a pattern on Pulsar, such as its own dead
    * letters. {@link InMemoryRabbitMessaging} rejects it, because RabbitMQ has no such consumer.
    *
+   * <p>New queues are found at once, also for a listener's {@code topicPattern}. Names are compared
+   * as you write them, so publish to {@code shop/eu/orders-1} if the pattern is {@code
+   * shop/eu/orders-.*}.
+   *
    * @throws IllegalArgumentException if the pattern would be invalid on Pulsar
    */
   default <T> ConsumerBuilder<T> consumer(Pattern queues, Codec<T> codec) {
@@ -43,6 +47,9 @@ public interface InMemoryMessaging extends Messaging {
    * deliverAfter} are delivered at once. Open batches start at once too. Does not wait for pull
    * consumers and paused consumers. Messages that only meet an outage of {@code backOffOn} stay in
    * their queue.
+   *
+   * <p>Their failures do count as attempts if other messages have succeeded since the previous
+   * call, and at most 4 of the last 40 messages have failed this way.
    *
    * @throws IllegalStateException if consumers are still busy after 10 seconds. The message
    *     contains their state

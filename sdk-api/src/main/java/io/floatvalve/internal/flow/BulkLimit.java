@@ -14,6 +14,12 @@ package io.floatvalve.internal.flow;
  *
  * <p>The limit applies only while messages wait to be sent, or have just been waiting. Not
  * thread-safe.
+ *
+ * <p>If confirms suddenly become much slower during a load, the limit can stay too small. In a
+ * simulation, a change from 40 to 500 ms left a fifth of the possible rate.
+ *
+ * <p>One frame of RabbitMQ can confirm 2,000 messages. A distant classic queue can thus confirm a
+ * whole window at once and then sit idle, so a publisher needs a larger window there.
  */
 final class BulkLimit {
   static final long MIN_MESSAGES = 1_000;

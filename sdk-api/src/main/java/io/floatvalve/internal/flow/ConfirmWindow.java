@@ -26,6 +26,11 @@ import org.jspecify.annotations.Nullable;
  * 16 and at most triples in a round trip, or grows fivefold in one in which a period ends.
  * Elsewhere it begins at 256, and the formula applies to what the period has confirmed so far. Not
  * thread-safe.
+ *
+ * <p>Because the window starts small, the first thousand small messages take two round trips on
+ * RabbitMQ, and five on Pulsar. If the application has set a timeout, the first burst under a quota
+ * can still end as {@code Unknown}, especially if several processes share a low one. Retries, dead
+ * letters and replays have such windows too.
  */
 public final class ConfirmWindow {
   static final long IDLE_NANOS = 500_000_000;

@@ -23,6 +23,8 @@ package io.floatvalve.internal.flow;
  * its single message behind the other requeued ones.
  *
  * <p>Not thread-safe.
+ *
+ * <p>It cannot help under a delivery limit of 1.
  */
 public final class SingleMessageStart {
   private static final int SUSPECT_DELIVERY = 3;

@@ -10,6 +10,8 @@ import java.util.Set;
  * Remembers when findings began and ended, until the log is written. A finding that lasts gets a
  * line in each interval. So no line depends on another one, which may be in a deleted file, and the
  * log of a killed process shows how long its findings lasted. Not thread-safe.
+ *
+ * <p>A lasting finding takes about 0.8 MB of the log in a day.
  */
 final class FindingTimes {
   private record Ended(String finding, long beganMillis, long endedMillis) {}

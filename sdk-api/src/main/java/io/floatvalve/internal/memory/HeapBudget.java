@@ -10,6 +10,9 @@ import java.util.function.IntUnaryOperator;
  * Counts what the publishers and consumers take of the heap, and warns if their limits exceed it.
  * {@link PublisherMemory} and {@link ConsumerMemory} decide how much each of them gets.
  * Thread-safe.
+ *
+ * <p>The warning counts each limit once, although a consumer can hold two or three times its limit.
+ * Counting that worst case would warn about most services with a small heap and default settings.
  */
 public final class HeapBudget {
   private static final AtomicLong PUBLISHED_IN_PROCESS = new AtomicLong();

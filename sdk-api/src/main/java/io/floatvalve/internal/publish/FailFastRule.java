@@ -8,6 +8,12 @@ package io.floatvalve.internal.publish;
  * <p>For example, the timeout is 2 s, the last confirm arrives at 10:00:00, and the next message is
  * published at 10:00:30. The idle time does not count, so rejections begin at 10:00:32. Not
  * thread-safe.
+ *
+ * <p>The next confirm or nack ends the rejections. If no message is waiting, a reconnect or the end
+ * of an alarm ends them too. If the waiting message is for a partition that is still unavailable,
+ * they last for another timeout. Waiting for a rate limit or for the next attempt does not count as
+ * silence. A partition that hangs but stays connected does count, once its messages have filled the
+ * window.
  */
 final class FailFastRule {
   private final boolean enabled;

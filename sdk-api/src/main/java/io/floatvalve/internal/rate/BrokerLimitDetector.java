@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>For example, if Pulsar confirms 500, 490 and 505 messages per second in three periods while
  * more are waiting, the second rule reports a limit of about 498. Not thread-safe.
+ *
+ * <p>Pauses between deliveries count only if they are longer than the round trip.
  */
 public final class BrokerLimitDetector {
   private static final long MILLI = 1_000_000;

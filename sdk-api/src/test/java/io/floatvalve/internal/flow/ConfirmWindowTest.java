@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the rules of "The window" in {@code docs/internals/limits.md}. */
+/** Checks the rules in the comment of {@link ConfirmWindow}. */
 final class ConfirmWindowTest {
   @ParameterizedTest(name = "{0}: {2} messages of {1} KiB")
   @CsvSource({"RABBIT, 1, 256", "PULSAR, 1, 16", "RABBIT, 128, 8", "RABBIT, 5000, 2"})

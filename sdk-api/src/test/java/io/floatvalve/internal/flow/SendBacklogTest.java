@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks the rules of "The send queue" in {@code docs/internals/limits.md}. */
+/** Checks when a caller waits because the queued messages would take too long to send. */
 final class SendBacklogTest {
   private SimulatedPublisher publisher = new SimulatedPublisher(PULSAR);
 

@@ -28,6 +28,9 @@ import java.util.concurrent.RejectedExecutionException;
  *
  * <p>Each message costs real time, so the traffic is light, except in the first and the last
  * minutes, and around the first two consumer timeouts.
+ *
+ * <p>What stays broken is a message, a key, a call or up to 30 % of the hosts. 95 % of the good
+ * messages must be handled within 5 s. Every tenth night is healthy, and must have no finding.
  */
 final class RandomNight extends RandomSetUp {
   static final double MINUTE = 60;

@@ -29,6 +29,9 @@ import java.util.concurrent.RejectedExecutionException;
  * <p>The first attempts alone need less than half of the handlers. So the good messages must make
  * {@link Progress}: they start within 5 s plus one failing call, apart from the wait that the
  * {@link FirstAttempts} cause themselves. None of them may become a dead letter.
+ *
+ * <p>Three seeds of nine draw such a night. Its bad messages become dead letters, their retries
+ * pile up, or some keys have an outage.
  */
 final class RandomRetryNight extends RandomSetUp {
   enum Trouble {

@@ -10,7 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Many callers fill several publishers in a tiny heap, and then several threads close them. */
+/**
+ * Many callers fill several publishers in a tiny heap, and then several threads close them.
+ *
+ * <p>Each message must have an outcome when {@code messaging.close} returns, and the memory budget
+ * must be back at zero.
+ */
 final class RandomStopping extends RandomSetUp {
   private final List<Publisher<byte[]>> publishers = new ArrayList<>();
   private final List<CompletableFuture<PublishOutcome>> futures = new ArrayList<>();

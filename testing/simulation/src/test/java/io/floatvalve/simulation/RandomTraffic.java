@@ -20,6 +20,9 @@ import java.util.function.IntFunction;
  * Checks that the window is no disadvantage. The same traffic is sent without a window, and then by
  * a publisher. If every message is confirmed within a quarter of the timeout without a window, the
  * publisher must have each confirmed within the timeout.
+ *
+ * <p>It draws bursts, pauses, lists, mixed sizes, a timeout, and the broker's distance, delay and
+ * speed. Where Pulsar's confirms are very late, the rule applies only with the default timeout.
  */
 final class RandomTraffic extends RandomSetUp {
   private static final double DEFAULT_TIMEOUT = 30;

@@ -20,6 +20,8 @@ import tools.jackson.core.TokenStreamLocation;
  *
  * <p>A replay checks the whole file first. It then sends one message at a time, so that it can name
  * the message at which it stops.
+ *
+ * <p>The file is UTF-8, and may have a byte order mark, CRLF, empty lines and indented objects.
  */
 final class DeadLetterFile implements AutoCloseable {
   private final Path name;

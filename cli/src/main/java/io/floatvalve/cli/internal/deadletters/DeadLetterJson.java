@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * Converts a dead letter to the JSON object that {@code list --json} and {@code delete} write, and
  * back for {@code replay --from}. Users keep these files, so later versions must be able to read
  * them.
+ *
+ * <p>Control and format characters are escaped. If the locale has a charset other than UTF-8 or
+ * ASCII, {@code list --json} escapes everything but ASCII.
  */
 final class DeadLetterJson {
   private static final int MAX_UNZIPPED_BYTES = 16 << 20;

@@ -25,7 +25,12 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** A mixin for the options that select dead letters. */
+/**
+ * A mixin for the options that select dead letters.
+ *
+ * <p>On Pulsar, {@code --id} also accepts the ID that the broker has assigned. A dry run does not
+ * check that the origins accept the messages.
+ */
 final class DeadLetterOptions {
   private static final long MAX_RATE = 1_000_000;
 

@@ -14,6 +14,9 @@ import java.util.List;
  * A time in which messages waited at least a second, and ten times as long as usual. A long call or
  * the delay of a retry is no such wait.
  *
+ * <p>Healthy bursts on Pulsar can meet this definition, because their messages do wait that long,
+ * and a log does not say what the service expects.
+ *
  * @param stage the one in which they waited longest
  * @param span contains the whole wait of these messages
  */

@@ -16,6 +16,11 @@ import java.util.Map;
  * The result of {@code floatvalve latency} at one rate, and the verdict on it. The broker has kept
  * up if all messages were confirmed and handled, at 95 % of the planned rate or more, without a
  * stall. The problems are what the publisher and the consumer reported meanwhile.
+ *
+ * <p>A run is throttled if the broker has blocked the connection or a rate limit was recognized,
+ * and has failed if the connection was lost or messages were not confirmed. It has stalled if it
+ * reached the rate apart from a pause of a second or more. Otherwise it is saturated, by the
+ * broker, the network, this machine or a limit that was not recognized.
  */
 record LatencyResult(
     int rate,

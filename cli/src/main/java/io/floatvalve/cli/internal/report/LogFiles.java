@@ -14,6 +14,8 @@ import java.util.stream.Stream;
 /**
  * The log files that the arguments of {@code floatvalve report} name. A folder stands for the logs
  * in it, and a file that is named twice counts once.
+ *
+ * <p>A folder's logs are its files {@code *.hlog} and {@code *.hlog.gz}, without subfolders.
  */
 record LogFiles(List<Path> paths, long bytes) {
   private static final int NAMED_FILES = 3;

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads one interval log. HdrHistogram's own reader knows no line numbers, and treats a damaged
  * line as the end of the file.
+ *
+ * <p>It accepts a byte order mark, and lines that end with CRLF or CR. It leaves out an incomplete
+ * last line or a damaged finding with a warning, and fails at any other damaged line.
  */
 final class LogReader {
   private static final int DOUBLE_HISTOGRAM_COOKIE = 0x0c72124f;

@@ -15,6 +15,10 @@ import org.apache.pulsar.client.api.PulsarClient;
  * <p>Of the topics whose last lookup got no answer, one tries again and the others wait. If it gets
  * no answer either, they fail with it. After an answer about any topic, or after 5 seconds without
  * a result, each sends its own request. Other topics never wait. Thread-safe.
+ *
+ * <p>A proxy without a broker answers each lookup with {@code ServiceNotReady}, and the client then
+ * closes that connection. The reconnects of single partitions are the client's own, and only {@code
+ * maxBackoffInterval} slows them down.
  */
 public final class PartitionLookups {
   private static final long MAX_WAIT_SECONDS = 5;

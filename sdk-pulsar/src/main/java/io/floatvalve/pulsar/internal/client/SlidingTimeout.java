@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * about once a second, through the same client. For example, with a {@code silence} of 10 s, the
  * wait ends 11 s after the last response, and after 120 s at the latest.
  *
+ * <p>A subscription or a producer needs three to five responses.
+ *
  * @param silence how long the broker may take for one response
  * @param probe sends one request that changes nothing
  */

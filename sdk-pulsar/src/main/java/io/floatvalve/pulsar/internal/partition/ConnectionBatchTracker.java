@@ -16,6 +16,11 @@ import org.jspecify.annotations.Nullable;
  * Pulsar's client can fail to notice that such a batch is complete, so its last message is
  * acknowledged with the id of the whole batch. The client can also drop redelivered messages, so a
  * batch whose remaining messages do not arrive is requested again.
+ *
+ * <p>It fails to notice that because it counts the acknowledgements from zero again, and it drops
+ * the messages whose acknowledgement waits to be sent. Failover and Exclusive cannot request one
+ * batch, so there it stays in the backlog until the next reconnect. This also happens to a plain
+ * consumer, more often with a slow timer, and not with an {@code acknowledgmentGroupTime} of 0.
  */
 final class ConnectionBatchTracker {
   private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -21,6 +21,11 @@ import org.slf4j.LoggerFactory;
  * while the delivery is known to be uninterrupted: from the first permit until a reconnect, a
  * takeover by another consumer, a chunk, or a message that cannot be decrypted. After that, a gap
  * between two messages causes a warning.
+ *
+ * <p>Clients before 4.0 hide chunks, and 4.0 with a key reader hides undecryptable messages. With
+ * these, there are only the warnings. The client also drops all messages up to its last cumulative
+ * acknowledgement, even after another client's seek, so the receive queue makes it forget that
+ * position.
  */
 final class CumulativeAcks {
   private static final Logger LOG = LoggerFactory.getLogger(CumulativeAcks.class);

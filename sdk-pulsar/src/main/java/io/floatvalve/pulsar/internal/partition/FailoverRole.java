@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It does not request a redelivery at every takeover, because an older broker can stop
  * delivering if the request arrives during a read.
+ *
+ * <p>The broker waits 1 s at a takeover. If it delivers messages before it has rewound, the
+ * takeover can take 3 s instead.
  */
 final class FailoverRole {
   enum State {

@@ -11,6 +11,9 @@ import org.slf4j.LoggerFactory;
  * Controls how many messages the broker may send for one partition. It resizes the receive queue to
  * follow the prefetch, pauses the requests for messages, and replaces permits that Pulsar's client
  * has lost.
+ *
+ * <p>Subscribing completes before the client adds the initial permits, and resizing earlier can
+ * stop the consumer for good. So a resize waits for them, also after a reconnect.
  */
 final class PartitionPermits {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionPermits.class);

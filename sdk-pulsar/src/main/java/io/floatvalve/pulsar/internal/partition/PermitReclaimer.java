@@ -17,6 +17,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A message that arrives just after that check can still cause such a wait. A delayed message
  * counts as unacknowledged, so its partition keeps its permits.
+ *
+ * <p>Resubscribing can move keys to another instance. A Failover, Exclusive or non-durable
+ * subscription could lose its partition or its position that way, so it keeps its permits. There, a
+ * partition that becomes busy may get only an equal share of the prefetch. If that slows the
+ * consumer, a higher {@code memoryLimit} helps.
  */
 final class PermitReclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(PermitReclaimer.class);

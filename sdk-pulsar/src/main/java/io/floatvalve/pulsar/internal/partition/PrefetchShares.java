@@ -20,6 +20,9 @@ import java.util.stream.IntStream;
  *       partitions can become busy at once. If that holds a busy partition back, the idle ones with
  *       the most permits should give them up.
  * </ol>
+ *
+ * <p>Permits cannot be taken back, so about twice the prefetch can wait for a moment when other
+ * partitions become busy.
  */
 final class PrefetchShares {
   /** A permit outlasts the small messages that it was meant for, and may then fetch a large one. */

@@ -33,6 +33,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Only one attempt runs at a time. One thread calls {@link #open}, and then one thread calls
  * {@link #check}.
+ *
+ * <p>Running publishers and consumers do not create a deleted partitioned topic again, because
+ * automatic creation would not restore its partitions. So a topic can be replaced by one with fewer
+ * partitions. Without automatic creation, a consumer waits for any deleted topic, even if the
+ * application had declared it.
  */
 public final class SubscribedTopic {
   private static final Logger LOG = LoggerFactory.getLogger(SubscribedTopic.class);

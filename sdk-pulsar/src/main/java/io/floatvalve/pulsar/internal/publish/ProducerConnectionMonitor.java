@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * Checks regularly whether a producer and its partitions are connected, and tells the publisher
  * engine about each change, because Pulsar's client reports none. It also decides when a producer
  * that stays disconnected must be replaced. Only the scheduler calls {@link #check}.
+ *
+ * <p>An idle publisher notices a lost connection up to 200 ms late. If the broker stays away, a
+ * message that is published in that moment is {@code Unknown} instead of {@code NotSent}.
  */
 final class ProducerConnectionMonitor {
   /*

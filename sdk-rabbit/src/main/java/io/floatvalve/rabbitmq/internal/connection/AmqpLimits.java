@@ -8,7 +8,13 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Checks names, values and sizes against the limits of AMQP 0-9-1. */
+/**
+ * Checks names, values and sizes against the limits of AMQP 0-9-1.
+ *
+ * <p>It also rejects what the broker would answer by closing the connection ({@code NaN} in a
+ * header, 541) or the channel (406): a header {@code CC} that is not a list, and {@code
+ * amq.rabbitmq.reply-to} as the reply address without a consumer.
+ */
 public final class AmqpLimits {
   /**
    * The maximum size of an AMQP short string. Names, routing keys and most properties have this

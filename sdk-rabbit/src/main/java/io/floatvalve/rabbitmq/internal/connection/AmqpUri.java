@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link java.net.URI} is not used: it rejects host names with an underscore, and repeats the
  * password in its exceptions.
  *
+ * <p>The scheme can be in upper or lower case, and white space around the address is ignored. If
+ * {@code @} or {@code /} is not percent-encoded, this class must guess which part is the host.
+ *
  * @param virtualHost the path; null if it is empty or {@code /}
  */
 public record AmqpUri(

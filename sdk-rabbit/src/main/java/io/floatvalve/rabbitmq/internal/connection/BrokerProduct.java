@@ -12,6 +12,10 @@ import org.slf4j.LoggerFactory;
  * Tells RabbitMQ from other brokers for AMQP 0-9-1, by the properties in the server's greeting.
  * Floatvalve learns about a queue from RabbitMQ's error messages. Another broker may answer the
  * same questions without a reason, or by closing the connection.
+ *
+ * <p>On Qpid and LavinMQ, consumers therefore know the type and arguments of a queue only if the
+ * application declares it with Floatvalve. Any other name counts as RabbitMQ, so that quorum queues
+ * stay protected behind a proxy.
  */
 final class BrokerProduct {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerProduct.class);

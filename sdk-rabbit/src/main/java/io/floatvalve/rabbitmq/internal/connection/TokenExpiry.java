@@ -13,6 +13,9 @@ import java.util.regex.Pattern;
 /**
  * Knows whether the OAuth 2 token of a connection has expired. Before 4.3, RabbitMQ keeps such a
  * connection open, and denies each command that needs a permission.
+ *
+ * <p>The broker cuts its error text at 255 bytes, so the text may not name the token. That is why
+ * this class also reads the claim {@code exp}.
  */
 final class TokenExpiry implements ShutdownListener {
   private static final Pattern JWT = Pattern.compile("[\\w-]++\\.([\\w-]++)\\.[\\w-]++");

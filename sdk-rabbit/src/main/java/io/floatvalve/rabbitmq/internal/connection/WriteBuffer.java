@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Buffers the output of a socket, so that one system call sends several messages. Keeps the order
  * of the bytes. Thread-safe.
+ *
+ * <p>amqp-client itself flushes after the three frames of each publish.
  */
 public final class WriteBuffer extends OutputStream {
   /*

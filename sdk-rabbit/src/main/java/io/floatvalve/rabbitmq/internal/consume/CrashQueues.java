@@ -30,6 +30,8 @@ import org.slf4j.LoggerFactory;
  * <p>Whoever raises a counter is its exclusive consumer. So other processes do not mistake a
  * running call for a crash, for example if they handle a message with the same content.
  * Thread-safe.
+ *
+ * <p>Operators can delete these queues at any time, which restarts the count.
  */
 final class CrashQueues {
   private static final Logger LOG = LoggerFactory.getLogger(CrashQueues.class);

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Renewing needs {@code managementUri} and the permission to read the queue. Republishing
  * restarts the TTL of that message. If it fails, renewals stop until the next reconnect.
+ *
+ * <p>A failed renewal can lose the first dead letter if that is at the delivery limit, and later
+ * the whole queue.
  */
 final class QuorumRenewal implements QueueLease.Renewal {
   private static final long MIN_DELIVERY_LIMIT = 100_000;

@@ -15,6 +15,8 @@ import java.util.concurrent.CompletableFuture;
  * can delete messages by a TTL, a length limit or a delivery limit, so consumers and replays adapt
  * to it, and a policy that can delete retries or dead letters is a health finding. Results are
  * cached and refreshed in the background.
+ *
+ * <p>A changed policy can stay unknown for 30 seconds.
  */
 public final class QueuePolicies {
   private static final String POLICY = "effective_policy_definition";

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * letter. They keep the application's properties and headers, and add Floatvalve's {@link
  * StoredHeaders}. They leave out what would make the broker reject the message or route it
  * elsewhere, such as the user ID and the header {@code CC}.
+ *
+ * <p>A retry has no expiration, because the broker would otherwise delete a failed message while it
+ * waits. So a message can be retried after its TTL has passed.
  */
 @SuppressWarnings("JavaUtilDate") // the type that RabbitMQ's client uses for timestamps
 public final class RepublishProperties {

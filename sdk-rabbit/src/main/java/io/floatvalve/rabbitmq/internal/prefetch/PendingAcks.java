@@ -11,6 +11,16 @@ import org.slf4j.LoggerFactory;
  * broker holds them back while 32 commands of the channel are pending, and loses them with the
  * channel. Other consumers prevent that with a cancel, but then the queue would requeue the
  * messages that it sends meanwhile ahead of the older ones.
+ *
+ * <p>The consumer first waits for the messages that are on their way, unless they would need more
+ * than another 200 ms to fill the prefetch. A standby gets nothing during that time. The
+ * acknowledgements have arrived if the queue has refilled the prefetch, or if the broker has
+ * responded to a later subscription. A single active consumer subscribes a further tag for this
+ * purpose. From 4.2 on, another consumer can reuse its own tag if it has no messages left.
+ *
+ * <p>Otherwise the consumer waits while the queue has messages that it does not send. If the queue
+ * is empty or its arguments are unknown, a slow broker can still lose acknowledgements, so that
+ * handled messages come again.
  */
 public final class PendingAcks {
   private static final Logger LOG = LoggerFactory.getLogger(PendingAcks.class);

@@ -20,6 +20,11 @@ import java.util.function.Predicate;
  *
  * <p>A paused consumer unsubscribes only while the queue has other consumers, and never from an
  * auto-delete queue. The lock of the subscription guards this object.
+ *
+ * <p>Messages also stay if a known TTL, length limit or delivery limit could delete them. Those
+ * that a paused consumer cannot requeue move to the end of the retry queue, together with its
+ * retries, unless no other consumer reads that queue or a known policy could delete them there. A
+ * classic queue that the user may not configure counts as auto-delete, because it could be.
  */
 public final class RequeueRule {
   private final ConsumedQueue queue;

@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * <p>It uses a separate connection, so that a blocked publisher of the application does not delay
  * failed messages. There is no timeout for confirms: a blocked connection delivers its messages
  * later, so sending one again would create a duplicate. Thread-safe.
+ *
+ * <p>The connection opens at the first failure, so that a healthy service needs one connection
+ * less.
  */
 public final class Republisher {
   private static final long IDLE_NANOS = 5_000_000_000L;

@@ -6,7 +6,13 @@ import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Chooses the routing key and the mandatory flag for the messages of one publisher. */
+/**
+ * Chooses the routing key and the mandatory flag for the messages of one publisher.
+ *
+ * <p>The routing key of a message takes precedence over that of the publisher. A forwarded message
+ * cannot be told from one whose key the application has chosen, so the first such message only logs
+ * a warning. A publisher whose messages are meant to have their own keys should have an empty key.
+ */
 public final class Routing {
   private static final Logger LOG = LoggerFactory.getLogger(Routing.class);
 

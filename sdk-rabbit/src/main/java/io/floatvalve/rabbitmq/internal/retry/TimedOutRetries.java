@@ -19,6 +19,8 @@ import java.util.Set;
  * received them instead, they are handled twice.
  *
  * <p>The lock of the buffer guards this object.
+ *
+ * <p>If the process ends before it has republished them, those that a policy has deleted are lost.
  */
 final class TimedOutRetries {
   private static final long MAX_WAIT_NANOS = 3_000_000_000L;

@@ -25,6 +25,18 @@ import org.springframework.util.ReflectionUtils;
  * Spring's listener container, fed by Floatvalve's consumers instead of its own. Everything from
  * {@code executeListener} on remains Spring's: post processors, advices, conversion, error
  * handlers, replies and observations. Each start decides again whose consumers run.
+ *
+ * <p>There is one consumer for each queue. A concurrency of 1 makes it ordered, and so does a queue
+ * with a single active consumer. It neither writes nor reads a retry queue. A retry therefore keeps
+ * its exchange and its {@code x-death} header, and nothing is left behind when the switch is turned
+ * off.
+ *
+ * <p>It can leave a failed message to the broker. It then requeues with the same command as the
+ * application's version of Spring, because RabbitMQ 4.3 counts {@code basic.reject} towards the
+ * delivery limit, but not {@code basic.nack}. A requeued message returns at once, so failing
+ * messages could fill the whole prefetch. While they keep failing, an adaptive prefetch is
+ * therefore at least 250 for each handler, within its usual limits. After its first requeue, a
+ * channel also stops sorting requeued messages.
  */
 public final class ListenerContainer extends CheckedContainer {
   private static final Logger LOG = LoggerFactory.getLogger(ListenerContainer.class);

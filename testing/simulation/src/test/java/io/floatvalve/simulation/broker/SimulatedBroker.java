@@ -17,6 +17,26 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Queues in memory behind a network and a disk that can be slow. All times are simulated seconds.
  * The monitor of this object guards the state of the whole package.
+ *
+ * <p>Each behaviour that it imitates has a test on a real broker:
+ *
+ * <ul>
+ *   <li>A round trip, and slow confirms: {@code MissingConfirmContract.lateConfirms_…}
+ *   <li>A slow link: {@code LongJobContract.listThatTakesLonger…}
+ *   <li>A stall, in which nothing is lost: {@code PublisherRecoveryContract.stalledNetwork_…}
+ *   <li>A lost connection, after which Pulsar's client sends its messages again: {@code
+ *       PublisherRecoveryContract.publisher_reconnects…}
+ *   <li>A lost connection, after which messages are delivered again in their order: {@code
+ *       ConsumerRecoveryContract.connectionLoss_…}
+ *   <li>The consumer timeout, which counts a delivery: {@code
+ *       ConsumerTimeoutTest.consumer_pausesBeforeTheDeliveryLimit}, and {@code
+ *       hangingMessageWithoutAnId_…}, which {@code HungCallTest} repeats here
+ *   <li>A full queue, which nacks: {@code PublisherIncidentsTest.nackedMessage_…}
+ *   <li>A frozen partition, while the others keep confirming: {@code TwoBrokersTest.frozenBroker_…}
+ *   <li>A quota, which confirms a burst at once and then pauses the connection: {@code
+ *       QuotaTest.burstOfAPlainClient_…} in {@code sdk-pulsar}
+ *   <li>Several consumers, each up to its prefetch: {@code PrefetchContract.prefetch_isLimited_…}
+ * </ul>
  */
 public final class SimulatedBroker implements AutoCloseable {
   /** Whose client the publishers imitate. Consumers always behave as on RabbitMQ. */
