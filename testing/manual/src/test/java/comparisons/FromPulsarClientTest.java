@@ -22,7 +22,7 @@ import org.apache.pulsar.client.api.SubscriptionType;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Rows of the table in {@code docs/from-pulsar-client.md}, checked against Pulsar's client. */
+/** Rows of the table in {@code docs/migrating.md}, checked against Pulsar's client. */
 @NeedsPulsar
 final class FromPulsarClientTest {
   private static final Instant EVENT_TIME = Instant.parse("2026-03-01T10:05:00Z");

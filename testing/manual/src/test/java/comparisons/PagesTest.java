@@ -58,7 +58,7 @@ final class PagesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"from-amqp-client.md", "from-pulsar-client.md"})
+  @ValueSource(strings = "migrating.md")
   void documentation_showsTheTestedCode(String name) throws IOException {
     Matcher code = CODE.matcher(Files.readString(DOCS.resolve(name)));
     StringBuilder expected = new StringBuilder();

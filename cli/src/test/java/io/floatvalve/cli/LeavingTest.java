@@ -30,7 +30,7 @@ import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.SubscriptionType;
 import org.junit.jupiter.api.Test;
 
-/** Follows docs/leaving.md, and checks that a plain client receives all waiting retries. */
+/** Follows docs/migrating.md, and checks that a plain client receives all waiting retries. */
 final class LeavingTest {
   private static final List<String> TEXTS = List.of("a", "b", "c");
 
@@ -101,7 +101,7 @@ final class LeavingTest {
   }
 
   private void runCommandOfThePage(String addressOnThePage, String address) throws IOException {
-    String page = Files.readString(Path.of("../docs/leaving.md")).replace("\\\n", "");
+    String page = Files.readString(Path.of("../docs/migrating.md")).replace("\\\n", "");
     String command =
         page.lines().filter(line -> line.contains(addressOnThePage)).findFirst().orElseThrow();
     Run run =

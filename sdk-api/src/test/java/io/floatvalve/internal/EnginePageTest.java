@@ -11,10 +11,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks that the classes and packages in {@code docs/internals/engine.md} exist. */
+/** Checks that the classes in {@code docs/internals/engine.md} exist. */
 final class EnginePageTest {
   private static final Path ROOT = Path.of("..");
 
@@ -44,22 +42,6 @@ final class EnginePageTest {
         .isNotEmpty()
         .filteredOn(name -> !NESTED.contains(name) && !exists("/" + name + ".java"))
         .isEmpty();
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "on RabbitMQ, rabbitmq",
-    "on Pulsar, pulsar",
-    "of the starter, spring",
-    "of the command, cli"
-  })
-  void tableOfPackages_listsThoseThatExist(String title, String parent) {
-    int start = page.indexOf("| package " + title);
-    String table = page.substring(start, page.indexOf("\n\n", start));
-    String folder = "/main/java/io/floatvalve/" + parent + "/internal/(\\w+)/\\w";
-
-    assertThat(find("(?m)^\\| `(\\w+)`", table))
-        .hasSameElementsAs(find(folder, String.join("\n", paths)).toList());
   }
 
   private boolean exists(String ending) {

@@ -24,7 +24,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** Compares the lists of dependencies with the bills of materials of the published modules. */
 @DisabledIfSystemProperty(named = "cyclonedx.skip", matches = "true")
 final class DependenciesTest {
-  private static final Path PAGE = PublishedModules.ROOT.resolve("docs/dependencies.md");
+  private static final Path PAGE = PublishedModules.ROOT.resolve("docs/versions.md");
   private static final Pattern PAGE_ROW =
       Pattern.compile("(?m)^\\| (floatvalve-\\S+) \\| (\\S+) .*");
   private static final String TABLE =
