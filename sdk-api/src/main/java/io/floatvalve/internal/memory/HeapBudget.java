@@ -12,7 +12,8 @@ import java.util.function.IntUnaryOperator;
  * Thread-safe.
  *
  * <p>The warning counts each limit once, although a consumer can hold two or three times its limit.
- * Counting that worst case would warn about most services with a small heap and default settings.
+ * Counting that worst case would warn about a service with ten consumers, four publishers and
+ * default settings, which normally fits into 128 MB.
  */
 public final class HeapBudget {
   private static final AtomicLong PUBLISHED_IN_PROCESS = new AtomicLong();

@@ -25,6 +25,9 @@ import java.util.function.Predicate;
  * that a paused consumer cannot requeue move to the end of the retry queue, together with its
  * retries, unless no other consumer reads that queue or a known policy could delete them there. A
  * classic queue that the user may not configure counts as auto-delete, because it could be.
+ *
+ * <p>A consumer without a retry queue, as on a classic queue with {@code x-expires}, keeps those
+ * messages, also while it backs off. {@code retryQueue(name)} gives it one.
  */
 public final class RequeueRule {
   private final ConsumedQueue queue;

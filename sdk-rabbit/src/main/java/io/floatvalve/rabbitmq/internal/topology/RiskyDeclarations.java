@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * <p>So a declaration is first tried on a temporary connection if it is the first to use a feature
  * that brokers may lack, or if it was running when the broker last closed the connection. If it
  * closes the temporary connection, it is not sent on the shared one. Thread-safe.
+ *
+ * <p>If the temporary connection cannot be opened, the declaration is not tried out first.
  */
 final class RiskyDeclarations {
   private final TemporaryConnections connections;

@@ -7,7 +7,12 @@ import java.util.Locale;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
-/** Presents the results of a comparison. */
+/**
+ * Presents the results of a comparison.
+ *
+ * <p>If this code crashes, or loses, reorders or dead-letters a message, or reports no outcome for
+ * it, a line says so even if the release does the same.
+ */
 record Summary(String release, List<RowResults> rows) {
   static final int WORSE = 1;
   static final int NOT_MEASURED = 2;
