@@ -14,17 +14,18 @@ import io.floatvalve.rabbitmq.RabbitMessaging;
  * <p>Streams, exchange types of plugins and {@link #withChannel} throw a {@link
  * io.floatvalve.MessagingException}. Arguments of queues have no effect: messages never expire, and
  * a queue is never full. As on RabbitMQ 4.4, only quorum queues support {@code deliverAfter}.
- *
- * <p>Declaring a queue with a TTL, an expiry, a length limit, priorities or a single active
- * consumer logs a warning. A message's {@code expiration}, {@code consumerPriority} and a
- * consumer's {@code exclusive()} have no effect either. There is no retry queue, so {@code
- * messages} shows waiting retries in the consumed queue. {@code nonDurable()} and an exchange's
- * {@code autoDelete()} are only checked for conflicts with other declarations of the same name.
  */
 public interface InMemoryRabbitMessaging extends InMemoryMessaging, RabbitMessaging {
   /**
    * Creates an instance without queues, and with the exchanges of a new broker, such as {@code
    * amq.topic}. Instances share nothing.
+   *
+   * <p>Declaring a queue with a TTL, an expiry, a length limit, priorities or a single active
+   * consumer logs a warning, because they have no effect. Neither have a message's {@code
+   * expiration}, {@code consumerPriority} and a consumer's {@code exclusive()}. There is no retry
+   * queue, so {@code messages} shows waiting retries in the consumed queue. {@code nonDurable()}
+   * and an exchange's {@code autoDelete()} are only checked for conflicts with other declarations
+   * of the same name.
    */
   static InMemoryRabbitMessaging create() {
     return new MemoryRabbitMessaging(
