@@ -14,8 +14,6 @@ import org.apache.pulsar.client.api.ProducerBuilder;
  * broker confirms one after another. But it is also the only thing that stops the client from
  * resending a message that breaks each connection. So whoever uses such a producer must close it in
  * that case.
- *
- * <p>This applies to the producers of retries, dead letters and replays too.
  */
 public final class ProducerLimits {
   private ProducerLimits() {}
