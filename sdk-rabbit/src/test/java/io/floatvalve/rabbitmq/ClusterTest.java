@@ -27,7 +27,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Checks what happens if one node of a cluster stops, and the application uses another node. */
+/**
+ * Checks what happens if one node of a cluster stops, and the application uses another node.
+ *
+ * <p>RabbitMQ 3.13.7 does not promptly cancel the consumers of a classic queue whose node has
+ * crashed. They continue when it returns. Health can lack {@code retries-not-read} meanwhile, so
+ * one test fails on that version.
+ */
 @NeedsRabbit
 class ClusterTest {
   private static final int MESSAGES = 50;

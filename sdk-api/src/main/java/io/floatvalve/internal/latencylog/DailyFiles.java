@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * A folder of latency logs, with a new file for each day and a limit on their total size. No file
  * stays open, so other processes may write their own files there, and anybody may delete one. Not
  * thread-safe.
+ *
+ * <p>A new file also begins at each start, and when a file reaches a tenth of the limit.
  */
 final class DailyFiles {
   /** The limit is kept by deleting whole files, so one file gets only this part of it. */
