@@ -46,6 +46,23 @@ final class TrueFindingsTest {
     assertThat(events).doesNotContain(Event.Type.STALLED);
   }
 
+  @ParameterizedTest
+  @CsvSource({"0.02, 1", "0.02, 20", "3, 1", "3, 20", "20, 1", "20, 5"})
+  void reconnect_isNoStall(double call, int outage) {
+    publish(5_000, "a");
+    consumer().orderedBy(Message::key).start(each -> Time.sleep(call));
+    Time.sleep(2.5 * call + 5);
+    instance.network.setRoundTrip(0.3);
+
+    instance.network.cut(outage);
+
+    Set<String> codes = new HashSet<>();
+    for (double end = Time.now() + outage + 2 * call + 10; Time.now() < end; Time.sleep(0.05)) {
+      instance.health().findings().forEach(each -> codes.add(each.code()));
+    }
+    assertThat(codes).contains("not-connected").doesNotContain("stalled-for-unknown-reason");
+  }
+
   @Test
   void unevenBatchesBehindABacklog_areBusyAndNotSlow() {
     var calls = new AtomicInteger();
