@@ -28,7 +28,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One message breaks each connection that carries it, because of its content or its size. */
@@ -73,9 +72,19 @@ final class UndeliverableMessageTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, Shared", "3, Shared", "0, Exclusive"})
-  void publisher_continuesAfterTheTimeoutOfTheMessage(
-      int partitions, ProducerAccessMode mode, PulsarNode node) {
+  @ValueSource(ints = {0, 3})
+  void publisher_continuesAfterTheTimeoutOfTheMessage(int partitions, PulsarNode node) {
+    assertThatAPublisherContinues(partitions, ProducerAccessMode.Shared, TIMEOUT, node);
+  }
+
+  @Tag("long")
+  @Test
+  void exclusivePublisher_continuesAfterTheSendTimeoutOfTheClient(PulsarNode node) {
+    assertThatAPublisherContinues(0, ProducerAccessMode.Exclusive, TIMEOUT.plusMinutes(1), node);
+  }
+
+  private void assertThatAPublisherContinues(
+      int partitions, ProducerAccessMode mode, Duration limit, PulsarNode node) {
     if (partitions > 0) {
       node.rest().createPartitionedTopic(topic, partitions);
     }
@@ -95,6 +104,7 @@ final class UndeliverableMessageTest {
 
       AtomicInteger inARow = new AtomicInteger();
       eventually()
+          .atMost(limit)
           .until(
               () -> {
                 boolean confirmed = outcomeOf(publisher, "after") == Kind.CONFIRMED;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.NoOpMetricsCollector;
+import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
@@ -88,7 +89,7 @@ final class ReplacedDefaultsTest {
 
   /** A later acknowledgement with {@code multiple} would include the message. */
   @Test
-  void messageWhoseDeliveryThrows_isRedelivered() throws Exception {
+  void messageWhoseDeliveryThrows_isRedelivered_andOtherConsumersContinue() throws Exception {
     AtomicInteger deliveries = new AtomicInteger();
     NoOpMetricsCollector failsOnce =
         new NoOpMetricsCollector() {
@@ -109,10 +110,15 @@ final class ReplacedDefaultsTest {
         fixture.publish(queue, null, new byte[] {(byte) i});
       }
       Set<Byte> handled = ConcurrentHashMap.newKeySet();
+      String otherQueue = fixture.queue("classic");
+      fixture.publish(otherQueue, null, new byte[1]);
+      Delivery<byte[]> ofOther =
+          ConsumerFixture.next(fixture.messaging.consumer(otherQueue).pull());
 
       fixture.messaging.consumer(queue).start(each -> handled.add(each.value()[0]));
 
       eventually().untilAsserted(() -> assertThat(handled).hasSize(20));
+      assertThat(ofOther.ack()).as("its channel is still open").isTrue();
     }
   }
 

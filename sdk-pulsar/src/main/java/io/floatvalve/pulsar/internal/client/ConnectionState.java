@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * even in the moments in which it is connected. An idle consumer must not, so a connection that has
  * lasted 10 seconds gets a probe. Its response queues behind a message that takes too long to
  * arrive. A message or that response ends the count. The consumer is down after five losses in a
- * row, or at once if a connection ends while its probe is unanswered.
+ * row, or after two connections that end while their probe is unanswered. One such connection can
+ * be a stall of the network.
  *
  * <p>Changed only under the lock of its {@code CurrentConsumer}.
  */
@@ -22,6 +23,7 @@ public final class ConnectionState {
   private static final long PERMITS_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long PROBE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final int MAX_LOSSES = 5;
+  private static final int LOSSES_PER_UNANSWERED_PROBE = 3;
 
   private static final String REPEATED_LOSS =
       " again and again before a message arrived. A message may take longer to arrive than the"
@@ -80,7 +82,7 @@ public final class ConnectionState {
       probe = null;
     }
     if (lost) {
-      losses = probe == null ? losses + 1 : MAX_LOSSES;
+      losses = probe == null ? losses + 1 : losses + LOSSES_PER_UNANSWERED_PROBE;
       probe = null;
       this.disconnectedMillis = disconnectedMillis;
       reconnected = true;

@@ -20,8 +20,9 @@ import org.slf4j.LoggerFactory;
  * <p>The client reserves the whole size of a message at its first chunk, and a publisher that dies
  * leaves such a message incomplete. The client's own limit of ten is switched off, because it also
  * drops good messages. Instead, this class drops the oldest while more than ten take more memory
- * than a quarter of the heap. As with the client's limit, they stay unacknowledged, and come again
- * after a reconnect.
+ * than three quarters of the heap's size, which is also the default limit of direct memory. It
+ * waits that long because the dropped messages may be good ones whose chunks are still arriving. As
+ * with the client's limit, they stay unacknowledged, and come again after a reconnect.
  */
 @SuppressWarnings("serial") // never serialised
 final class IncompleteMessages extends ConcurrentHashMap<String, Object> {
@@ -29,7 +30,7 @@ final class IncompleteMessages extends ConcurrentHashMap<String, Object> {
   private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private static final int ALWAYS_KEPT = 10;
-  private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 4;
+  private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 4 * 3;
   private static final Logger LOG = LoggerFactory.getLogger(IncompleteMessages.class);
 
   /** The internal parts of the Pulsar consumer that assemble the messages. */

@@ -34,7 +34,8 @@ public final class ProducerSettings {
   private static final int BATCH_MESSAGES = 1_000;
   private static final int BATCH_BYTES = 128 << 10;
 
-  private static final long MIN_SEND_TIMEOUT_MILLIS = 10_000;
+  /** The client also fails messages on a slow but living connection, so this must be long. */
+  private static final long MIN_SEND_TIMEOUT_MILLIS = 60_000;
 
   private final @Nullable Schema<?> schema;
   private final Duration timeout;

@@ -38,8 +38,9 @@ final class ConnectionStateTest {
   }
 
   @Test
-  void cloggedConnections_meanDownFromTheSecondLoss_untilAMessageArrives() {
+  void cloggedConnections_meanDownFromTheThirdLoss_untilAMessageArrives() {
     state.handleSubscribed(lastLoss, now);
+    liveAMinuteAndReconnect(new CompletableFuture<>());
     liveAMinuteAndReconnect(new CompletableFuture<>());
     assertThat(state.isUp()).isTrue();
 

@@ -19,6 +19,8 @@ public final class ChannelConsumer extends DefaultConsumer {
         ChannelConsumer consumer, Envelope envelope, BasicProperties properties, byte[] body);
 
     void cancelledByBroker();
+
+    void closeAfterFailure(boolean connection, String detail);
   }
 
   private final Listener listener;

@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq.internal.prefetch;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.Envelope;
+import io.floatvalve.rabbitmq.internal.connection.DeliveryFailureListener;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -10,12 +11,14 @@ import java.util.concurrent.ConcurrentHashMap;
  * The default consumer of a channel. RabbitMQ's client does not know a tag that has subscribed
  * without waiting for the response, so this class finds its consumer. Thread-safe.
  */
-public final class UnregisteredTags extends DefaultConsumer {
+public final class UnregisteredTags extends DefaultConsumer implements DeliveryFailureListener {
   private final Map<String, ChannelConsumer> consumers = new ConcurrentHashMap<>();
   private final ChannelConsumer unknown;
+  private final ChannelConsumer.Listener listener;
 
   public UnregisteredTags(ChannelConsumer.Listener listener) {
     super(null); // the superclass only stores the channel
+    this.listener = listener;
     this.unknown = new ChannelConsumer(listener, "", 0);
   }
 
@@ -36,5 +39,10 @@ public final class UnregisteredTags extends DefaultConsumer {
   @Override
   public void handleCancel(String tag) {
     unknown.handleCancel(tag);
+  }
+
+  @Override
+  public void deliveryFailed() {
+    listener.closeAfterFailure(false, "a delivery has failed in RabbitMQ's client");
   }
 }
