@@ -1,6 +1,7 @@
 package io.floatvalve.internal.health;
 
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.stream.IntStream;
 
@@ -8,10 +9,13 @@ import java.util.stream.IntStream;
  * Remembers how long the last 100 calls of a handler took, to tell a call that hangs from one that
  * is only long. Not thread-safe.
  *
- * <p>A call may take ten times as long as the second longest of them. So neither a single long call
- * nor an earlier incident hides a call that hangs. It may also take three times as long as any call
- * since the start, but that allows at most {@code handlerWarning}. For example, if calls take 20 ms
- * and one took 10 minutes, the limit is 30 s. If all take 10 s, it is 100 s.
+ * <p>A call may take ten times as long as three quarters of them did, and three times as long as
+ * the second longest. It may also take three times as long as any call since the start, but that
+ * allows at most {@code handlerWarning}. For example, if calls take 20 ms and one took 10 minutes,
+ * the limit is 30 s. If all take 10 s, it is 100 s.
+ *
+ * <p>Several calls that have hung raise the limit until a hundred others have followed, because a
+ * service whose calls are of two kinds looks the same.
  */
 public final class LastCalls {
   private static final int KEPT = 100;
@@ -53,20 +57,20 @@ public final class LastCalls {
 
   public Expectation expectation(Duration handlerWarning) {
     long rare = Math.min(RARE_FACTOR * longestEver, handlerWarning.toNanos());
-    Duration longest = Duration.ofNanos(Math.max(USUAL_FACTOR * longestUsual(), rare));
+    Duration longest = Duration.ofNanos(Math.max(longestOfRecent(), rare));
     boolean isEstablished = messages >= MIN_MESSAGES;
     Duration least = isEstablished ? MIN_OVERDUE : handlerWarning;
     return new Expectation(longest, longest.compareTo(least) > 0 ? longest : least, isEstablished);
   }
 
-  private long longestUsual() {
-    long first = 0;
-    long second = 0;
-    for (long each : durations) {
-      second = Math.max(second, Math.min(first, each));
-      first = Math.max(first, each);
+  private long longestOfRecent() {
+    long[] sorted = Arrays.copyOf(durations, (int) Math.min(calls, KEPT));
+    Arrays.sort(sorted);
+    int count = sorted.length;
+    if (count < MIN_CALLS_FOR_AN_OUTLIER) {
+      return count == 0 ? 0 : USUAL_FACTOR * sorted[count - 1];
     }
-    return calls < MIN_CALLS_FOR_AN_OUTLIER ? first : second;
+    return Math.max(USUAL_FACTOR * sorted[3 * count / 4], RARE_FACTOR * sorted[count - 2]);
   }
 
   /**

@@ -36,8 +36,15 @@ final class LastCallsTest {
   void severalLongCalls_countUntilAHundredOthersHaveFollowed() {
     record(16, TEN_MINUTES);
     record(98, 1);
-    assertThat(overdue()).hasMinutes(100);
+    assertThat(overdue()).hasMinutes(30);
     record(1, 1);
+    assertThat(overdue()).hasSeconds(30);
+  }
+
+  @Test
+  void fewLongCallsAmongQuickOnes_allowThreeTimesTheirLength() {
+    record(50, 20);
+    record(2, 10_000);
     assertThat(overdue()).hasSeconds(30);
   }
 
