@@ -1,6 +1,5 @@
 package io.floatvalve.pulsar;
 
-import static io.floatvalve.pulsar.BrokerFixture.from;
 import static io.floatvalve.pulsar.BrokerFixture.messaging;
 import static io.floatvalve.pulsar.BrokerFixture.numberOf;
 import static io.floatvalve.pulsar.BrokerFixture.topic;
@@ -27,7 +26,7 @@ final class RetriesBesideABatchTest {
     String topic = topic("beside");
     try (BrokerFixture fixture = new BrokerFixture(node);
         PulsarMessaging messaging = messaging(node)) {
-      from(messaging, topic).concurrency(2).start(this::handle);
+      BrokerFixture.from(messaging, topic).concurrency(2).start(this::handle);
       fixture.send(topic, 0, 1);
       eventually().until(() -> retries.get() > 0);
 
