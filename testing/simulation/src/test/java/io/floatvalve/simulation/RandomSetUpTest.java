@@ -45,6 +45,12 @@ final class RandomSetUpTest {
     LongStream.range(first, first + 10).forEach(seed -> RandomService.ofSeed(seed).run());
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {3_121, 4_231})
+  void overloadedKeyThatHasFilledThePrefetch_staysReportedAfterAFailure(long seed) {
+    RandomService.ofSeed(seed).run();
+  }
+
   @Test
   void window_isNoDisadvantage() {
     List<RandomTraffic> setUps = LongStream.range(0, 150).mapToObj(RandomTraffic::new).toList();
