@@ -209,13 +209,15 @@ final class HandlerRules {
 
   /**
    * With uneven calls, a median can be high by chance. But hardly ever do half of the last 20 calls
-   * belong to the slowest tenth, or recent calls take twice the 99th percentile.
+   * belong to the slowest tenth, or all of them take twice the median, or recent calls take twice
+   * the 99th percentile.
    */
   private static boolean isBeyondChance(ConsumerSnapshot s) {
     LastCalls.Latest last = s.recent().lastCalls();
     Timing before = s.handlingBefore();
     return last.count() >= MIN_CALLS
         && (last.p50().compareTo(before.p90()) > 0
+            || last.shortest().compareTo(before.p50().multipliedBy(2)) > 0
             || recentHandling(s).p50().compareTo(before.p99().multipliedBy(2)) > 0);
   }
 

@@ -85,10 +85,13 @@ public final class LastCalls {
             .mapToLong(i -> durations[i])
             .sorted()
             .toArray();
-    long median = sorted.length == 0 ? 0 : sorted[(sorted.length - 1) / 2];
-    return new Latest(sorted.length, Duration.ofNanos(median));
+    if (sorted.length == 0) {
+      return new Latest(0, Duration.ZERO, Duration.ZERO);
+    }
+    long median = sorted[(sorted.length - 1) / 2];
+    return new Latest(sorted.length, Duration.ofNanos(sorted[0]), Duration.ofNanos(median));
   }
 
   /** The latest calls, however long ago they were. */
-  public record Latest(int count, Duration p50) {}
+  public record Latest(int count, Duration shortest, Duration p50) {}
 }

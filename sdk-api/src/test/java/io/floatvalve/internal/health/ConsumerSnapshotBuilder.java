@@ -113,7 +113,7 @@ final class ConsumerSnapshotBuilder {
             broken,
             handling,
             latestHandling,
-            new LastCalls.Latest(20, handling.p50()),
+            new LastCalls.Latest(20, Duration.ZERO, handling.p50()),
             timing(messages, 1),
             timing(messages, 5)),
         earlierHandling,

@@ -54,7 +54,8 @@ final class LastCallsTest {
     for (int i = 0; i < 500; i++) {
       calls.record(now, now + 1);
     }
-    assertThat(calls.latest()).isEqualTo(new LastCalls.Latest(3, Duration.ofSeconds(10)));
+    assertThat(calls.latest())
+        .isEqualTo(new LastCalls.Latest(3, Duration.ofNanos(1), Duration.ofSeconds(10)));
   }
 
   @Test
