@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -74,6 +75,47 @@ final class TrueFindingsTest {
     Time.sleep(30);
 
     assertThat(findingsFor(60)).containsExactly("handlers-busy");
+  }
+
+  @Test
+  void slowdownOfUnevenCalls_isSlowAndNotBusy() {
+    var random = new SplittableRandom(1);
+    var calls = new AtomicInteger();
+    consumer()
+        .concurrency(4)
+        .start(
+            each -> {
+              int call = calls.incrementAndGet();
+              Time.sleep(call > 600 || call % 6 == 0 ? random.nextDouble(0.4, 0.8) : 0.02);
+            });
+    trickle(1_000, 1 / 12.0);
+    Time.sleep(58);
+
+    assertThat(findingsFor(30)).containsExactly("handler-slow");
+  }
+
+  @Test
+  void singleCallsOfAFailedBatch_areNamedAsTheCause() {
+    var calls = new AtomicInteger();
+    publish(500, "a");
+    consumer()
+        .concurrency(1)
+        .startBatch(
+            100,
+            Duration.ofSeconds(1),
+            batch -> {
+              Time.sleep(0.1);
+              if (calls.incrementAndGet() == 5) {
+                throw new IllegalStateException();
+              }
+            });
+    Time.sleep(8);
+
+    assertThat(instance.health().findings())
+        .singleElement()
+        .extracting(Health.Finding::problem)
+        .asString()
+        .contains("the failed batch", "one call for each message");
   }
 
   @Test
