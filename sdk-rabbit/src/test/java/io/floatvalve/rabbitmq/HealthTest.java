@@ -2,6 +2,7 @@ package io.floatvalve.rabbitmq;
 
 import static io.floatvalve.testkit.Eventually.eventually;
 import static io.floatvalve.testkit.FailureReport.watch;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
@@ -10,7 +11,9 @@ import io.floatvalve.Metric;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
@@ -38,6 +41,39 @@ final class HealthTest {
           .containsExactly("messages-not-confirmed");
       assertThat(messaging.explain())
           .contains("Publisher 'nowhere'", "1 message not confirmed", "Consumer 'orders'");
+      end.countDown();
+    }
+  }
+
+  /** On RabbitMQ 4.2, such a consumer has a prefetch of 1 after it has become idle. */
+  @Test
+  @NeedsRabbit
+  void longCallOfASingleActiveConsumer_doesNotUseUpThePrefetch(RabbitNode node) throws Exception {
+    CountDownLatch burst = new CountDownLatch(12);
+    CountDownLatch end = new CountDownLatch(1);
+    try (ConsumerFixture fixture = new ConsumerFixture(node)) {
+      String queue = fixture.queue("quorum", Map.of("x-single-active-consumer", true));
+      fixture.publish(queue, 0, 12);
+      fixture
+          .messaging
+          .consumer(queue, Codec.text())
+          .orderedBy(message -> new String(message.payload(), UTF_8))
+          .start(
+              delivery -> {
+                burst.countDown();
+                (delivery.value().equals("12") ? end : burst).await();
+              });
+      eventually().during(Duration.ofSeconds(3)).until(() -> burst.getCount() == 0);
+
+      fixture.publish(queue, 12, 13);
+
+      for (int i = 0; i < 30; i++) {
+        Thread.sleep(100); // the finding would appear after two seconds
+        assertThat(fixture.messaging.health().findings())
+            .noneMatch(each -> each.code().equals("prefetch-used-up"));
+      }
+      end.countDown();
+    } finally {
       end.countDown();
     }
   }

@@ -16,6 +16,11 @@ interface OrderedChange {
   /** The same for a lower prefetch, which may need further steps. Called without the lock. */
   void lowerTowards(ChannelConsumer consumer, int prefetch) throws IOException;
 
+  /** Returns whether the prefetch is 1 only until the queue has another message. */
+  default boolean isSteppingDown() {
+    return false;
+  }
+
   /** Continues what an earlier change has left to do. Returns true if no other one may begin. */
   default boolean continueEarlier(ChannelConsumer current, long now) {
     return false;

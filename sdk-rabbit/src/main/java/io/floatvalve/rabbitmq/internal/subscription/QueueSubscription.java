@@ -288,7 +288,8 @@ public final class QueueSubscription
       int notWaiting = request.handlers() + demand.reservedForAcks(switcher.prefetch());
       int limit = switcher.maxUnacknowledged();
       int window = limit == 0 ? 0 : Math.max(1, limit - notWaiting);
-      int unusedPrefetch = switcher.unusedPrefetch();
+      boolean mayGetAnother = ordered != null && ordered.isSteppingDown();
+      int unusedPrefetch = Math.max(mayGetAnother ? 1 : 0, switcher.unusedPrefetch());
       return new Observation(
           !isClosed(),
           window,
