@@ -23,10 +23,12 @@ final class TroubledQueue {
   enum Trouble {
     BAD_MESSAGES(false, 1),
     BAD_KEY(true, 1),
+    SLOW_FAILURES(false, 1),
     HUNG_CALL(false, 1),
     HUNG_KEY(true, 1),
     REFUSING_HOSTS(false, 50),
     REFUSING_KEYS(true, 50),
+    SILENT_HOSTS(false, 50),
     SILENT_KEYS(true, 50);
 
     private final boolean ordered;
@@ -110,13 +112,17 @@ final class TroubledQueue {
   private void meetTheTrouble() throws InterruptedException, ConnectException {
     switch (trouble) {
       case BAD_MESSAGES, BAD_KEY -> throw new ArithmeticException("a planned failure");
+      case SLOW_FAILURES -> {
+        TimeUnit.SECONDS.sleep(4); // so long that the retries alone could keep all handlers busy
+        throw new ArithmeticException("a planned failure");
+      }
       case HUNG_CALL, HUNG_KEY -> {
         if (!hasHung.getAndSet(true)) {
           repaired.await();
         }
       }
       case REFUSING_HOSTS, REFUSING_KEYS -> throw new ConnectException("Connection refused");
-      case SILENT_KEYS -> {
+      case SILENT_HOSTS, SILENT_KEYS -> {
         TimeUnit.SECONDS.sleep(1);
         throw new ConnectException("Connection timed out");
       }
