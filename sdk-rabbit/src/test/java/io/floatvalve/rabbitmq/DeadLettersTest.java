@@ -97,6 +97,17 @@ final class DeadLettersTest {
   }
 
   @Test
+  void quorumQueueWithASingleActiveConsumer_errorNamesTheRemedy() throws Exception {
+    String queue = f.queue("quorum", Map.of("x-single-active-consumer", true));
+    f.publish(queue, 0, 3);
+
+    assertThatThrownBy(() -> f.messaging.deadLetters(queue).anyQueue().delete(each -> {}))
+        .hasMessageContaining("deploy a handler that calls deadLetter");
+
+    awaitReady(queue, 3);
+  }
+
+  @Test
   void messageWithPriority_isListedOnce() throws Exception {
     String queue = f.queue("quorum");
     f.publish(queue, new BasicProperties.Builder().priority(9).build(), "0".getBytes(UTF_8));
