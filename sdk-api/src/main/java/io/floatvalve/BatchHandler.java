@@ -8,8 +8,9 @@ import java.util.List;
  * messages that fail again are retried later.
  *
  * <p>With {@code orderedBy}, if a message of a batch is retried, the later ones of its key are
- * handled again after it, without using an attempt. As long as a batch has not started, {@code
- * pause} does not wait for it, and {@code close} requeues its messages.
+ * handled again after it, without using an attempt. With {@code ordered()}, all later ones are. As
+ * long as a batch has not started, {@code pause} does not wait for it, and {@code close} requeues
+ * its messages.
  */
 @FunctionalInterface
 public interface BatchHandler<T> {
