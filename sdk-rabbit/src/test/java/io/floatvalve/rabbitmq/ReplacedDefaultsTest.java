@@ -8,13 +8,16 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.NoOpMetricsCollector;
 import io.floatvalve.Delivery;
 import io.floatvalve.Event;
+import io.floatvalve.Health;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
 import io.floatvalve.testkit.TestAuthority;
 import io.floatvalve.testkit.TlsProxy;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -119,6 +122,34 @@ final class ReplacedDefaultsTest {
 
       eventually().untilAsserted(() -> assertThat(handled).hasSize(20));
       assertThat(ofOther.ack()).as("its channel is still open").isTrue();
+    }
+  }
+
+  /** Each new channel would bring the prefetched messages closer to the delivery limit. */
+  @Test
+  void deliveriesThatKeepThrowing_stopTheConsumer_beforeTheBrokerDropsMessages() throws Exception {
+    NoOpMetricsCollector fails =
+        new NoOpMetricsCollector() {
+          @Override
+          public void consumedMessage(Channel channel, long tag, String consumerTag) {
+            throw new IllegalStateException("caused by the test");
+          }
+        };
+    var builder =
+        RabbitMessaging.builder()
+            .uri(node.uri())
+            .connectionFactory(factory -> factory.setMetricsCollector(fails));
+    try (ConsumerFixture fixture = new ConsumerFixture(node, builder)) {
+      String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 4));
+      fixture.publish(queue, 0, 20);
+
+      fixture.messaging.consumer(queue).prefetch(10).start(each -> {});
+
+      eventually()
+          .untilAsserted(
+              () -> assertThat(fixture.messaging.explain()).contains("restart the consumer"));
+      assertThat(fixture.messaging.health().status()).isEqualTo(Health.Status.DOWN);
+      eventually().during(Duration.ofSeconds(2)).until(() -> fixture.ready(queue) == 20);
     }
   }
 

@@ -22,6 +22,7 @@ import io.floatvalve.rabbitmq.internal.subscription.ReceiveNotifier;
 import io.floatvalve.rabbitmq.internal.subscription.SubscriptionHistory;
 import io.floatvalve.rabbitmq.internal.topology.Declarations;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -38,13 +39,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If the broker has rejected a second AMQP consumer on a channel, the session makes the later
  * channels use only one. Thread-safe.
+ *
+ * <p>If a delivery throws, for example in the application's {@code MetricsCollector}, RabbitMQ's
+ * client would close the channel for good. The session opens two further ones, and then stops too,
+ * because each brings the prefetched messages closer to their delivery limit.
  */
 public final class ConsumerSession implements ReceiveSession {
+  private static final int MAX_FAILED_DELIVERIES = 3;
+
   private final Function<String, SharedConnection> connectionOfQueue;
   private final SharedConnection retryConnection;
   private final Declarations declarations;
   private final @Nullable QueuePolicies policies;
   private final QueueWarnings warnings = new QueueWarnings();
+  private final AtomicInteger failedDeliveries = new AtomicInteger(); // before the newest channel
 
   // These belong to the newest channel that the engine has received.
   private volatile @Nullable QueueSubscription source;
@@ -100,12 +108,28 @@ public final class ConsumerSession implements ReceiveSession {
             new ReceiveNotifier(listener, request.generation()),
             new EarlierChannels(lost));
     try {
+      throwIfDeliveriesKeepFailing(queue);
       return adopt(opener.await());
     } catch (BrokerException e) {
       refused |= e.isRefusal();
       leaveRetriesToOthers();
       throw e;
     }
+  }
+
+  private void throwIfDeliveriesKeepFailing(String queue) {
+    if (hasDeliveryFailed() && failedDeliveries.get() + 1 >= MAX_FAILED_DELIVERIES) {
+      throw new BrokerException(
+          BrokerException.Kind.INVALID,
+          "%d deliveries from '%s' have thrown an exception in RabbitMQ's client, and further ones could use up the delivery limit. Look for the exception in the log, check the collectors of your ConnectionFactory, and restart the consumer"
+              .formatted(MAX_FAILED_DELIVERIES, queue),
+          null);
+    }
+  }
+
+  private boolean hasDeliveryFailed() {
+    QueueSubscription newest = source;
+    return newest != null && newest.lifecycle().wasLostBy(ChannelLoss.Cause.FAILED_DELIVERY);
   }
 
   /** Returns why these settings can never work, or null. */
@@ -132,6 +156,9 @@ public final class ConsumerSession implements ReceiveSession {
   private ReceiveChannel adopt(ReceiveChannel channel) {
     closeInBackground(kept.getAndSet(null)); // the new channel has not taken them
     boolean first = source == null;
+    if (hasDeliveryFailed()) {
+      failedDeliveries.incrementAndGet();
+    }
     RetrySubscription itsRetries = channel.retries();
     source = channel.source();
     retries = itsRetries;

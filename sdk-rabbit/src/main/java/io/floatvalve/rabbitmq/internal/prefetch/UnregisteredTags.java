@@ -42,7 +42,8 @@ public final class UnregisteredTags extends DefaultConsumer implements DeliveryF
   }
 
   @Override
-  public void deliveryFailed() {
-    listener.closeAfterFailure(false, "a delivery has failed in RabbitMQ's client");
+  public void deliveryFailed(Throwable failure) {
+    listener.closeAfterFailure(
+        false, failure instanceof OutOfMemoryError ? "a delivery has run out of memory" : REASON);
   }
 }

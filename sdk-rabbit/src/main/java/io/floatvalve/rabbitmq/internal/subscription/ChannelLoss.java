@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq.internal.subscription;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.rabbitmq.internal.connection.DeliveryFailureListener;
 import io.floatvalve.rabbitmq.internal.message.ReceivedMessage;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -25,13 +26,18 @@ public record ChannelLoss(boolean connection, String detail, Cause cause) {
     CONSUMER_TIMEOUT,
     /** The broker's {@code consumer_max_per_channel} forbids a second consumer. */
     TOO_MANY_CONSUMERS,
+    /** See {@link DeliveryFailureListener}. */
+    FAILED_DELIVERY,
     OTHER
   }
 
-  /** Interprets the text with which the broker has closed a channel or connection. */
+  /** Interprets the text with which a channel or connection was closed. */
   static ChannelLoss of(boolean connection, String detail) {
     if (detail.contains("PRECONDITION_FAILED") && detail.contains("timed out")) {
       return new ChannelLoss(connection, detail, Cause.CONSUMER_TIMEOUT);
+    }
+    if (detail.equals(DeliveryFailureListener.REASON)) {
+      return new ChannelLoss(connection, detail, Cause.FAILED_DELIVERY);
     }
     boolean tooMany = detail.contains("of consumers per channel");
     return new ChannelLoss(connection, detail, tooMany ? Cause.TOO_MANY_CONSUMERS : Cause.OTHER);
