@@ -65,12 +65,24 @@ final class NativeHintsTest {
 
   record Receipt(String text) {}
 
+  @SuppressWarnings("ArrayRecordComponent")
+  record Basket(Item[] items) {}
+
+  record Item(String name) {}
+
+  static final class Declined extends RuntimeException {
+    private static final long serialVersionUID = 1;
+  }
+
   static class BatchListener<T> {
     @FloatvalveListener("payments")
     void handle(List<T> batch) {}
   }
 
   static final class Service extends BatchListener<Payment> {
+    @FloatvalveListener("baskets")
+    void pack(Basket[] baskets) {}
+
     @Bean
     @SuppressWarnings("DoNotCallSuggester") // only Spring could call it
     Publisher<List<Receipt>> receipts() {
@@ -84,6 +96,7 @@ final class NativeHintsTest {
       context.register(Service.class);
       TestPropertyValues.of(
               "floatvalve.defaults.consumer.back-off-on=java.io.EOFException, java.io.IOError",
+              "floatvalve.consumers.nested.back-off-on=shop.NativeHintsTest.Declined",
               "floatvalve.consumers[a.B].noRetryOn[0]=java.net.BindException")
           .applyTo(context);
       new ApplicationContextAotGenerator().processAheadOfTime(context, newGeneration());
@@ -146,6 +159,19 @@ final class NativeHintsTest {
     assertHint(Card.class, INVOKE_DECLARED_CONSTRUCTORS);
     assertHint(Bank.class, INVOKE_DECLARED_CONSTRUCTORS);
     assertProxy(Delivery.class);
+  }
+
+  @Test
+  void elementsOfArrays_canBeRead() {
+    assertHint(Basket.class, INVOKE_DECLARED_CONSTRUCTORS);
+    assertHint(Item.class, INVOKE_DECLARED_CONSTRUCTORS);
+  }
+
+  @Test
+  void nestedExceptionWithADotInItsName_canBeLoaded() {
+    assertThat(reflection().onType(Declined.class).test(HINTS)).isTrue();
+    assertThat(HINTS.reflection().typeHints().map(each -> each.getType().getName()))
+        .contains(Declined.class.getName());
   }
 
   @Test

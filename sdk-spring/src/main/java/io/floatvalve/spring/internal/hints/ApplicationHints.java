@@ -54,7 +54,9 @@ final class ApplicationHints implements BeanFactoryInitializationAotProcessor {
     }
     Environment environment =
         beans.getBean(ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, Environment.class);
-    exceptionsIn(environment).forEach(each -> hints.registerTypeIfPresent(loader, each));
+    exceptionsIn(environment)
+        .filter(name -> ClassUtils.isPresent(name, loader))
+        .forEach(name -> hints.registerType(ClassUtils.resolveClassName(name, loader)));
   }
 
   private static void registerListener(

@@ -14,7 +14,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * The hints for reading and writing a type as JSON. Spring follows its type arguments and its
- * properties, and this class adds the subclasses that the sealed types among them permit.
+ * properties, and this class adds the elements of arrays and the subclasses of sealed types.
  */
 final class JsonHints {
   private static final BindingReflectionHintsRegistrar BINDING =
@@ -28,11 +28,17 @@ final class JsonHints {
     for (Type next = pending.poll(); next != null; next = pending.poll()) {
       if (seen.add(next)) {
         BINDING.registerReflectionHints(hints, next);
-        typesIn(next, loader)
-            .filter(each -> each.isSealed() && each.getClassLoader() != null)
-            .forEach(each -> pending.addAll(List.of(each.getPermittedSubclasses())));
+        typesIn(next, loader).map(JsonHints::hiddenIn).forEach(pending::addAll);
       }
     }
+  }
+
+  private static List<Class<?>> hiddenIn(Class<?> type) {
+    if (type.isArray()) {
+      return List.of(type.getComponentType());
+    }
+    boolean isOwnSealed = type.isSealed() && type.getClassLoader() != null;
+    return isOwnSealed ? List.of(type.getPermittedSubclasses()) : List.of();
   }
 
   private static Stream<Class<?>> typesIn(Type type, @Nullable ClassLoader loader) {
