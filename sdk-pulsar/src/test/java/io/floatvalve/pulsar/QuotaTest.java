@@ -13,6 +13,7 @@ import io.floatvalve.Messaging;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.Publisher;
+import io.floatvalve.RateLimit;
 import io.floatvalve.internal.spi.Timeouts;
 import io.floatvalve.testkit.FailureReport;
 import io.floatvalve.testkit.FaultProxy;
@@ -184,6 +185,37 @@ final class QuotaTest {
     assertThat(findings).map(Health.Finding::code).containsOnly("delivery-throttled");
     assertThat(findings).allMatch(each -> each.source().contains("limited"));
     assertThat(findings).allMatch(each -> each.problem().contains("or is overloaded"));
+  }
+
+  @Test
+  void retriesBetweenTheMessagesOfOneOldBatch_areNotTakenForADispatchRate(PulsarNode node)
+      throws Exception {
+    String topic = topic("batch");
+    AtomicInteger calls = new AtomicInteger();
+    try (PulsarClient client = PulsarClient.builder().serviceUrl(node.serviceUrl()).build();
+        FaultProxy proxy = node.openProxy();
+        PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
+      BrokerFixture.from(messaging, topic)
+          .rateLimit(RateLimit.messagesPerSecond(4))
+          .retryDelays(Duration.ofMillis(100))
+          .start(
+              delivery -> {
+                if (calls.incrementAndGet() % 10 == 0) {
+                  throw new IllegalStateException("caused by the test");
+                }
+              });
+      var producer =
+          client.newProducer().topic(topic).batchingMaxPublishDelay(1, TimeUnit.HOURS).create();
+      var unused = Stream.generate(() -> producer.sendAsync(new byte[1])).limit(200).toList();
+
+      proxy.stall();
+      producer.flush();
+      Thread.sleep(1_500); // a quota holds back messages for about this long
+      proxy.unstall();
+      watchUntil(messaging, () -> calls.get() > 70);
+    }
+
+    assertThat(findings).map(Health.Finding::code).doesNotContain("delivery-throttled");
   }
 
   /** The confirm window and the simulated broker rely on this. */
