@@ -121,4 +121,48 @@ class PeakSecondTest {
 
     assertThat(peaks.lastSecond(5 * SECOND)).isEqualTo(7);
   }
+
+  @Test
+  void recordingAnAmount_allocatesNoMemory() {
+    PeakSecond peaks = new PeakSecond(0);
+    var threads =
+        (com.sun.management.ThreadMXBean) java.lang.management.ManagementFactory.getThreadMXBean();
+    long now = 0;
+    for (int i = 0; i < 20_000; i++) {
+      peaks.add(now += MILLI, 1);
+    }
+
+    long before = threads.getCurrentThreadAllocatedBytes();
+    for (int i = 0; i < 20_000; i++) {
+      peaks.add(now += MILLI, 1);
+    }
+    long allocated = threads.getCurrentThreadAllocatedBytes() - before;
+
+    // The measurement itself allocates some memory, but less than a byte for each call.
+    assertThat(allocated).isLessThan(20_000);
+  }
+
+  @Test
+  void average_coversAtMostTheLastMinute() {
+    PeakSecond peaks = new PeakSecond(0);
+    for (int second = 0; second <= 2; second++) {
+      peaks.add(second * SECOND, 100);
+    }
+    assertThat(peaks.reading(2_495 * SECOND / 1_000).average()).isEqualTo(300 / 2.5);
+    for (int second = 3; second <= 100; second++) {
+      peaks.add(second * SECOND, 100);
+    }
+
+    PeakSecond.Reading reading = peaks.reading(100_495 * SECOND / 1_000);
+    assertThat(reading.average()).isEqualTo(6_000 / 59.5);
+  }
+
+  @Test
+  void rateOfTheLastSecond_isZeroAfterASilentSecond() {
+    PeakSecond peaks = new PeakSecond(0);
+    peaks.add(0, 7);
+
+    assertThat(peaks.lastSecond(SECOND)).isEqualTo(7);
+    assertThat(peaks.lastSecond(SECOND + SECOND / 100)).isZero();
+  }
 }
