@@ -128,6 +128,11 @@ public final class EvenRateLimit {
         : Math.max(0, untilLastPermit - (permitsPerMessage - 1) * cycleNanos);
   }
 
+  /** Returns whether a turn that was due this long ago may have gone to another message since. */
+  boolean hasExpired(long lateNanos) {
+    return !countsBytes && lateNanos > Math.max(SECOND.toNanos(), permitsPerMessage * cycleNanos);
+  }
+
   /** Keeps the next message at its distance from one that starts later than it was allowed to. */
   void startsLate(long nanos, String partition) {
     if (!countsBytes && nanos >= cycleNanos) {

@@ -8,12 +8,16 @@ import org.jspecify.annotations.Nullable;
  * <p>A reservation cannot be undone. So if its message times out or is requeued, the next message
  * takes it over where it fits. Otherwise messages that time out one after the other could use up a
  * low limit, and none would ever be sent. Not thread-safe.
+ *
+ * <p>A turn that has long passed is reserved again, or all who share a limit would start together
+ * after a pause. That happens only once, so that a consumer that rarely polls still gets messages.
  */
 final class Reservation {
   private final EvenRateLimit limit;
   private @Nullable Object message; // null if nothing is reserved
   private String partition = "";
   private long dueNanos;
+  private boolean renewed;
 
   Reservation(EvenRateLimit limit) {
     this.limit = limit;
@@ -21,11 +25,13 @@ final class Reservation {
 
   /** Reserves a turn unless there is one. Returns false if the caller must try again later. */
   boolean makeFor(Object next, int bytes, String nextPartition, long now) {
-    if (!fits(next, nextPartition)) {
+    boolean fits = fits(next, nextPartition);
+    if (!fits || (!renewed && limit.hasExpired(now - dueNanos))) {
       long wait = limit.reserve(bytes, nextPartition);
       if (wait < 0) {
         return false;
       }
+      renewed = fits;
       partition = nextPartition;
       dueNanos = now + wait;
     }

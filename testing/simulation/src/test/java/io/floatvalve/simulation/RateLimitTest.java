@@ -9,6 +9,7 @@ import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
 import io.floatvalve.Message;
+import io.floatvalve.MessageConsumer;
 import io.floatvalve.Metric;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PullConsumer;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,6 +71,47 @@ final class RateLimitTest {
 
     assertThat(starts).hasSize(8);
     assertThat(mostWithin(0.95)).isEqualTo(1);
+  }
+
+  @Test
+  void consumersThatShareALimit_doNotStartTogetherAfterAPause() {
+    store(1_000);
+    Instance instance = connect();
+    var limit = RateLimit.messages(12, MINUTE);
+    var consumers =
+        Stream.generate(() -> instance.consumer("q").rateLimit(limit).start(this::handle))
+            .limit(8)
+            .toList();
+    Time.sleep(22);
+
+    consumers.forEach(each -> each.pause(MINUTE));
+    Time.sleep(60);
+    starts.clear();
+    consumers.forEach(MessageConsumer::resume);
+    Time.sleep(58);
+
+    assertThat(starts).hasSize(12);
+    assertThat(mostWithin(4.9)).isEqualTo(1);
+  }
+
+  @Test
+  void slowPullerOfASharedLimit_stillGetsMessages() throws InterruptedException {
+    store(1_000);
+    Instance instance = connect();
+    var limit = RateLimit.messagesPerSecond(1);
+    instance.consumer("q").rateLimit(limit).start(delivery -> {});
+    var consumer = instance.consumer("q").rateLimit(limit).pull();
+
+    for (int round = 0; round < 12; round++) {
+      Time.sleep(10);
+      Delivery<byte[]> next = consumer.poll(Duration.ofMillis(100));
+      if (next != null) {
+        handle(next);
+        next.ack();
+      }
+    }
+
+    assertThat(starts).hasSizeGreaterThanOrEqualTo(3);
   }
 
   @ParameterizedTest
@@ -221,6 +264,36 @@ final class RateLimitTest {
     Time.sleep(65);
 
     assertThat(starts).hasSize(11);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {60, 20})
+  void failingKey_isNoReasonForIdleHandlers_whileOtherKeysUseUpTheLimit(int perMinute) {
+    for (int i = 0; i < 1_000; i++) {
+      time.broker.store("q", Message.builder(new byte[1]).key("k" + i % 3).build());
+    }
+    Instance instance = connect();
+
+    instance
+        .consumer("q")
+        .orderedBy(Message::key)
+        .rateLimit(RateLimit.messages(perMinute, MINUTE))
+        .start(
+            delivery -> {
+              handle(delivery);
+              if ("k0".equals(delivery.message().key())) {
+                throw new ArithmeticException();
+              }
+            });
+
+    while (Time.now() < 240) {
+      Time.sleep(0.7);
+      assertThat(instance.health().findings())
+          .as("after %s s", Time.now())
+          .map(Health.Finding::code)
+          .doesNotContain("handlers-idle");
+    }
+    assertThat(starts).hasSizeGreaterThanOrEqualTo(4 * perMinute - 2);
   }
 
   @Test
