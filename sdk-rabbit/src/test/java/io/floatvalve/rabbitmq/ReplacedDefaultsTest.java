@@ -26,6 +26,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Faults that amqp-client survives with a default that Floatvalve replaces. */
 @NeedsRabbit
@@ -126,8 +128,10 @@ final class ReplacedDefaultsTest {
   }
 
   /** Each new channel would bring the prefetched messages closer to the delivery limit. */
-  @Test
-  void deliveriesThatKeepThrowing_stopTheConsumer_beforeTheBrokerDropsMessages() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"", ".retry"})
+  void deliveriesThatKeepThrowing_stopTheConsumer_beforeTheBrokerDropsMessages(String suffix)
+      throws Exception {
     NoOpMetricsCollector fails =
         new NoOpMetricsCollector() {
           @Override
@@ -141,15 +145,15 @@ final class ReplacedDefaultsTest {
             .connectionFactory(factory -> factory.setMetricsCollector(fails));
     try (ConsumerFixture fixture = new ConsumerFixture(node, builder)) {
       String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 4));
-      fixture.publish(queue, 0, 20);
 
       fixture.messaging.consumer(queue).prefetch(10).start(each -> {});
+      fixture.publish(queue + suffix, 0, 20);
 
       eventually()
           .untilAsserted(
               () -> assertThat(fixture.messaging.explain()).contains("restart the consumer"));
       assertThat(fixture.messaging.health().status()).isEqualTo(Health.Status.DOWN);
-      eventually().during(Duration.ofSeconds(2)).until(() -> fixture.ready(queue) == 20);
+      eventually().during(Duration.ofSeconds(2)).until(() -> fixture.ready(queue + suffix) == 20);
     }
   }
 

@@ -28,6 +28,7 @@ final class CommonFindings {
         switch (kind) {
               case UNREACHABLE -> "not connected to the broker: ";
               case UNAVAILABLE -> "a part of the broker is unavailable: ";
+              case INVALID -> "cannot open the connection or channel: ";
               default -> "the broker refuses the connection or channel: ";
             }
             + (lastLoss.isEmpty() ? "connecting" : lastLoss),

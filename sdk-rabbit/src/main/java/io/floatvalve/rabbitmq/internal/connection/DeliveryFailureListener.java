@@ -1,13 +1,17 @@
 package io.floatvalve.rabbitmq.internal.connection;
 
-/** A channel's default consumer that can end its channel without harming the others. */
+/** A channel's default consumer that knows which consumer a failed delivery belongs to. */
 public interface DeliveryFailureListener {
-  /** The reason for such an end, unless the heap was full. */
+  /** The reason for such a failure, unless the heap was full. */
   String REASON = "a delivery has thrown an exception in RabbitMQ's client";
 
   /**
    * Called on the reader thread if a delivery has thrown, for example in a collector of the
    * application. The channel must send no further acknowledgement, and must be closed.
    */
-  void deliveryFailed(Throwable failure);
+  void deliveryFailed(String reason);
+
+  static String reasonOf(Throwable failure) {
+    return failure instanceof OutOfMemoryError ? "a delivery has run out of memory" : REASON;
+  }
 }

@@ -42,8 +42,7 @@ public final class UnregisteredTags extends DefaultConsumer implements DeliveryF
   }
 
   @Override
-  public void deliveryFailed(Throwable failure) {
-    listener.closeAfterFailure(
-        false, failure instanceof OutOfMemoryError ? "a delivery has run out of memory" : REASON);
+  public void deliveryFailed(String reason) {
+    listener.closeAfterFailure(false, reason);
   }
 }

@@ -7,6 +7,7 @@ import com.rabbitmq.client.Envelope;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.ConnectionTimer;
+import io.floatvalve.rabbitmq.internal.connection.DeliveryFailureListener;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker;
 import io.floatvalve.rabbitmq.internal.message.DeliveryTracker.ConsumerDeliveries;
@@ -43,7 +44,7 @@ final class RetryChannel implements AckSender.Subscription {
       Map.of("x-consumer-timeout", Duration.ofDays(7).toMillis());
 
   /** Is called on the reader thread of RabbitMQ's client, without the lock of the channel. */
-  interface Listener {
+  interface Listener extends DeliveryFailureListener {
     void received(RetryMessage message);
 
     void cancelledByBroker(RetryChannel channel);
@@ -218,7 +219,7 @@ final class RetryChannel implements AckSender.Subscription {
     return "RetryChannel[" + queue + "]";
   }
 
-  private final class Deliveries extends DefaultConsumer {
+  private final class Deliveries extends DefaultConsumer implements DeliveryFailureListener {
     Deliveries() {
       super(channel);
     }
@@ -242,6 +243,11 @@ final class RetryChannel implements AckSender.Subscription {
     @Override
     public void handleCancel(String tag) {
       listener.cancelledByBroker(RetryChannel.this);
+    }
+
+    @Override
+    public void deliveryFailed(String reason) {
+      listener.deliveryFailed(reason);
     }
   }
 }
