@@ -96,7 +96,11 @@ public final class RateLimits {
       }
       longest = Math.max(longest, each.nanosLeft(now));
     }
-    if (longest == 0) {
+    if (longest > 0) {
+      for (Reservation each : reservations) {
+        each.postponeTo(now + longest);
+      }
+    } else {
       for (int i = 0; i < reservations.length; i++) {
         reservations[i].use(now);
         meters[i].add(bytes, partition, now);

@@ -45,6 +45,11 @@ final class Reservation {
         && (!limit.isByPartition() || partition.equals(nextPartition));
   }
 
+  /** A message that waits for another limit is not late, or it would use up this one twice. */
+  void postponeTo(long nanos) {
+    dueNanos = nanos;
+  }
+
   long nanosLeft(long now) {
     return dueNanos - now;
   }

@@ -94,6 +94,22 @@ final class RateLimitTest {
     assertThat(mostWithin(4.9)).isEqualTo(1);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {4, 10})
+  void consumersThatShareTwoLimits_reachTheLowerOne(int consumers) {
+    store(1_000);
+    Instance instance = connect();
+    RateLimit[] limits = {RateLimit.messages(100, MINUTE), RateLimit.messagesPerSecond(2)};
+
+    for (int i = 0; i < consumers; i++) {
+      instance.consumer("q").rateLimit(limits).start(this::handle);
+    }
+    Time.sleep(119.9);
+
+    assertThat(starts.size()).isBetween(198, 200);
+    assertThat(mostWithin(0.95)).isEqualTo(2);
+  }
+
   @Test
   void slowPullerOfASharedLimit_stillGetsMessages() throws InterruptedException {
     store(1_000);
@@ -294,6 +310,31 @@ final class RateLimitTest {
           .doesNotContain("handlers-idle");
     }
     assertThat(starts).hasSizeGreaterThanOrEqualTo(4 * perMinute - 2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 2, 2", "2, 5, 1"})
+  void fewSlowKeys_areReported_ifTheyStayFarBelowTheLimit(int keys, int seconds, int perSecond) {
+    for (int i = 0; i < 200; i++) {
+      time.broker.store("q", Message.builder(new byte[1]).key("k" + i % keys).build());
+    }
+    Instance instance = connect();
+
+    instance
+        .consumer("q")
+        .orderedBy(Message::key)
+        .rateLimit(RateLimit.messagesPerSecond(perSecond))
+        .start(delivery -> Time.sleep(seconds));
+    Time.sleep(20);
+
+    while (Time.now() < 60) {
+      time.broker.store("q", Message.builder(new byte[1]).key("k0").build());
+      Time.sleep(0.3);
+      assertThat(instance.health().findings())
+          .as("after %s s", Time.now())
+          .map(Health.Finding::code)
+          .contains("handlers-idle");
+    }
   }
 
   @Test
