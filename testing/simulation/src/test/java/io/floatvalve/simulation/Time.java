@@ -6,22 +6,22 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /** Waits and threads for scenarios. All times are simulated seconds. */
-final class Time {
+public final class Time {
   /** An ordinary scenario fails if it takes longer. */
   static final Duration LIMIT = Duration.ofHours(3);
 
   private Time() {}
 
-  static double now() {
+  public static double now() {
     return World.seconds();
   }
 
-  static Duration seconds(double seconds) {
+  public static Duration seconds(double seconds) {
     return Duration.ofNanos((long) (seconds * 1e9));
   }
 
   /** Ignores interrupts, as most JDBC drivers do. */
-  static void sleep(double seconds) {
+  public static void sleep(double seconds) {
     double end = now() + seconds;
     while (now() < end) {
       boolean unused = Thread.interrupted();
@@ -30,7 +30,7 @@ final class Time {
   }
 
   /** Returns whether a condition has become true within this time. */
-  static boolean within(double seconds, BooleanSupplier condition) {
+  public static boolean within(double seconds, BooleanSupplier condition) {
     double start = now();
     while (!condition.getAsBoolean()) {
       if (now() - start > seconds) {
@@ -42,7 +42,7 @@ final class Time {
   }
 
   /** An exception of the task fails the scenario. */
-  static Thread inBackground(Runnable task) {
+  public static Thread inBackground(Runnable task) {
     Thread thread = new Thread(task, "application");
     thread.start();
     return thread;
