@@ -174,6 +174,28 @@ final class RetriesBesideNewMessagesTest {
     assertThat(delay(90)).isLessThan(IN_TIME);
   }
 
+  /** The retries need 12 of the 16 handlers, and a new message comes every 33 ms. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void postponedMessages_useTheHandlersThatNewOnesLeaveIdle(boolean inMemory) {
+    List<Double> handled = new ArrayList<>();
+    var unused =
+        consumer(inMemory)
+            .start(
+                delivery -> {
+                  if (delivery.attempt() == 1) {
+                    delivery.retryAfter(Time.seconds(1));
+                  } else {
+                    Time.sleep(0.4);
+                    handled.add(Time.now());
+                  }
+                });
+
+    publish(30, 20, 1);
+
+    assertThat(handled).hasSizeGreaterThan(20 * 30 - 50);
+  }
+
   @Test
   void messagesThatABatchHandlerRetries_keepSharingBatches() {
     List<Integer> sizes = new ArrayList<>();
