@@ -36,6 +36,9 @@ public final class EvenRateLimit {
     EvenRateLimit limiter();
   }
 
+  /** The whole topic, or one partition. */
+  private record Lane(RateLimiter turns, LastPeriod started) {}
+
   private final long count;
   private final Duration per;
   private final boolean countsBytes;
@@ -43,8 +46,8 @@ public final class EvenRateLimit {
   private final int permitsPerMessage;
   private final long cycleNanos;
   private final RateLimiterConfig config;
-  private final RateLimiter shared;
-  private final Map<String, RateLimiter> partitions = new ConcurrentHashMap<>();
+  private final Lane shared;
+  private final Map<String, Lane> partitions = new ConcurrentHashMap<>();
 
   private EvenRateLimit(long count, Duration per, boolean countsBytes, boolean byPartition) {
     this.count = count;
@@ -62,7 +65,11 @@ public final class EvenRateLimit {
             .limitRefreshPeriod(Duration.ofNanos(cycleNanos))
             .timeoutDuration(Duration.ofNanos((long) (MAX_RESERVED * nanosPerPermit)))
             .build();
-    this.shared = RateLimiter.of("all", config);
+    this.shared = newLane("all");
+  }
+
+  private Lane newLane(String name) {
+    return new Lane(RateLimiter.of(name, config), new LastPeriod(per, System.nanoTime()));
   }
 
   public static EvenRateLimit ofMessages(long perSecond) {
@@ -122,7 +129,7 @@ public final class EvenRateLimit {
    *     caller must try again later
    */
   public long reserve(int bytes, String partition) {
-    long untilLastPermit = limiterOf(partition).reservePermission(permits(bytes));
+    long untilLastPermit = laneOf(partition).turns.reservePermission(permits(bytes));
     return untilLastPermit < 0
         ? untilLastPermit
         : Math.max(0, untilLastPermit - (permitsPerMessage - 1) * cycleNanos);
@@ -137,14 +144,36 @@ public final class EvenRateLimit {
   void startsLate(long nanos, String partition) {
     if (!countsBytes && nanos >= cycleNanos) {
       int missed = (int) Math.min(permitsPerMessage, nanos / cycleNanos);
-      long unused = limiterOf(partition).reservePermission(missed);
+      long unused = laneOf(partition).turns.reservePermission(missed);
     }
   }
 
-  private RateLimiter limiterOf(String partition) {
-    return byPartition
-        ? partitions.computeIfAbsent(partition, name -> RateLimiter.of(name, config))
-        : shared;
+  /** Counts messages or bytes that start. See {@link LastPeriod} for {@code ofBatches}. */
+  void countStart(long amount, String partition, boolean ofBatches, long now) {
+    laneOf(partition).started.add(amount, ofBatches, now);
+  }
+
+  /** Returns how long it takes until the last period has space for these messages or bytes. */
+  long nanosUntilSpace(long amount, String partition, long now) {
+    return laneOf(partition).started.nanosUntilAtMost(count - amount, now);
+  }
+
+  /** Returns how early a message may start. The turns of that time fit into one period. */
+  long longestEarlyNanos() {
+    return Math.max(0, per.toNanos() - 2 * cycleNanos);
+  }
+
+  /** Returns the seconds from the turn of such a message to that of the next. */
+  double secondsFor(int bytes) {
+    return amountOf(bytes) / perSecond();
+  }
+
+  int amountOf(int bytes) {
+    return countsBytes ? bytes : 1;
+  }
+
+  private Lane laneOf(String partition) {
+    return byPartition ? partitions.computeIfAbsent(partition, this::newLane) : shared;
   }
 
   /** Returns the nanoseconds that a message must wait even if no other message uses the limit. */

@@ -11,7 +11,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Combines the rate limits of one publisher or consumer: a message is delayed until all of them
  * allow it. Each limit has a {@link Reservation} for the waiting message, so that asking again does
- * not use it up twice, and a {@link LimitMeter}. Not thread-safe.
+ * not use it up twice, and a {@link LimitMeter}.
+ *
+ * <p>A message passes the lowest limit first, and only then reserves its turn in the next one. A
+ * turn that it reserved sooner would pass while it waits, and all who share the higher limit could
+ * then start together. Not thread-safe.
  */
 public final class RateLimits {
   private static final long TRY_AGAIN_NANOS = 100_000_000;
@@ -20,6 +24,8 @@ public final class RateLimits {
   private final Reservation[] reservations;
   private final LimitMeter[] meters;
   private final boolean dependOnPartition;
+  private final boolean ofBatches;
+  private @Nullable Reservation awaited; // what has delayed the last message that has asked
 
   /**
    * Combines rate limits.
@@ -28,6 +34,12 @@ public final class RateLimits {
    *     the same objects share their rates
    */
   public RateLimits(List<RateLimit> limits, long now) {
+    this(limits, /* ofBatches= */ false, now);
+  }
+
+  /** {@code ofBatches} says that they belong to a consumer with a batch handler. */
+  public RateLimits(List<RateLimit> limits, boolean ofBatches, long now) {
+    this.ofBatches = ofBatches;
     this.limits = limitersOf(limits);
     this.reservations = this.limits.stream().map(Reservation::new).toArray(Reservation[]::new);
     this.meters =
@@ -89,24 +101,62 @@ public final class RateLimits {
    * @param partition the partition of the topic to which the message is sent
    */
   public long nanosUntilAdmitted(Object message, int bytes, String partition, long now) {
-    long longest = 0;
+    return nanosUntilAdmitted(message, bytes, partition, 0, now);
+  }
+
+  /** The same for a message of a batch, which may start up to {@code earlyNanos} before its turn. */
+  public long nanosUntilAdmitted(
+      Object message, int bytes, String partition, long earlyNanos, long now) {
+    sortLowestFirst(bytes);
+    for (int i = 0; i < reservations.length; i++) {
+      Reservation next = reservations[i];
+      boolean reserved = next.makeFor(message, bytes, partition, now);
+      long wait = reserved ? next.nanosLeft(earlyNanos, now) : TRY_AGAIN_NANOS;
+      if (wait > 0) {
+        for (int earlier = 0; earlier < i; earlier++) {
+          reservations[earlier].postponeTo(now + wait);
+        }
+        awaited = next;
+        return wait;
+      }
+    }
+    awaited = null;
+    for (int i = 0; i < reservations.length; i++) {
+      reservations[i].use(ofBatches, now);
+      meters[i].add(bytes, partition, now);
+    }
+    return 0;
+  }
+
+  /** Which limit is lower can depend on the size of the message. */
+  private void sortLowestFirst(int bytes) {
+    for (int i = 1; i < reservations.length; i++) {
+      for (int j = i; j > 0 && reservations[j].isLowerThan(reservations[j - 1], bytes); j--) {
+        Reservation lower = reservations[j];
+        reservations[j] = reservations[j - 1];
+        reservations[j - 1] = lower;
+      }
+    }
+  }
+
+  /** Must be called when a batch handler gets the messages that were admitted. */
+  public void batchStarts(long now) {
     for (Reservation each : reservations) {
-      if (!each.makeFor(message, bytes, partition, now)) {
-        return TRY_AGAIN_NANOS;
-      }
-      longest = Math.max(longest, each.nanosLeft(now));
+      each.batchStarts(now);
     }
-    if (longest > 0) {
-      for (Reservation each : reservations) {
-        each.postponeTo(now + longest);
-      }
-    } else {
-      for (int i = 0; i < reservations.length; i++) {
-        reservations[i].use(now);
-        meters[i].add(bytes, partition, now);
-      }
-    }
-    return longest;
+  }
+
+  /** Returns whether the last message that has asked was not admitted. */
+  public boolean hasWaitingMessage() {
+    return awaited != null;
+  }
+
+  /**
+   * Returns how long the waiting message lacks only space in the last period. Returns 0 if that
+   * takes until {@code earlyNanos} after its batch was opened, or longer.
+   */
+  public long nanosUntilSpace(long openedNanos, long earlyNanos, long now) {
+    return awaited == null ? 0 : awaited.nanosUntilSpace(openedNanos, earlyNanos, now);
   }
 
   /**

@@ -110,6 +110,30 @@ final class RateLimitTest {
     assertThat(mostWithin(0.95)).isEqualTo(2);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"consumers", "publishers", "bytes"})
+  void usersWithLowLimitsOfTheirOwn_keepTheLimitThatTheyShare(String kind) {
+    Instance instance = connect();
+    var shared = RateLimit.messagesPerSecond(2);
+    for (int i = 0; i < 12; i++) {
+      var own = kind.equals("bytes") ? RateLimit.bytesPerSecond(100) : RateLimit.messages(6, MINUTE);
+      if (kind.equals("consumers")) {
+        instance.consumer("q").rateLimit(shared, own).start(this::handle);
+        continue;
+      }
+      var publisher = instance.publisher("q").rateLimit(shared, own).timeout(HOUR).open();
+      for (int message = 0; message < 5; message++) {
+        var unused = publisher.publishAsync(new byte[1_000]).thenRun(() -> starts.add(Time.now()));
+      }
+    }
+    store(60);
+
+    Time.sleep(60);
+
+    assertThat(starts).hasSizeGreaterThanOrEqualTo(48);
+    assertThat(mostWithin(0.95)).isLessThanOrEqualTo(2);
+  }
+
   @Test
   void slowPullerOfASharedLimit_stillGetsMessages() throws InterruptedException {
     store(1_000);

@@ -30,6 +30,7 @@ public final class TimedCall {
 
   private enum State {
     RUNNING,
+    SUSPENDED,
     TIMED_OUT,
     NOT_ENDING
   }
@@ -66,6 +67,11 @@ public final class TimedCall {
     restart(ofPart, Thread.currentThread());
   }
 
+  /** Stops the clock until {@link #endPart}, while the next part waits for a rate limit. */
+  public synchronized void suspend() {
+    state = State.SUSPENDED;
+  }
+
   public synchronized void endPart() {
     restart(messages, worker);
     boolean unused = Thread.interrupted(); // the next part must not be interrupted
@@ -96,7 +102,7 @@ public final class TimedCall {
 
   /** Returns whether {@link #expire} has something to do. */
   public boolean isDue(long now) {
-    return state != State.NOT_ENDING
+    return (state == State.RUNNING || state == State.TIMED_OUT)
         && now - sinceNanos >= (state == State.RUNNING ? limit.toNanos() : GRACE_NANOS);
   }
 
