@@ -41,6 +41,10 @@ final class JavadocTest {
   /** The first sentence must be more than a block tag or a copy of the overridden method's. */
   private static final Pattern OWN_TEXT = Pattern.compile("\\s*(?!\\{@inheritDoc})[^@\\s]");
 
+  /** A setting has one text, in the common builder. A broker's builder may only add to it. */
+  private static final Pattern BUILDER_OF_A_BROKER =
+      Pattern.compile("^(?:Rabbit|Pulsar)(?=(?:Consumer|Publisher)Builder\\.)");
+
   /** Declares the names that the examples use, but do not declare. */
   private static final String CLASS_OF_AN_EXAMPLE =
       """
@@ -132,9 +136,25 @@ final class JavadocTest {
   void publicTypesAndMethods_haveATextOfTheirOwn() {
     assertThat(JAVADOC.keySet())
         .contains("Messaging.close()")
+        .filteredOn(name -> !overridesCommonSetting(name))
         .filteredOn(name -> !OWN_TEXT.matcher(JAVADOC.get(name)).lookingAt())
         .as("without Javadoc")
         .isEmpty();
+  }
+
+  @Test
+  void buildersOfTheBrokers_inheritTheTextOfEachCommonSetting() {
+    assertThat(JAVADOC.keySet())
+        .filteredOn(JavadocTest::overridesCommonSetting)
+        .contains("RabbitConsumerBuilder.ordered()", "PulsarPublisherBuilder.name(String name)")
+        .filteredOn(name -> !JAVADOC.get(name).strip().startsWith("{@inheritDoc}"))
+        .as("not beginning with {@inheritDoc}")
+        .isEmpty();
+  }
+
+  private static boolean overridesCommonSetting(String name) {
+    Matcher broker = BUILDER_OF_A_BROKER.matcher(name);
+    return broker.find() && JAVADOC.containsKey(name.substring(broker.end()));
   }
 
   @Test
