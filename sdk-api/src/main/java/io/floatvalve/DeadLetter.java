@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param origin the queue or topic in which it failed; null if unknown
  * @param reason why it failed; empty if unknown
  * @param attempts how often a handler received it; 0 if unknown
- * @param failedAt when it failed; null if unknown
+ * @param failedAt when it failed; null if unknown, as for the dead letters of Spring
  */
 public record DeadLetter(
     Message message,

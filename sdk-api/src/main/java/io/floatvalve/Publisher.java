@@ -75,13 +75,12 @@ public interface Publisher<T> extends AutoCloseable {
   void publishAll(Iterable<? extends T> values);
 
   /**
-   * Puts a message in the send queue, and returns a future of its outcome. See {@link Publisher}
-   * for how its callbacks run. The message keeps the JVM alive until it has an outcome, unless it
-   * comes from a daemon thread, such as a virtual thread or that of a callback.
+   * Puts a message in the send queue, and returns a future of its outcome.
    *
    * <p><b>The future also completes normally if the message was not confirmed.</b> So check the
    * outcome, or put {@code thenApply(PublishOutcome::orThrow)} before a step such as {@code
-   * thenRun}, {@code thenCompose} or {@code allOf}.
+   * thenRun}, {@code thenCompose} or {@code allOf}. See {@link Publisher} for how such callbacks
+   * run. An exception in a callback only fails the future of that step.
    *
    * <p>If the queue is full, or the broker has confirmed too slowly for some seconds, the call
    * blocks until there is space, or until the {@linkplain PublisherBuilder#timeout timeout} ends.
@@ -89,9 +88,9 @@ public interface Publisher<T> extends AutoCloseable {
    * {@link PublisherBuilder#memoryLimit memoryLimit}, and beyond that the outcome is {@code
    * NotSent(QUEUE_FULL)}.
    *
-   * <p>An exception in a callback only fails the future that {@code thenAccept} has returned. If
-   * {@code main} ends without {@code close}, the JVM waits for the callbacks as {@code close} does.
-   * {@code System.exit} waits for neither outcomes nor callbacks.
+   * <p>If {@code main} ends without {@code close}, the JVM still waits for the outcome and the
+   * callbacks, unless the message comes from a daemon thread, such as a virtual thread or that of a
+   * callback. {@code System.exit} waits for neither.
    */
   CompletableFuture<PublishOutcome> publishAsync(T value);
 

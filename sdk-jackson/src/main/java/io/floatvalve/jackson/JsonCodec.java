@@ -17,29 +17,26 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Encodes values as JSON, and decodes them again, with Jackson. Messages contain no class names:
- * the consumer decides the type. The JSON value {@code null} causes an exception. Missing fields
- * become null, so check them in the constructor of your record. Unknown fields are ignored, so a
- * publisher can add fields before its consumers know them.
+ * the consumer decides the type. A value of a subtype is written with all its fields. To decode it
+ * as that subtype, annotate the declared type with {@code @JsonTypeInfo}.
  *
- * <p>Charsets and gzip are read as by {@link Codec#text}. The first message without any known field
- * logs a warning. So does the first ignored field that resembles a member of the class. Unless you
- * pass a mapper, field names match in any case, the default values of Kotlin classes apply, times
- * can be seconds or milliseconds since 1970, and a fraction for an integer causes an exception.
+ * <p>Missing fields become null, so check them in the constructor of your record. Unknown fields
+ * are ignored, so a publisher can add fields before its consumers know them. The first message
+ * without any known field logs a warning, and so does the first ignored field that resembles a
+ * member of the class. A null value can be neither encoded nor decoded. Charsets and gzip are read
+ * as by {@link Codec#text}.
  *
  * <p>To read Kotlin classes, add {@code tools.jackson.module:jackson-module-kotlin} to the class
- * path. That does not change the JSON that is written.
+ * path. That does not change the JSON that is written, so existing consumers receive the same
+ * names. A few types need the module's own mapper:
  *
- * <p>A value of a subtype is written with all its fields. To decode it as that subtype, annotate
- * the declared type with {@code @JsonTypeInfo}.
+ * <ul>
+ *   <li>an unsigned number that is nullable, in a collection or too large for the signed type
+ *   <li>a value class in a collection or a nullable property, if its value is private or is itself
+ *       an object
+ * </ul>
  *
- * <p>A name that differs in case from its field is read in a second attempt, so a mapper with the
- * publisher's naming strategy is faster. A null value cannot be encoded.
- *
- * <p>Some types of Kotlin need the module's own mapper: an unsigned number that is nullable, in a
- * collection or too large for the signed type, and a value class in a collection or a nullable
- * property if its value is private or is itself an object. {@code kotlin.time.Duration} cannot be
- * read, so use {@code java.time.Duration}. Kotlin's names are not the default, because that would
- * change what existing consumers receive.
+ * <p>{@code kotlin.time.Duration} cannot be read, so use {@code java.time.Duration}.
  */
 public final class JsonCodec<T> implements Codec<T> {
   private final Function<Object, byte[]> writer;
@@ -99,13 +96,20 @@ public final class JsonCodec<T> implements Codec<T> {
         : writer.withRootName(type.getRawClass().getSimpleName());
   }
 
-  /** Returns a codec for a class, with Floatvalve's own Jackson mapper. */
+  /**
+   * Returns a codec for a class, with Floatvalve's own Jackson mapper. The default values of Kotlin
+   * classes apply, times can be seconds or milliseconds since 1970, and a fraction for an integer
+   * causes an exception.
+   *
+   * <p>Field names match in upper and lower case. A name that differs in case takes a second
+   * attempt, so a mapper with the publisher's naming strategy is faster.
+   */
   public static <T> JsonCodec<T> of(Class<T> type) {
     return withOwnMappers(type);
   }
 
   /**
-   * Returns a codec for a generic type, such as {@code JsonCodec.of(new
+   * Like {@link #of(Class)}, for a generic type, such as {@code JsonCodec.of(new
    * TypeReference<List<Order>>() {})}.
    */
   public static <T> JsonCodec<T> of(TypeReference<T> type) {

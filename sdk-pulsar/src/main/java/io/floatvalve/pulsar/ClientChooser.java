@@ -11,14 +11,14 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Spreads producers over the four Pulsar clients for publishing. The producers of one topic share a
  * client, because the broker throttles them together. Another topic gets the first client with the
- * fewest producers, so a further client starts only if all others are in use. Thread-safe.
+ * fewest producers, so a further client starts only if all others are in use. A topic keeps its
+ * client even if another one becomes free, and its partitions on one broker share a connection.
  *
  * <p>One client with {@code connectionsPerBroker} would not separate the topics, because each
  * partition and each lookup picks a connection at random. A producer counts until the request to
  * close it has succeeded or failed, because its connection may still be paused.
  *
- * <p>Topics keep sharing a client even if another one becomes free. The partitions of a topic on
- * one broker always share their connection.
+ * <p>Thread-safe.
  */
 final class ClientChooser {
   private record Use(String topic, Purpose client, CompletableFuture<?> ended) {}

@@ -202,8 +202,12 @@ public interface PulsarMessaging extends Messaging {
     Builder name(String name);
 
     /**
-     * Sets how long {@code close()} may take in total, and how long that of a single consumer waits
-     * for its handlers. Default: 25 s, and 30 s for a single consumer.
+     * Sets how long {@code close()} waits in total for running handlers and for the outcomes of
+     * published messages. If you set it, it also limits the {@code close()} of a single consumer.
+     * Default: 25 s, and 30 s for a single consumer.
+     *
+     * <p>Callbacks of futures can prolong {@code close()}: after the timeout, it still waits for
+     * them until none has ended for 3 seconds.
      */
     Builder closeTimeout(Duration timeout);
 

@@ -11,10 +11,8 @@ public final class RequestException extends MessagingException {
   /** Why a request has no usable reply. */
   public enum Reason {
     /**
-     * The request was never sent.
-     *
-     * <p>This is thrown at once if the request is invalid or the requester is closed, and otherwise
-     * after the timeout.
+     * The request was never sent. It fails at once if it is invalid or the requester is closed, and
+     * otherwise after the timeout.
      */
     NOT_SENT,
     /** The broker could not route the request to any queue. */

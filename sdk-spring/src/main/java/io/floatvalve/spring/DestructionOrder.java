@@ -29,12 +29,14 @@ import org.springframework.util.ClassUtils;
  * example, if Spring has created a pool, {@code Messaging}, a cache and a database, the order is:
  * cache, pool, {@code Messaging}, database.
  *
- * <p>The last jobs of a pool can still publish, but requesters may already be closed. While {@code
- * Messaging} stays open for them, a publisher closes after 2 to 4 s without a confirm, so that
- * blocked jobs can still save their messages. The shutdown waits for callbacks after each pool, and
- * after other beans until those waits have taken 3 s. After that, the callbacks of a
- * {@code @PreDestroy} method can rely only on the databases, unless its bean depends on {@code
- * Messaging}.
+ * <p>So the last jobs of a pool can still publish, although requesters may already be closed. While
+ * {@code Messaging} stays open for those jobs, a publisher closes after 2 to 4 s without a confirm,
+ * so that blocked jobs can still save their messages.
+ *
+ * <p>Callbacks of publish futures may need other beans, so this class waits for them after each
+ * pool. It also waits after other beans, but for only 3 s in total. Once that time is used up, the
+ * callbacks of a {@code @PreDestroy} method can rely only on the databases, unless its bean depends
+ * on {@code Messaging}.
  */
 final class DestructionOrder {
   /** While a job keeps publishing, the wait after each further bean would find new messages. */

@@ -26,27 +26,23 @@ import java.lang.annotation.Target;
  * to {@code orders.dead}. The consumer starts and stops with the application context.
  *
  * <p>The method returns {@code void} and has one parameter: {@code T} or {@code Delivery<T>}, or a
- * {@code List} of one of these for batches. A bean of type {@code Codec<T>} decodes the messages.
- * Without one, {@code String} is text, {@code byte[]} and {@code Message} are not decoded, and all
- * other types are read by {@link JsonCodecs}. A {@code String} or {@code byte[]} that a JSON
- * converter of Spring wrote is decoded. For a sealed type, the header {@code __TypeId__} chooses a
- * permitted subclass. A value that fails {@code @Valid} or {@code @Validated} is treated like a
- * message that cannot be decoded.
+ * {@code List} of one of these for batches. With another signature, or with {@code @Header} on the
+ * parameter, the application fails to start. Other annotations that have no effect cause a warning
+ * at startup.
+ *
+ * <p>A bean of type {@code Codec<T>} decodes the messages. Without one, {@code String} is text,
+ * {@code byte[]} and {@code Message} are not decoded, and all other types are read by {@link
+ * JsonCodecs}. A {@code String} or {@code byte[]} that a JSON converter of Spring wrote is decoded.
+ * For a sealed type, the header {@code __TypeId__} must name a permitted subclass. A value that
+ * fails {@code @Valid} or {@code @Validated} is treated like a message that cannot be decoded. But
+ * if the validator itself throws, the message is retried.
  *
  * <p>All attributes accept property placeholders, but no expressions. The properties {@code
  * floatvalve.consumers.NAME.*} replace the attributes, and have further settings. Those of {@code
  * floatvalve.defaults.consumer.*} apply to settings that have neither an attribute nor such a
- * property.
- *
- * <p>If the method has an unsupported signature, or {@code @Header} on its parameter, the
- * application fails to start. Other annotations that have no effect cause a warning at startup. For
- * a sealed type, a message that names none of its subclasses cannot be decoded. If a validator
- * itself throws, the message may still be valid, so it is retried.
- *
- * <p>The property {@code ordered=false} exempts a consumer from a default {@code ordered} or {@code
- * ordered-by-key}. With {@code discard-failed=false}, it ignores a default {@code dead-letter} and
- * {@code max-attempts} too. A consumer with {@code no-retry-on} must dead-letter or discard, or it
- * fails to start.
+ * property. To exempt a consumer from a default order, set {@code ordered=false}. To exempt it from
+ * a default {@code dead-letter}, {@code discard-failed} and {@code max-attempts}, set {@code
+ * discard-failed=false}. It then fails to start if it has {@code no-retry-on}.
  */
 @Documented
 @Target(ElementType.METHOD)

@@ -20,11 +20,17 @@ import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
  * keeps Spring's consumers, and logs the reason when it starts. With {@code
  * floatvalve.rabbit-listeners=false}, all listeners do.
  *
- * <p>The consumer tag of a message is the listener's ID. If a listener calls {@code basicRecover}
- * on its {@code Channel}, the message is requeued. So it is after {@code close} or {@code abort},
- * unless the listener catches the exception. After {@code basicGet}, {@code basicConsume}, {@code
- * basicCancel} or {@code txSelect}, the listener stops even if it catches the exception, and health
- * reports {@code listener-stopped}. Its messages stay in the queue.
+ * <p>A listener can take a {@code Channel} as its parameter, and the consumer tag of its messages
+ * is the listener's ID. Some methods of that channel are not supported:
+ *
+ * <ul>
+ *   <li>After {@code basicRecover}, the message is requeued.
+ *   <li>{@code close} and {@code abort} throw, so the message is requeued unless the listener
+ *       catches the exception.
+ *   <li>After {@code basicGet}, {@code basicConsume}, {@code basicCancel} or {@code txSelect}, the
+ *       listener stops even if it catches the exception. Health reports {@code listener-stopped},
+ *       and its messages stay in the queue.
+ * </ul>
  */
 public class FloatvalveListenerContainerFactory extends SimpleRabbitListenerContainerFactory {
   /** Creates a factory with the defaults of spring-rabbit. It must become a bean. */

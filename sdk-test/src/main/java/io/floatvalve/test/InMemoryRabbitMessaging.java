@@ -20,12 +20,12 @@ public interface InMemoryRabbitMessaging extends InMemoryMessaging, RabbitMessag
    * Creates an instance without queues, and with the exchanges of a new broker, such as {@code
    * amq.topic}. Instances share nothing.
    *
-   * <p>Declaring a queue with a TTL, an expiry, a length limit, priorities or a single active
-   * consumer logs a warning, because they have no effect. Neither have a message's {@code
-   * expiration}, {@code consumerPriority} and a consumer's {@code exclusive()}. There is no retry
-   * queue, so {@code messages} shows waiting retries in the consumed queue. {@code nonDurable()}
-   * and an exchange's {@code autoDelete()} are only checked for conflicts with other declarations
-   * of the same name.
+   * <p>Some features of RabbitMQ are missing. A queue's TTL, expiry, length limit, priorities and
+   * single active consumer have no effect, and declaring them logs a warning. A message's {@code
+   * expiration} has no effect either, nor have a consumer's {@code consumerPriority} and {@code
+   * exclusive()}. There is no retry queue, so {@code messages} shows waiting retries in the
+   * consumed queue. {@code nonDurable()} and an exchange's {@code autoDelete()} are only checked
+   * for conflicts with other declarations of the same name.
    */
   static InMemoryRabbitMessaging create() {
     return new MemoryRabbitMessaging(

@@ -2,24 +2,23 @@ package io.floatvalve.internal.flow;
 
 /**
  * Keeps the {@link ConfirmWindow} of a bulk load as small as its rate allows, so that the other
- * publishers on the connection do not wait long behind it.
+ * publishers on the connection do not wait long behind it. The limit applies only while messages
+ * wait to be sent, or have just been waiting.
  *
  * <pre>
- *   limit = max(1,000 messages or 8 MiB, rate × max(75 ms, 3 × base latency))
+ * limit = max(1,000 messages or 8 MiB, rate × max(75 ms, 3 × base latency))
  * </pre>
  *
  * <p>The <i>base latency</i> is the time from sending to the confirm for a message that does not
- * wait behind others. For example, a load that a nearby RabbitMQ confirms at 30,000 messages per
- * second gets 2,250. The rate is measured in rounds of 75 ms, and at least of a round trip.
- *
- * <p>The limit applies only while messages wait to be sent, or have just been waiting. Not
- * thread-safe.
+ * wait behind others. The rate is measured in rounds of 75 ms, and at least of a round trip. For
+ * example, a load that a nearby RabbitMQ confirms at 30,000 messages per second gets 2,250. A
+ * distant broker needs the larger window, because a classic queue can confirm 2,000 messages in one
+ * frame and then sit idle.
  *
  * <p>If confirms suddenly become much slower during a load, the limit can stay too small. In a
  * simulation, a change from 40 to 500 ms left a fifth of the possible rate.
  *
- * <p>One frame of RabbitMQ can confirm 2,000 messages. A distant classic queue can thus confirm a
- * whole window at once and then sit idle, so a publisher needs a larger window there.
+ * <p>Not thread-safe.
  */
 final class BulkLimit {
   static final long MIN_MESSAGES = 1_000;

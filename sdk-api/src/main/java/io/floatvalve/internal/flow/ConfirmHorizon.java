@@ -10,11 +10,13 @@ package io.floatvalve.internal.flow;
  *
  * <p>The horizon must be well above the broker's own <i>delay</i>, which a smaller window would not
  * shorten. Otherwise the window would shrink with every round trip. For example, if RabbitMQ
- * confirms 5 s late, the horizon is 15 s. Not thread-safe.
+ * confirms 5 s late, the horizon is 15 s.
  *
  * <p>On Pulsar, a late confirm cannot be told from a quota. So a publisher with a backlog slows
  * down if confirms take longer than the horizon, and speeds up slowly if they take over 2 s, or
  * over a fifteenth of the timeout.
+ *
+ * <p>Not thread-safe.
  */
 final class ConfirmHorizon {
   private static final long SECOND = 1_000_000_000;

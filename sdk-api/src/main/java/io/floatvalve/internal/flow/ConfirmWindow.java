@@ -20,17 +20,12 @@ import org.jspecify.annotations.Nullable;
  * can be 6 s late before a message has to wait. A loop under a quota of 20 messages per second has
  * a window of 120.
  *
- * <p>A burst cannot wait for the end of a period, so each confirm can also raise the window at
- * once. A broker with a quota confirms a whole burst, and then stops reading until the quota has
- * recovered, so its quick confirms overstate its rate. Where that is possible, the window begins at
- * 16 and at most triples in a round trip, or grows fivefold in one in which a period ends.
- * Elsewhere it begins at 256, and the formula applies to what the period has confirmed so far. Not
- * thread-safe.
+ * <p>The window begins at 16 on a broker that can have quotas, and at 256 elsewhere, and then
+ * {@linkplain #growth grows with each confirm}. So the first thousand small messages take five
+ * round trips on Pulsar, and two on RabbitMQ. If the application has set a timeout, the first burst
+ * under a quota can still end as {@code Unknown}, especially if several processes share a low one.
  *
- * <p>Because the window starts small, the first thousand small messages take two round trips on
- * RabbitMQ, and five on Pulsar. If the application has set a timeout, the first burst under a quota
- * can still end as {@code Unknown}, especially if several processes share a low one. Retries, dead
- * letters and replays have such windows too.
+ * <p>Retries, dead letters and replays have such windows too. Not thread-safe.
  */
 public final class ConfirmWindow {
   static final long IDLE_NANOS = 500_000_000;
@@ -147,7 +142,15 @@ public final class ConfirmWindow {
     bytes.confirmed(size, growth);
   }
 
-  /** Returns how many places in the window each confirmed message justifies at once. */
+  /**
+   * Returns how many places in the window each confirmed message justifies at once, because a burst
+   * cannot wait for the end of a period.
+   *
+   * <p>A broker with a quota confirms a whole burst, and then stops reading until the quota has
+   * recovered, so its quick confirms overstate its rate. Where that is possible, the window at most
+   * triples in a round trip, or grows fivefold in one in which a period ends. Elsewhere, the
+   * formula applies to what the period has confirmed so far.
+   */
   private double growth(int count, long latency, long silence) {
     long period = horizon.period();
     if (hasQuotas) {

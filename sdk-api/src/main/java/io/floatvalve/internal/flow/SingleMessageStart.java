@@ -4,7 +4,7 @@ package io.floatvalve.internal.flow;
  * Decides for how long a new consumer of a RabbitMQ quorum queue receives only one message at a
  * time. If a message crashes the process, the queue counts a delivery for all unacknowledged
  * messages. After repeated crashes they would reach the delivery limit together, and the good ones
- * would be dropped with the bad one.
+ * would be dropped with the bad one. This class prevents that, except under a delivery limit of 1.
  *
  * <p>A clean restart also counts a delivery, so only a message that is delivered at least for the
  * third time suggests a crash. The consumer returns to its normal prefetch at the first message
@@ -23,8 +23,6 @@ package io.floatvalve.internal.flow;
  * its single message behind the other requeued ones.
  *
  * <p>Not thread-safe.
- *
- * <p>It cannot help under a delivery limit of 1.
  */
 public final class SingleMessageStart {
   private static final int SUSPECT_DELIVERY = 3;

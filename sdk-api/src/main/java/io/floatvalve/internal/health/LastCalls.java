@@ -12,7 +12,8 @@ import java.util.stream.IntStream;
  * <p>A call may take ten times as long as three quarters of them did, and three times as long as
  * the second longest. It may also take three times as long as any call since the start, but that
  * allows at most {@code handlerWarning}. For example, if calls take 20 ms and one took 10 minutes,
- * the limit is 30 s. If all take 10 s, it is 100 s.
+ * the limit is 30 s. If all take 10 s, it is 100 s. Until ten calls have ended, a call may take ten
+ * times as long as the longest one, so a first call of 8 s allows 80 s.
  *
  * <p>Several calls that have hung raise the limit until a hundred others have followed, because a
  * service whose calls are of two kinds looks the same.

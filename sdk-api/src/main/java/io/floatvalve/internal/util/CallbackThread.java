@@ -1,7 +1,15 @@
 package io.floatvalve.internal.util;
 
-/** A thread that runs the callbacks of publish futures. */
+/**
+ * Marks the threads that run the callbacks of publish futures, so that code can find out whether it
+ * runs in such a callback. A consumer needs that if its handler returns the future of {@code
+ * publishAsync}: when slow callbacks delay that future, the diagnosis must name them instead of the
+ * handler.
+ */
 public interface CallbackThread {
-  /** Returns whether callbacks limit the rate at which futures complete. Only for this thread. */
+  /**
+   * Returns whether futures complete late because of their callbacks: this thread runs slow ones,
+   * or all threads for quick ones have been busy for a while. Only this thread itself may call it.
+   */
   boolean isBottleneck();
 }

@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
  * not grow with the number of topics. After a burst of 120, it sends a little under 8 a second, so
  * no minute has more than 600. At most four are open at once.
  *
- * <p>Callers take turns, so that a consumer of 1,000 topics does not hold up the others. A caller
- * must not repeat a request that still waits. Thread-safe.
- *
  * <p>With more than about 20 topics, the information is therefore older. Reading the statistics of
  * 100 topics takes about 15 seconds, and up to a minute the first time. {@code explain()} shows the
  * age of the oldest response.
+ *
+ * <p>Callers take turns, so that a consumer of 1,000 topics does not hold up the others. A caller
+ * must not repeat a request that still waits. Thread-safe.
  */
 public final class AdminRequests {
   private static final int MAX_OPEN = 4;

@@ -9,16 +9,15 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pulsar.client.api.PulsarClient;
 
 /**
- * Looks up the partitions of topics, but only of one at a time while no broker answers. Pulsar's
- * client repeats each lookup about seven times, and behind a proxy logs a stack trace each time.
+ * Looks up the partitions of topics, but only of one at a time while no broker answers. That keeps
+ * the log small: Pulsar's client repeats each lookup about seven times, and a proxy without a
+ * broker answers each with {@code ServiceNotReady}, upon which the client closes the connection and
+ * logs a stack trace. The reconnects of single partitions are the client's own, and only {@code
+ * maxBackoffInterval} slows them down.
  *
  * <p>Of the topics whose last lookup got no answer, one tries again and the others wait. If it gets
  * no answer either, they fail with it. After an answer about any topic, or after 5 seconds without
  * a result, each sends its own request. Other topics never wait. Thread-safe.
- *
- * <p>A proxy without a broker answers each lookup with {@code ServiceNotReady}, and the client then
- * closes that connection. The reconnects of single partitions are the client's own, and only {@code
- * maxBackoffInterval} slows them down.
  */
 public final class PartitionLookups {
   private static final long MAX_WAIT_SECONDS = 5;

@@ -22,15 +22,17 @@ import org.jspecify.annotations.Nullable;
  * must skip those of the others, or a message would be replayed twice. But it reads a dead letter
  * whose subscription does not exist on this topic, and a replay returns it to that subscription.
  *
- * <p>A reader that removes dead letters also acknowledges the skipped ones, if the other
- * subscription certainly has them. Used by one thread.
+ * <p>A reader that removes dead letters also acknowledges a skipped one, under two conditions:
  *
- * <p>It does so only in the subscription of a consumer, because an archive wants all dead letters.
- * A subscription counts as a consumer's if a dead letter names it, or if it also exists on the
- * topic in which the message failed.
+ * <ul>
+ *   <li>The property {@code floatvalve-kept-in} shows that the other subscription has it. The dead
+ *       letters of Pulsar's client lack that property, so they stay.
+ *   <li>The reader's subscription is that of a consumer, because an archive wants all dead letters.
+ *       It counts as a consumer's if a dead letter names it, or if it also exists on the topic in
+ *       which the message failed.
+ * </ul>
  *
- * <p>Dead letters of Pulsar's client lack the property {@code floatvalve-kept-in}, which shows that
- * the other subscription has them. So they are skipped, but stay.
+ * <p>Used by one thread.
  */
 final class OtherSubscriptions {
   private static final int MAX_CACHED = 1_000;

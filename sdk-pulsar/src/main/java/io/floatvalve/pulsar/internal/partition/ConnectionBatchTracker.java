@@ -13,14 +13,16 @@ import org.jspecify.annotations.Nullable;
  * handled again.
  *
  * <p>It also makes sure that the broker can remove a batch that was delivered more than once.
- * Pulsar's client can fail to notice that such a batch is complete, so its last message is
- * acknowledged with the id of the whole batch. The client can also drop redelivered messages, so a
- * batch whose remaining messages do not arrive is requested again.
+ * Pulsar's client has two faults there:
  *
- * <p>It fails to notice that because it counts the acknowledgements from zero again, and it drops
- * the messages whose acknowledgement waits to be sent. Failover and Exclusive cannot request one
- * batch, so there it stays in the backlog until the next reconnect. This also happens to a plain
- * consumer, more often with a slow timer, and not with an {@code acknowledgmentGroupTime} of 0.
+ * <ul>
+ *   <li>It counts the acknowledgements from zero again, and so can fail to notice that the batch is
+ *       complete. The last message is therefore acknowledged with the id of the whole batch.
+ *   <li>It drops redelivered messages whose acknowledgement waits to be sent, unless its {@code
+ *       acknowledgmentGroupTime} is 0. A batch whose remaining messages do not arrive is therefore
+ *       requested again. Failover and Exclusive cannot request one batch, so there it stays in the
+ *       backlog until the next reconnect, as it does for a plain consumer.
+ * </ul>
  */
 final class ConnectionBatchTracker {
   private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -24,12 +24,6 @@ import org.jspecify.annotations.Nullable;
  * <p>It also recovers from two failures of a takeover. If no message has arrived 2 s after the
  * consumer became active, it requests a redelivery. If messages have waited for 10 s and the broker
  * has not reported the consumer as active, it assumes that it is.
- *
- * <p>It does not request a redelivery at every takeover, because an older broker can stop
- * delivering if the request arrives during a read.
- *
- * <p>The broker waits 1 s at a takeover. If it delivers messages before it has rewound, the
- * takeover can take 3 s instead.
  */
 final class FailoverRole {
   enum State {
@@ -41,7 +35,12 @@ final class FailoverRole {
   /** Reports and messages arrive on different threads, so a message can overtake a report. */
   private static final long OVERTAKING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** Lets the broker end its takeover, during which it ignores a request for redelivery. */
+  /**
+   * Lets the broker end its takeover, which takes 1 s, and during which it ignores a request for
+   * redelivery. So a takeover can take 3 s if the broker delivers messages before it has rewound. A
+   * request at every takeover would be quicker, but an older broker can stop delivering if one
+   * arrives during a read.
+   */
   private static final long TAKEOVER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /**

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * <p>Subscribing completes before the client adds the initial permits, and resizing earlier can
  * stop the consumer for good. So a resize waits for them, also after a reconnect.
  *
- * <p>The client's own options cannot do that. {@code autoScaledReceiverQueueSizeEnabled} never
- * shrinks the queue for a slow handler, and has almost no effect on partitioned topics. After
+ * <p>The client's own options cannot replace this class. {@code autoScaledReceiverQueueSizeEnabled}
+ * never shrinks the queue for a slow handler, and has almost no effect on partitioned topics. After
  * {@code pause()}, granted permits stay valid. A {@code messageListener} moves up to 1,000 messages
  * to an executor. A receive queue of 0 is slow, and supports neither batches nor several topics.
  * And one consumer for several topics returns permits when messages move to its internal queue, not

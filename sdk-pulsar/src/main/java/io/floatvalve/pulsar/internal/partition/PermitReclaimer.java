@@ -11,17 +11,16 @@ import org.slf4j.LoggerFactory;
 /**
  * Resubscribes to idle partitions whose permits a busy one needs, because nothing else ends them.
  *
- * <p>Under Key_Shared, a partition must have no unacknowledged message in any instance. Before
- * Pulsar 4, a consumer that joins gets nothing until all earlier messages are acknowledged, so a
- * failing key of another instance would stop it. Guarded by the lock of {@link Partitions}.
+ * <p>Under Key_Shared, that can move keys to another instance, and a partition must have no
+ * unacknowledged or delayed message in any instance. Before Pulsar 4, a consumer that joins gets
+ * nothing until all earlier messages are acknowledged, so a failing key of another instance would
+ * stop it. A message that arrives just after the check can still cause such a wait.
  *
- * <p>A message that arrives just after that check can still cause such a wait. A delayed message
- * counts as unacknowledged, so its partition keeps its permits.
+ * <p>A Failover, Exclusive or non-durable subscription could lose its partition or its position by
+ * resubscribing, so it keeps its permits. There, a partition that becomes busy may get only an
+ * equal share of the prefetch. If that slows the consumer, a higher {@code memoryLimit} helps.
  *
- * <p>Resubscribing can move keys to another instance. A Failover, Exclusive or non-durable
- * subscription could lose its partition or its position that way, so it keeps its permits. There, a
- * partition that becomes busy may get only an equal share of the prefetch. If that slows the
- * consumer, a higher {@code memoryLimit} helps.
+ * <p>Guarded by the lock of {@link Partitions}.
  */
 final class PermitReclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(PermitReclaimer.class);

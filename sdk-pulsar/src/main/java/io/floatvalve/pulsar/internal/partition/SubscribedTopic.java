@@ -21,23 +21,17 @@ import org.slf4j.LoggerFactory;
  * partition by itself, but it gives up on a deleted topic, and the consumer of one partition does
  * not notice new partitions.
  *
- * <p>An attempt looks up the partitions, and subscribes to those that have no consumer. Attempts
- * run at the start, once a minute by default to find new partitions, and after a failure with
- * pauses that grow from about 0.5 s to 10 s (25 s for a retry topic). They also run every 2 s while
- * a partition stays disconnected, because only a lookup shows whether the topic was deleted or
- * access is denied. Consumers of such partitions, and those that the client has closed, are
- * removed. Each topic has its own attempts, so a broken one does not delay the others.
+ * <p>An attempt looks up the partitions, and subscribes to those that have no consumer. It removes
+ * the consumers that the client has closed, and those whose topic was deleted or is denied. Each
+ * topic has its own attempts, so a broken one does not delay the others.
  *
- * <p>Only a Shared subscription needs a retry topic. For the other types, a missing one is not
- * reported, and is looked up once an hour by default.
+ * <p>An attempt does not create a deleted partitioned topic again, and neither does a running
+ * publisher, because automatic creation would not restore its partitions. So a topic can be
+ * replaced by one with fewer partitions. Without automatic creation, a consumer waits for any
+ * deleted topic, even if the application had declared it.
  *
  * <p>Only one attempt runs at a time. One thread calls {@link #open}, and then one thread calls
  * {@link #check}.
- *
- * <p>Running publishers and consumers do not create a deleted partitioned topic again, because
- * automatic creation would not restore its partitions. So a topic can be replaced by one with fewer
- * partitions. Without automatic creation, a consumer waits for any deleted topic, even if the
- * application had declared it.
  */
 public final class SubscribedTopic {
   private static final Logger LOG = LoggerFactory.getLogger(SubscribedTopic.class);
@@ -108,7 +102,10 @@ public final class SubscribedTopic {
     return started;
   }
 
-  /** Only a Shared subscription stores retries. Other types read those that they find. */
+  /**
+   * Only a Shared subscription stores retries. Other types read those that they find, so a missing
+   * retry topic is not reported for them, and is looked up once an hour by default.
+   */
   private boolean isRequired() {
     return !isRetryTopic || subscription.isShared();
   }
@@ -202,6 +199,12 @@ public final class SubscribedTopic {
     }
   }
 
+  /**
+   * Attempts run once a minute by default to find new partitions, and after a failure with pauses
+   * that grow from about 0.5 s to 10 s (25 s for a retry topic). They also run every 2 s while a
+   * partition stays disconnected, because only a lookup shows whether the topic was deleted or
+   * access is denied.
+   */
   private long pauseBeforeAttempt(long now) {
     if (!isSubscribed()) {
       return pauseNanos;

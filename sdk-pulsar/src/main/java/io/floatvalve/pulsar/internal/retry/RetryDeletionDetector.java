@@ -22,9 +22,9 @@ import org.apache.pulsar.client.api.MessageIdAdv;
  * about once a second for 58 s. The last 2 s are left out, because clocks differ. If the position
  * has reached entry 7 after 20 s, the retry was deleted at an age of at most 20 s.
  *
- * <p>The retries that were stored until then are lost, as with {@code reconsumeLater} in Pulsar's
- * client. It does not notice the deletion of dead letters, of retries with a delay below about 3
- * seconds, or of retries from before the consumer's start.
+ * <p>The retries that were stored before the detection are lost, as with {@code reconsumeLater} in
+ * Pulsar's client. This class does not notice the deletion of dead letters, of retries with a delay
+ * below about 3 seconds, or of retries from before the consumer's start.
  */
 final class RetryDeletionDetector {
   /** Another consumer can handle a retry a little early, because clocks differ. */

@@ -31,18 +31,18 @@ import org.jspecify.annotations.Nullable;
  * Represents one consumer of the application for its whole life, across reconnections. The engine
  * asks it for a new {@link ReceiveChannel} at the start and whenever the previous one has failed.
  * The session checks the settings, opens the channel, and passes on what must outlive a channel:
- * the retries, the offset in a stream, and the size of the messages.
+ * the retries, the offset in a stream, and the size of the messages. If the broker has rejected a
+ * second AMQP consumer on a channel, the later channels use only one.
  *
  * <p>The retries stay in memory when only the channel of the consumed queue fails, because a policy
  * could delete them in their queue. If the consumer cannot subscribe again, they are left to
  * another consumer when an attempt to subscribe finds one.
  *
- * <p>If the broker has rejected a second AMQP consumer on a channel, the session makes the later
- * channels use only one. Thread-safe.
- *
  * <p>If a delivery throws, for example in the application's {@code MetricsCollector}, RabbitMQ's
  * client would close the channel for good. The session opens two further ones, and then stops too,
  * because each brings the prefetched messages closer to their delivery limit.
+ *
+ * <p>Thread-safe.
  */
 public final class ConsumerSession implements ReceiveSession {
   private static final int MAX_FAILED_DELIVERIES = 3;

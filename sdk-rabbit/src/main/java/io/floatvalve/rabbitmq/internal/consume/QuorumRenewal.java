@@ -18,18 +18,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps a dead-letter queue of the quorum type from expiring. Such a queue counts only a consumer
  * or {@code basic.get} as a use, and both raise the delivery count of its first message. So this
- * class acts only if a policy is known to let the queue expire.
+ * class acts only if {@code managementUri} shows a policy that lets the queue expire. It needs the
+ * permission to read the queue.
  *
  * <p>Four times in each period of {@code expires}, it gets the first message and requeues it. For
  * example, with an expiry of one hour, it does so every 15 minutes. If the delivery limit is below
- * 100,000 or nearly reached, it republishes the message to the end of the queue instead. It skips
- * that if the queue has a consumer, if the limit is 0, or if republishing has failed before.
+ * 100,000 or nearly reached, it republishes the message to the end of the queue instead, which
+ * restarts its TTL. It skips that if the queue has a consumer, or if the limit is 0.
  *
- * <p>Renewing needs {@code managementUri} and the permission to read the queue. Republishing
- * restarts the TTL of that message. If it fails, renewals stop until the next reconnect.
- *
- * <p>A failed renewal can lose the first dead letter if that is at the delivery limit, and later
- * the whole queue.
+ * <p>If republishing fails, the first dead letter can be lost at its delivery limit. Such renewals
+ * then stop until the next reconnect, so the whole queue can expire.
  */
 final class QuorumRenewal implements QueueLease.Renewal {
   private static final long MIN_DELIVERY_LIMIT = 100_000;

@@ -4,12 +4,13 @@ import io.floatvalve.rabbitmq.internal.management.QueuePolicies;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Knows whether a policy can delete the messages of a retry queue. No method waits.
+ * Knows whether a policy can delete the messages of a retry queue. A delivery limit, a TTL or
+ * {@code drop-head} deletes the retries that no consumer holds, and {@code expires} the whole
+ * queue.
  *
- * <p>A delivery limit, a TTL or {@code drop-head} deletes the retries that no consumer holds, and
- * {@code expires} the whole queue. Under such a policy, and for about 17 seconds while the policy
- * is unknown, outage failures wait in memory, which can slow the consumer to a few messages a
- * second.
+ * <p>Under such a policy, messages with an outage failure wait in memory instead, which can slow
+ * the consumer to a few messages a second. They also do so for the first 10 seconds of a channel,
+ * unless the policy has been read by then. No method waits.
  */
 final class RetryQueuePolicy {
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(30);

@@ -14,20 +14,16 @@ import java.util.function.Predicate;
  * <p>A requeue is not free: a quorum queue can count it against the delivery limit, and a policy
  * that Floatvalve cannot see may drop the message. So messages are requeued only if the queue has
  * other consumers, or if the oldest one has waited for half of the consumer timeout (by default, 15
- * of 30 minutes). Even then, redelivered messages and messages with an expiration stay in memory.
- * Nothing is requeued on a queue whose consumer cannot be replaced {@link
- * PrefetchPlan.Way#SIDE_BY_SIDE side by side}.
+ * of 30 minutes). Even then, {@linkplain #mayRequeue some messages} stay in memory. All stay if a
+ * known TTL, length limit or delivery limit could delete them, or if the queue's consumer cannot be
+ * replaced {@link PrefetchPlan.Way#SIDE_BY_SIDE side by side}.
  *
- * <p>A paused consumer unsubscribes only while the queue has other consumers, and never from an
- * auto-delete queue. The lock of the subscription guards this object.
+ * <p>What a paused consumer cannot requeue moves to the end of the retry queue, together with its
+ * retries, unless no other consumer reads that queue or a known policy could delete them there.
+ * Without a retry queue, as on a classic queue with {@code x-expires} and no {@code
+ * retryQueue(name)}, it keeps those messages, also while it backs off.
  *
- * <p>Messages also stay if a known TTL, length limit or delivery limit could delete them. Those
- * that a paused consumer cannot requeue move to the end of the retry queue, together with its
- * retries, unless no other consumer reads that queue or a known policy could delete them there. A
- * classic queue that the user may not configure counts as auto-delete, because it could be.
- *
- * <p>A consumer without a retry queue, as on a classic queue with {@code x-expires}, keeps those
- * messages, also while it backs off. {@code retryQueue(name)} gives it one.
+ * <p>Guarded by the lock of the subscription.
  */
 public final class RequeueRule {
   private final ConsumedQueue queue;
@@ -55,7 +51,8 @@ public final class RequeueRule {
 
   /**
    * Unsubscribes a paused consumer while the queue has others. The last consumer subscribes again,
-   * because a queue without one can expire.
+   * because a queue without one can expire. It never unsubscribes from an auto-delete queue, nor
+   * from a classic queue that the user may not configure, which could be one.
    */
   public void updateSubscription() {
     if (!paused) {

@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The callers choose these exchanges, and may delete them. So a publisher is kept only for some
  * seconds: it would otherwise reconnect without end, and keep the health of the service down.
  *
- * <p>For the same reason, a reply times out after 30 seconds, so a long alarm can deliver it twice.
- * If the exchange fails, the reply goes to the queue with the whole name.
+ * <p>Nor may a deleted exchange hold a request for long. So a reply times out after 30 seconds and
+ * is sent again, although a long alarm can then deliver it twice. If the exchange fails, the reply
+ * goes to the queue that has the whole address as its name.
  */
 public final class ReplyExchanges {
   private static final int KEPT_SECONDS = 10;

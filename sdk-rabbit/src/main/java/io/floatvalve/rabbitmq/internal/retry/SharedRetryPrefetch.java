@@ -28,16 +28,13 @@ import org.jspecify.annotations.Nullable;
  * when it is idle, or when it is the last consumer. Nothing is lowered if a known policy can delete
  * what waits in the queue.
  *
- * <p>The public methods may be called by any thread.
- *
  * <p>A quorum queue counts a cancelled consumer until its messages are acknowledged. While a
  * handler has such a message, the count does not show whether there are other consumers, so the
- * last result stays in use.
+ * last result stays in use. A worker whose long job is itself a retry may therefore not notice a
+ * new worker until that job ends. Retries can also be late if all workers have a backlog, because
+ * only the last one stays subscribed.
  *
- * <p>Retries can still be late in two cases. If all workers have a backlog, only one of them
- * handles the retries, because the others subscribe again only when they are idle. And a worker
- * whose long job is itself a retry from a quorum queue may not notice a new worker until that job
- * ends.
+ * <p>The public methods may be called by any thread.
  */
 public final class SharedRetryPrefetch {
   private final Supplier<@Nullable Answer> others;

@@ -18,11 +18,11 @@ import org.slf4j.LoggerFactory;
  * that node returns. Without a replacement, its consumer would receive nothing for that long.
  *
  * <p>If a queue with bindings is still locked after 2 seconds, the replacement gets its bindings
- * and consumers. The application keeps using the original name, which this class translates.
- * Thread-safe.
+ * and consumers until the next reconnect. The application keeps using the original name, which this
+ * class translates. But a message that is published directly to that name does not reach the
+ * replacement.
  *
- * <p>The replacement lasts until the next reconnect. A message that is published directly to the
- * original name does not reach it.
+ * <p>Thread-safe.
  */
 final class ReplacementQueues {
   private static final Logger LOG = LoggerFactory.getLogger(ReplacementQueues.class);

@@ -13,10 +13,16 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
 
 /**
- * The conditions that choose between the auto-configurations for RabbitMQ and for Pulsar, by the
- * scheme of the property {@code floatvalve.uri}. The property may be missing, for example with
- * Testcontainers. Then the Floatvalve module on the class path determines the broker, or with both
- * modules, the properties of Spring Boot.
+ * The conditions that choose between the auto-configurations for RabbitMQ and for Pulsar. The first
+ * case that fits applies:
+ *
+ * <ol>
+ *   <li>If {@code floatvalve.uri} is set, its scheme decides.
+ *   <li>If both Floatvalve modules are on the class path, and Spring Boot's own properties, such as
+ *       {@code spring.rabbitmq.host}, are set for only one broker, that broker is chosen.
+ *   <li>Otherwise both conditions match. Each auto-configuration also needs its module, so the
+ *       class path decides. This is the usual case with Testcontainers.
+ * </ol>
  */
 public abstract class OnScheme implements Condition {
   private final String scheme;

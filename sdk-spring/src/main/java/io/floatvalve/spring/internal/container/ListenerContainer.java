@@ -31,12 +31,12 @@ import org.springframework.util.ReflectionUtils;
  * its exchange and its {@code x-death} header, and nothing is left behind when the switch is turned
  * off.
  *
- * <p>It can leave a failed message to the broker. It then requeues with the same command as the
- * application's version of Spring, because RabbitMQ 4.3 counts {@code basic.reject} towards the
- * delivery limit, but not {@code basic.nack}. A requeued message returns at once, so failing
- * messages could fill the whole prefetch. While they keep failing, an adaptive prefetch is
- * therefore at least 250 for each handler, within its usual limits. After its first requeue, a
- * channel also stops sorting requeued messages.
+ * <p>When a failed message is requeued, this class uses the same command as the application's
+ * version of Spring, because RabbitMQ 4.3 counts {@code basic.reject} towards the delivery limit,
+ * but not {@code basic.nack}. A requeued message returns at once, so failing messages could fill
+ * the whole prefetch. While they keep failing, an adaptive prefetch is therefore at least 250 for
+ * each handler, within its usual limits. After its first requeue, a channel also stops sorting
+ * requeued messages.
  */
 public final class ListenerContainer extends CheckedContainer {
   private static final Logger LOG = LoggerFactory.getLogger(ListenerContainer.class);

@@ -29,8 +29,8 @@ import org.springframework.util.unit.DataSize;
  * @param subscription Name of the subscription. Pulsar needs one.
  * @param concurrency How many handlers run at the same time. The default is 16.
  * @param prefetch Fixed limit on unacknowledged messages. By default, it adapts to the handlers.
- * @param memoryLimit Limit for the payloads that wait for a handler. The default is 32MB, or 1/32
- *     of a heap below 1GB.
+ * @param memoryLimit Limit for the payloads in each of the two or three buffers of a consumer. The
+ *     default is 32MB, or 1/32 of a heap below about 900MB.
  * @param ordered Whether all messages are handled one after the other.
  * @param orderedByKey Whether messages with the same key are handled one after the other.
  * @param retryDelays Delays before the retries of a message. The last one repeats. The default is
