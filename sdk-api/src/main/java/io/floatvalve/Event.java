@@ -42,9 +42,10 @@ public record Event(
     /** A message was deleted without being handled successfully. */
     DISCARDED,
     /**
-     * Messages cannot move on. Either they have waited for a long time and none was processed, or a
-     * step has failed, such as receiving, acknowledging or dead-lettering a message, or a consumer
-     * has paused itself. The text says which. A call that takes as long as usual is no stall.
+     * Messages cannot move on. Either they have waited for a long time and none was processed or
+     * confirmed, or a step has failed, such as receiving, acknowledging or dead-lettering a
+     * message, or a consumer has paused itself. The text says which. A call that takes as long as
+     * usual is no stall.
      */
     STALLED,
     /** The broker limits the rate. */

@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
  * partition by itself, but it gives up on a deleted topic, and the consumer of one partition does
  * not notice new partitions.
  *
- * <p>An attempt looks up the partitions, and subscribes to those that have no consumer. It removes
- * the consumers that the client has closed, and those whose topic was deleted or is denied. Each
- * topic has its own attempts, so a broken one does not delay the others.
+ * <p>An attempt looks up the partitions, and subscribes to those that have no consumer. If their
+ * topic was deleted or is denied, it removes the disconnected consumers. Each topic has its own
+ * attempts, so a broken one does not delay the others.
  *
  * <p>An attempt does not create a deleted partitioned topic again, and neither does a running
  * publisher, because automatic creation would not restore its partitions. So a topic can be

@@ -14,9 +14,9 @@ import java.util.function.Predicate;
  * <p>A requeue is not free: a quorum queue can count it against the delivery limit, and a policy
  * that Floatvalve cannot see may drop the message. So messages are requeued only if the queue has
  * other consumers, or if the oldest one has waited for half of the consumer timeout (by default, 15
- * of 30 minutes). Even then, {@linkplain #mayRequeue some messages} stay in memory. All stay if a
- * known TTL, length limit or delivery limit could delete them, or if the queue's consumer cannot be
- * replaced {@link PrefetchPlan.Way#SIDE_BY_SIDE side by side}.
+ * of 30 minutes). Even then, {@linkplain #mayRequeue some messages} stay in memory. All stay if the
+ * {@code ConsumedQueueLimits} could delete them, or if the queue's consumer cannot be replaced
+ * {@link PrefetchPlan.Way#SIDE_BY_SIDE side by side}.
  *
  * <p>What a paused consumer cannot requeue moves to the end of the retry queue, together with its
  * retries, unless no other consumer reads that queue or a known policy could delete them there.
