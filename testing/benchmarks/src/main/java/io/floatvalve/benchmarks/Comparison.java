@@ -37,6 +37,11 @@ final class Comparison<C> {
     String ratios() {
       return String.format(Locale.ROOT, "%.2f [%.2f to %.2f]", ratio, lowest, highest);
     }
+
+    /** Returns the ratio and its range as two cells of a table. */
+    String cells() {
+      return String.format(Locale.ROOT, "%.2f | %.2f to %.2f", ratio, lowest, highest);
+    }
   }
 
   private final List<Entry<C>> entries = new ArrayList<>();

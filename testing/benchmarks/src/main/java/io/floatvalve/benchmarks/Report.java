@@ -66,12 +66,11 @@ final class Report {
         String.format(
             Locale.ROOT,
             """
-            This run used Java %s on %d cores, with %d rounds (at most 3 for latencies). A bulk case \
+            This run used Java %s, with %d rounds (at most 3 for latencies). A bulk case \
             repeated its work for at least %,d ms. The other cases had %,d messages of %d bytes on \
             RabbitMQ, and ten times as many on Pulsar.
             """,
             System.getProperty("java.specification.version"),
-            Runtime.getRuntime().availableProcessors(),
             rounds,
             bulkMillis,
             messages,
@@ -107,7 +106,8 @@ final class Report {
   }
 
   private static void writeLatencies(StringBuilder page, Comparison<?> comparison) {
-    page.append("| | median | 99 % | ratio of the medians |\n| --- | --- | --- | --- |\n");
+    page.append(
+        "| | median | 99 % | ratio of the medians | range |\n| --- | --- | --- | --- | --- |\n");
     for (Comparison.Entry<?> each : comparison.entries()) {
       Comparison.Figure median = comparison.figure(each, run -> run.latencyMicros(50));
       Comparison.Figure high = comparison.figure(each, run -> run.latencyMicros(99));
@@ -118,21 +118,21 @@ final class Report {
               each.name(),
               median.median() / 1e3,
               high.median() / 1e3,
-              median.ratios()));
+              median.cells()));
     }
   }
 
   private static void writeRates(StringBuilder page, Comparison<?> comparison) {
     Comparison.Entry<?> second = comparison.secondReference();
-    page.append("| | messages per second | ratio |");
-    page.append(second == null ? "" : " ratio to " + second.name() + " |");
+    page.append("| | messages per second | ratio | range |");
+    page.append(second == null ? "" : " ratio to " + second.name() + " | range |");
     page.append(" CPU time, ratio | allocated, ratio |\n");
-    page.append("| --- ".repeat(second == null ? 5 : 6)).append("|\n");
+    page.append("| --- ".repeat(second == null ? 6 : 8)).append("|\n");
     for (Comparison.Entry<?> each : comparison.entries()) {
       Comparison.Figure rate = comparison.figure(each, Progress::messagesPerSecond);
-      String ratios = rate.ratios();
+      String ratios = rate.cells();
       if (second != null) {
-        ratios += " | " + comparison.figure(each, second, Progress::messagesPerSecond).ratios();
+        ratios += " | " + comparison.figure(each, second, Progress::messagesPerSecond).cells();
       }
       page.append(
           String.format(

@@ -40,7 +40,7 @@ record DistanceCase(int firstRoundTripMillis, int roundTripMillis, int handlers,
 
   /** Returns the first two cells of the row. */
   String cells() {
-    return "| %s%d ms | %d of %d ms |"
+    return "| %s%d ms | %d | %d ms |"
         .formatted(
             changes() ? firstRoundTripMillis + ", then " : "",
             roundTripMillis,

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -75,7 +76,7 @@ public final class DistanceCommand implements Callable<Integer> {
         columns.put(each, measure(each, brokers.get(each.broker)));
       }
     }
-    String table = table(columns);
+    String table = tables(columns);
     System.out.print(table);
     if (write) {
       new ResultsSection("distance").replace(Path.of("docs/benchmarks.md"), table);
@@ -120,7 +121,7 @@ public final class DistanceCommand implements Callable<Integer> {
   private static void printDetails(Source source, List<Pair> pairs, double cpuLoad) {
     System.out.printf("%s (the processor was %.0f %% busy)%n", source.title, 100 * cpuLoad);
     System.out.println(
-        "| round trip | handlers and calls | possible per second | plain client | Floatvalve"
+        "| round trip | handlers | call | possible per second | plain client | Floatvalve"
             + " | share | prefetch | findings |");
     for (Pair each : pairs) {
       DistanceRun floatvalve = each.floatvalve();
@@ -139,18 +140,23 @@ public final class DistanceCommand implements Callable<Integer> {
     System.out.println();
   }
 
-  private String table(Map<Source, List<Pair>> columns) {
-    StringBuilder text = new StringBuilder();
-    text.append(
-        "Each rate was measured for %d s, after a warm-up of %d s.".formatted(seconds, warmUp));
-    text.append("\n\n| round trip | handlers and calls |");
+  private String tables(Map<Source, List<Pair>> columns) {
+    return "Each rate was measured for %d s, after a warm-up of %d s.\n\n"
+            .formatted(seconds, warmUp)
+        + "Floatvalve's rate, as a share of the plain client's:\n\n"
+        + table(columns, Pair::share)
+        + "\nFloatvalve's highest prefetch:\n\n"
+        + table(columns, pair -> pair.floatvalve().prefetch.getMax());
+  }
+
+  private String table(Map<Source, List<Pair>> columns, Function<Pair, Object> cell) {
+    StringBuilder text = new StringBuilder("| round trip | handlers | call |");
     columns.keySet().forEach(each -> text.append(' ').append(each.title).append(" |"));
-    text.append("\n|").append(" --- |".repeat(2 + columns.size())).append('\n');
+    text.append("\n|").append(" --- |".repeat(3 + columns.size())).append('\n');
     for (int row = 0; row < cases.size(); row++) {
       text.append(cases.get(row).cells());
       for (List<Pair> column : columns.values()) {
-        Pair pair = column.get(row);
-        text.append(" %s (%d) |".formatted(pair.share(), pair.floatvalve().prefetch.getMax()));
+        text.append(' ').append(cell.apply(column.get(row))).append(" |");
       }
       text.append('\n');
     }

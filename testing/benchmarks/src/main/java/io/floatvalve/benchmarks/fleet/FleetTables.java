@@ -58,13 +58,25 @@ record FleetTables(List<Row> rows, List<Setting> settings) {
     List<List<String>> lines = new ArrayList<>(List.of(header));
     for (Row row : rowsOn(broker)) {
       List<String> line = new ArrayList<>(List.of("`" + row.plan().name + "`", row.figureName()));
-      for (Setting each : settings) {
-        int duplicates = row.result(each).duplicates();
-        line.add(row.figure(each) + (duplicates == 0 ? "" : " (" + duplicates + ")"));
-      }
+      settings.forEach(each -> line.add(row.figure(each).toString()));
       lines.add(line);
     }
-    return table(lines);
+    return table(lines) + duplicates(broker);
+  }
+
+  /** Returns a table of the cases that had duplicates, or nothing if none had. */
+  private String duplicates(Broker.Kind broker) {
+    List<String> header = new ArrayList<>(List.of("duplicates on " + broker.title));
+    settings.forEach(each -> header.add(each.title(broker)));
+    List<List<String>> lines = new ArrayList<>(List.of(header));
+    for (Row row : rowsOn(broker)) {
+      if (settings.stream().anyMatch(each -> row.result(each).duplicates() > 0)) {
+        List<String> line = new ArrayList<>(List.of("`" + row.plan().name + "`"));
+        settings.forEach(each -> line.add(Integer.toString(row.result(each).duplicates())));
+        lines.add(line);
+      }
+    }
+    return lines.size() == 1 ? "" : "\n" + table(lines);
   }
 
   private String worstCases() {

@@ -36,7 +36,7 @@ public final class IdleCommand implements Callable<Integer> {
     RABBIT_300("RabbitMQ, 300 of each", 300),
     DEAD_LETTERS("RabbitMQ, 300 of each, with dead-letter queues", 300),
     PULSAR_100("Pulsar, 100 of each", 100),
-    START("starting 300 of each on RabbitMQ: the first time; later", 300),
+    START("starting 300 of each on RabbitMQ", 300),
     QUIET_RABBIT_10("RabbitMQ, 10 queues, 5 messages a second", 10, 5),
     QUIET_RABBIT_60("RabbitMQ, 60 queues, 20 a second", 60, 20),
     QUIET_PULSAR_10("Pulsar, 10 topics, 5 a second", 10, 5),
@@ -56,8 +56,8 @@ public final class IdleCommand implements Callable<Integer> {
       this.perSecond = perSecond;
     }
 
-    String line(List<String> cells) {
-      return "| " + title + " | " + String.join(" | ", cells) + " |\n";
+    String line(String suffix, List<String> cells) {
+      return "| " + title + suffix + " | " + String.join(" | ", cells) + " |\n";
     }
 
     List<String> names(String library) {
@@ -93,29 +93,40 @@ public final class IdleCommand implements Callable<Integer> {
       return 2;
     }
     StringBuilder idle = new StringBuilder();
-    StringBuilder quiet = new StringBuilder();
+    StringBuilder cpu = new StringBuilder();
+    StringBuilder allocated = new StringBuilder();
     for (Row row : only == null ? List.of(Row.values()) : List.of(only)) {
       if (row.perSecond > 0) {
-        quiet.append(row.line(compareQuiet(row)));
+        System.out.println(row.title);
+        QuietComparison.Cells cells = compareQuiet(row);
+        cpu.append(row.line("", cells.cpu()));
+        allocated.append(row.line("", cells.allocated()));
+      } else if (row == Row.START) {
+        idle.append(starts(row));
       } else {
-        idle.append(row.line(row == Row.PULSAR_100 ? onPulsar(row) : onRabbit(row)));
+        idle.append(row.line("", row == Row.PULSAR_100 ? onPulsar(row) : onRabbit(row)));
       }
     }
-    show("idle", "| | plain client | Floatvalve |\n| --- | --- | --- |\n", idle);
-    show("idle (quiet services)", QuietComparison.HEADER, quiet);
+    show("idle", table("| | plain client | Floatvalve |\n| --- | --- | --- |\n", idle));
+    show(
+        "idle (quiet services)",
+        table("CPU time, in % of a core:\n\n" + QuietComparison.HEADER, cpu)
+            + table("\nAllocation, in MB/s:\n\n" + QuietComparison.HEADER, allocated));
     return 0;
   }
 
-  private void show(String section, String header, CharSequence rows) throws IOException {
-    if (!rows.isEmpty()) {
-      System.out.println(header + rows);
-    }
+  private static String table(String header, CharSequence rows) {
+    return rows.isEmpty() ? "" : header + rows;
+  }
+
+  private void show(String section, String tables) throws IOException {
+    System.out.println(tables);
     if (write) {
-      new ResultsSection(section).replace(Path.of("docs/benchmarks.md"), header + rows);
+      new ResultsSection(section).replace(Path.of("docs/benchmarks.md"), tables);
     }
   }
 
-  private List<String> compareQuiet(Row row) throws Exception {
+  private QuietComparison.Cells compareQuiet(Row row) throws Exception {
     var comparison =
         new QuietComparison(Release.build(Path.of("."), "last"), waitSeconds, seconds, byThread);
     if (row == Row.QUIET_PULSAR_10 || row == Row.QUIET_PULSAR_60) {
@@ -167,13 +178,26 @@ public final class IdleCommand implements Callable<Integer> {
   }
 
   private String cell(Row row, String library, String url) throws Exception {
-    if (row != Row.START) {
-      return String.format(
-          Locale.ROOT, "%.1f %% of a core", run(row, library, url, seconds).idlePercent());
+    return String.format(
+        Locale.ROOT, "%.1f %% of a core", run(row, library, url, seconds).idlePercent());
+  }
+
+  /** Returns a line for the first start, and one for a later start. */
+  private String starts(Row row) throws Exception {
+    List<String> first = new ArrayList<>();
+    List<String> later = new ArrayList<>();
+    try (RabbitNode node = RabbitNode.start()) {
+      for (String library : LIBRARIES) {
+        declare(node, row.names(library), "classic");
+        first.add(startTime(row, library, node.uri()));
+        later.add(startTime(row, library, node.uri()));
+      }
     }
-    double first = run(row, library, url, 0).startSeconds();
-    double later = run(row, library, url, 0).startSeconds();
-    return String.format(Locale.ROOT, "%.1f s; %.1f s", first, later);
+    return row.line(", the first time", first) + row.line(", later", later);
+  }
+
+  private String startTime(Row row, String library, String url) throws Exception {
+    return String.format(Locale.ROOT, "%.1f s", run(row, library, url, 0).startSeconds());
   }
 
   private Result run(Row row, String library, String url, int idleSeconds)

@@ -17,9 +17,12 @@ import java.util.Map;
 record QuietComparison(Release release, int waitSeconds, int seconds, boolean byThread) {
   static final String HEADER =
       """
-      | | plain client | plain client again | last release | Floatvalve | last release, watched | Floatvalve, watched |
-      | --- | --- | --- | --- | --- | --- | --- |
+      | | plain client | plain client again | Floatvalve | Floatvalve, watched |
+      | --- | --- | --- | --- | --- |
       """;
+
+  /** The cells of one row, in the table of CPU times and in that of allocations. */
+  record Cells(List<String> cpu, List<String> allocated) {}
 
   private enum Side {
     PLAIN,
@@ -35,8 +38,8 @@ record QuietComparison(Release release, int waitSeconds, int seconds, boolean by
     List<String> create(String side) throws Exception;
   }
 
-  /** Returns a cell for each side. */
-  List<String> run(String url, int perSecond, Destinations destinations) throws Exception {
+  /** Prints the figures of the last release, and returns those of the other sides. */
+  Cells run(String url, int perSecond, Destinations destinations) throws Exception {
     Map<Side, Process> processes = new EnumMap<>(Side.class);
     try {
       for (Side side : Side.values()) {
@@ -75,21 +78,19 @@ record QuietComparison(Release release, int waitSeconds, int seconds, boolean by
         .start();
   }
 
-  private static List<String> cells(Map<Side, Process> processes) throws IOException {
-    List<String> cells = new ArrayList<>();
-    double plainPercent = Double.NaN;
+  private static Cells cells(Map<Side, Process> processes) throws IOException {
+    Cells cells = new Cells(new ArrayList<>(), new ArrayList<>());
     for (var each : processes.entrySet()) {
-      String[] words =
-          ServiceOutput.awaitLine(each.getKey().name(), each.getValue(), IdleService.RESULT);
-      double percent = Double.parseDouble(words[1]);
-      plainPercent = each.getKey() == Side.PLAIN ? percent : plainPercent;
-      cells.add(
-          String.format(
-              Locale.ROOT,
-              "%.2f %% (%.1f); %.2f",
-              percent,
-              percent / plainPercent,
-              Double.parseDouble(words[2])));
+      Side side = each.getKey();
+      String[] words = ServiceOutput.awaitLine(side.name(), each.getValue(), IdleService.RESULT);
+      String cpu = String.format(Locale.ROOT, "%.2f", Double.parseDouble(words[1]));
+      String allocated = String.format(Locale.ROOT, "%.2f", Double.parseDouble(words[2]));
+      if (side == Side.RELEASE || side == Side.RELEASE_WATCHED) {
+        System.out.printf("%s: %s %% of a core, %s MB/s%n", side, cpu, allocated);
+      } else {
+        cells.cpu().add(cpu);
+        cells.allocated().add(allocated);
+      }
     }
     return cells;
   }
