@@ -1,5 +1,6 @@
 package examples;
 
+import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMillis;
 
 import io.floatvalve.Delivery;
@@ -34,6 +35,7 @@ public final class BatchInsert {
           .consumer("order-rows", JsonCodec.of(Order.class))
           .concurrency(1)
           .backOffOn(Outages.database())
+          .maxOutage(ofHours(2))
           .startBatch(100, ofMillis(50), batch -> insert(database, batch));
 
       inserted.await();

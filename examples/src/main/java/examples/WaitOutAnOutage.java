@@ -6,6 +6,7 @@ import io.floatvalve.Metric;
 import io.floatvalve.Outages;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import java.net.ConnectException;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -25,7 +26,8 @@ public final class WaitOutAnOutage {
       messaging
           .consumer("parcels", Codec.text())
           .concurrency(16)
-          .backOffOn(Outages.network()) // the message waits, and uses no attempt
+          .backOffOn(Outages.network()) // the message waits, and uses no attempt,
+          .maxOutage(Duration.ofHours(2)) // unless it still fails after two hours
           .start(
               delivery -> {
                 callService();

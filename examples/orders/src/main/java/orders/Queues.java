@@ -7,6 +7,7 @@ import io.floatvalve.Messaging;
 import io.floatvalve.Outages;
 import io.floatvalve.Publisher;
 import io.floatvalve.jackson.JsonCodec;
+import java.time.Duration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.dao.DataIntegrityViolationException;
@@ -32,7 +33,8 @@ class Queues {
         .concurrency(8) // below the 10 connections of the database pool
         .deadLetter("orders.dead") // after 5 attempts
         .noRetryOn(DataIntegrityViolationException.class) // an invalid order
-        .backOffOn(Outages.database()) // orders wait while the database is down
+        .backOffOn(Outages.database()) // orders wait while the database is down,
+        .maxOutage(Duration.ofHours(2)) // and use their attempts only after two hours
         .start(delivery -> store.save(delivery.value()));
   }
 }

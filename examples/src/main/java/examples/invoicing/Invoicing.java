@@ -51,7 +51,8 @@ public final class Invoicing {
         .consumer("invoicing", JsonCodec.of(Order.class))
         .subscription("invoices") // only Pulsar needs it
         .concurrency(HANDLERS)
-        .backOffOn(Outages.database()) // orders wait for the database, and use no attempts
+        .backOffOn(Outages.database()) // orders wait for the database,
+        .maxOutage(Duration.ofHours(2)) // and use no attempts for two hours
         .retryDelays(Duration.ofMillis(200), Duration.ofSeconds(1))
         .maxAttempts(3)
         .deadLetter("invoicing.dead")

@@ -154,6 +154,36 @@ final class SettingOverridesTest {
             });
   }
 
+  static class AlwaysDown {
+    @FloatvalveListener(value = "calls", deadLetter = "dead")
+    void call(String service) throws ConnectException {
+      throw new ConnectException();
+    }
+
+    @FloatvalveListener("without-outages")
+    void other(String text) {}
+  }
+
+  /** A default does not apply to the listener that waits out no outages, or it could not start. */
+  @ParameterizedTest
+  @ValueSource(strings = {"consumers.calls", "defaults.consumer"})
+  void maxOutage_endsTheWaitOfAMessage(String prefix) {
+    application
+        .withBean(AlwaysDown.class)
+        .withPropertyValues(
+            "floatvalve.consumers.calls.outages=network", "floatvalve." + prefix + ".max-outage=2h")
+        .run(
+            context -> {
+              messaging.publisher("calls", Codec.text()).open().publish("slow");
+              messaging.awaitIdle();
+              assertThat(messaging.messages("dead")).isEmpty();
+
+              messaging.skipMaxOutage();
+              messaging.awaitIdle();
+              assertThat(messaging.messages("dead")).hasSize(1);
+            });
+  }
+
   static class Hanging {
     @FloatvalveListener(value = "calls", deadLetter = "dead")
     void call(String service) throws InterruptedException {

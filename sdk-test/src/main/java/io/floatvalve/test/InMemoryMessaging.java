@@ -57,6 +57,18 @@ public interface InMemoryMessaging extends Messaging {
   void awaitIdle();
 
   /**
+   * Ends the {@link ConsumerBuilder#maxOutage maxOutage} of each message that has had an outage
+   * failure so far, in the consumers that are running. Its further failures count as attempts, so
+   * the next {@link #awaitIdle} moves it to the dead letters if it keeps failing. A message that
+   * has only waited behind it still has its whole time.
+   *
+   * @since 0.8.0
+   */
+  default void skipMaxOutage() {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot skip maxOutage");
+  }
+
+  /**
    * Sets a function that decides the outcome of each message that is published from now on, such as
    * {@code m -> new Nacked(m, "full")}. The message is stored if the outcome is {@code Confirmed}
    * or {@code Unknown}. Retries and dead letters of consumers are not affected.

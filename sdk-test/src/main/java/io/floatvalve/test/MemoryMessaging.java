@@ -107,6 +107,11 @@ class MemoryMessaging extends BrokerMessaging implements InMemoryMessaging {
   }
 
   @Override
+  public void skipMaxOutage() {
+    consumers().testControls().forEach(ConsumerTestControl::skipMaxOutage);
+  }
+
+  @Override
   public void reset() {
     List<ConsumerTestControl> all = consumers().testControls();
     List<Runnable> resumptions = all.stream().map(ConsumerTestControl::pause).toList();

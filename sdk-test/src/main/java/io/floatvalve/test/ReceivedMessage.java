@@ -41,6 +41,11 @@ record ReceivedMessage(
   }
 
   @Override
+  public @Nullable String firstOutageFailure() {
+    return stored.firstOutageFailure;
+  }
+
+  @Override
   public boolean redelivered() {
     return deliveryCount > 1;
   }

@@ -1,6 +1,7 @@
 package io.floatvalve.test;
 
 import io.floatvalve.Message;
+import io.floatvalve.internal.spi.RepublishDetails;
 import org.jspecify.annotations.Nullable;
 
 /** A message in a queue. The monitor of the {@link MemoryBroker} guards {@code deliveries}. */
@@ -17,15 +18,19 @@ final class StoredMessage {
   /** The outage failure that has caused this retry, or null. */
   final @Nullable String outageFailure;
 
+  /** When the {@code maxOutage} of this retry has begun, or null. */
+  final @Nullable String firstOutageFailure;
+
   int deliveries;
 
-  StoredMessage(
-      long id, Message message, Message original, int attempts, @Nullable String outageFailure) {
-    this.outageFailure = outageFailure;
+  /** {@code retry} is null for a new message or a dead letter. */
+  StoredMessage(long id, Message message, Message original, @Nullable RepublishDetails retry) {
+    this.outageFailure = retry == null ? null : retry.outageFailure();
+    this.firstOutageFailure = retry == null ? null : retry.firstOutageFailure();
     this.id = id;
     this.original = original;
     this.message = message;
-    this.attempts = attempts;
+    this.attempts = retry == null ? 0 : retry.attempts();
   }
 
   boolean isRetry() {

@@ -16,6 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class AwaitIdleInOutageTest {
   private volatile boolean down;
@@ -38,6 +40,28 @@ final class AwaitIdleInOutageTest {
       messaging.awaitIdle();
 
       assertThat(calls).hasValue(20);
+      assertThat(messaging.messages("orders")).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void maxOutage_endsOnlyWhenTheTestSkipsIt(boolean ordered) {
+    try (InMemoryMessaging messaging = InMemoryMessaging.create()) {
+      var builder = messaging.consumer("orders", Codec.text()).maxOutage(Duration.ofHours(2));
+      start(ordered ? builder.ordered() : builder);
+      publish(messaging, "bad", "good");
+      messaging.awaitIdle();
+      assertThat(messaging.messages("dead")).isEmpty();
+
+      messaging.skipMaxOutage();
+      down = true;
+      publish(messaging, "later");
+      messaging.awaitIdle();
+
+      assertThat(messaging.messages("dead")).map(AwaitIdleInOutageTest::text).containsOnly("bad");
+      down = false;
+      messaging.awaitIdle();
       assertThat(messaging.messages("orders")).isEmpty();
     }
   }

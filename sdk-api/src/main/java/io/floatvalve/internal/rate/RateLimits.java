@@ -104,7 +104,9 @@ public final class RateLimits {
     return nanosUntilAdmitted(message, bytes, partition, 0, now);
   }
 
-  /** The same for a message of a batch, which may start up to {@code earlyNanos} before its turn. */
+  /**
+   * The same for a message of a batch, which may start up to {@code earlyNanos} before its turn.
+   */
   public long nanosUntilAdmitted(
       Object message, int bytes, String partition, long earlyNanos, long now) {
     sortLowestFirst(bytes);

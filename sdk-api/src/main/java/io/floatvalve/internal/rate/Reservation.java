@@ -1,7 +1,7 @@
 package io.floatvalve.internal.rate;
 
-import java.util.Map;
 import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**

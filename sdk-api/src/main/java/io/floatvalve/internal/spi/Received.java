@@ -57,6 +57,11 @@ public interface Received {
     return null;
   }
 
+  /** Returns the {@link RepublishDetails#firstOutageFailure} of a retry, or null. */
+  default @Nullable String firstOutageFailure() {
+    return null;
+  }
+
   /** Returns whether this is a retry, also one that has used no attempt. */
   default boolean isRetryCopy() {
     return attempts() > 0 || outageFailure() != null;

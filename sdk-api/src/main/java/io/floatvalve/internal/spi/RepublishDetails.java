@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param outageFailure the last outage failure of the message, which is an exception that matched
  *     {@code backOffOn}, or null. A retry stores this text in a header, for {@link
  *     Received#outageFailure}
+ * @param firstOutageFailure the same for the first such failure, and {@link
+ *     Received#firstOutageFailure}. Null without {@code maxOutage}
  */
 public record RepublishDetails(
     boolean deadLetter,
@@ -28,10 +30,11 @@ public record RepublishDetails(
     String reason,
     Instant at,
     boolean headers,
-    @Nullable String outageFailure) {
+    @Nullable String outageFailure,
+    @Nullable String firstOutageFailure) {
   /** Creates the details of a copy to which the adapter adds headers. */
   public RepublishDetails(
       boolean deadLetter, int attempts, Duration delay, String reason, Instant at) {
-    this(deadLetter, attempts, delay, reason, at, true, null);
+    this(deadLetter, attempts, delay, reason, at, true, null, null);
   }
 }

@@ -123,7 +123,8 @@ final class BatchRateLimitTest {
   @CsvSource({"1, false", "16, false", "16, true"})
   void failedBatches_keepTheLimit(int handlers, boolean ofBytes) {
     store("q", 1_500);
-    RateLimit limit = ofBytes ? RateLimit.bytesPerSecond(50 * SIZE) : RateLimit.messagesPerSecond(50);
+    RateLimit limit =
+        ofBytes ? RateLimit.bytesPerSecond(50 * SIZE) : RateLimit.messagesPerSecond(50);
     startFailing(time.broker.connect().consumer("q").concurrency(handlers).rateLimit(limit));
 
     Time.sleep(20);

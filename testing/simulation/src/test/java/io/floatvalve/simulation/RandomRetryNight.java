@@ -227,7 +227,7 @@ final class RandomRetryNight extends RandomSetUp {
   private void checkDeadLetters() {
     long good = service.deadLetters().stream().filter(job -> !isBad(job)).count();
     require(
-        good == 0 || (outage && !showsOutageWithin(retryDelays)),
+        good == 0 || (outage && !hasMaxOutage() && !showsOutageWithin(retryDelays)),
         "no good message becomes a dead letter, but " + good + " have");
   }
 
@@ -251,6 +251,7 @@ final class RandomRetryNight extends RandomSetUp {
     }
     if (backsOff) {
       builder.backOffOn(RejectedExecutionException.class);
+      drawMaxOutage(builder, outage ? troubleEnd - troubleStart : 0);
     }
     if (trouble != Trouble.PILE_OF_RETRIES) {
       builder.deadLetter(DEAD_LETTERS);

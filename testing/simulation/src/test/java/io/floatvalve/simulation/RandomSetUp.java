@@ -1,5 +1,6 @@
 package io.floatvalve.simulation;
 
+import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.simulation.broker.Instance;
 import io.floatvalve.simulation.broker.SimulatedBroker;
 import io.floatvalve.simulation.time.World;
@@ -101,6 +102,19 @@ abstract class RandomSetUp {
       story.add(setting);
     }
     return on;
+  }
+
+  /** The nights of the tests, whose seeds are below 1000, check the rule without it. */
+  final boolean hasMaxOutage() {
+    return seed >= 1_000 && seed % 2 == 1;
+  }
+
+  /** The time is shorter or longer than the default consumer timeout. */
+  final void drawMaxOutage(ConsumerBuilder<?> builder, double atLeast) {
+    if (hasMaxOutage()) {
+      double minutes = seed % 4 == 1 ? 20 : 100;
+      builder.maxOutage(Time.seconds(note("maxOutage in s", atLeast + 60 * minutes)));
+    }
   }
 
   @SafeVarargs

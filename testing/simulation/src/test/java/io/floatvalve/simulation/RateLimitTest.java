@@ -116,7 +116,8 @@ final class RateLimitTest {
     Instance instance = connect();
     var shared = RateLimit.messagesPerSecond(2);
     for (int i = 0; i < 12; i++) {
-      var own = kind.equals("bytes") ? RateLimit.bytesPerSecond(100) : RateLimit.messages(6, MINUTE);
+      var own =
+          kind.equals("bytes") ? RateLimit.bytesPerSecond(100) : RateLimit.messages(6, MINUTE);
       if (kind.equals("consumers")) {
         instance.consumer("q").rateLimit(shared, own).start(this::handle);
         continue;

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * valid for a day.
  *
  * <p>It also remembers which messages have kept failing with an outage failure while others
- * succeeded. The broker redelivers them all in a row, which would look like an outage.
+ * succeeded. The broker redelivers them all in a row, which would look like an outage. And it
+ * remembers when their {@code maxOutage} has begun, which can be longer than a consumer timeout.
  *
  * <p>Guarded by the consumer's lock.
  */
@@ -31,19 +32,26 @@ public final class EarlierAttempts {
   private static final long MAX_AGE_NANOS = Duration.ofDays(1).toNanos();
 
   /** What is known about a message beyond its headers. */
-  record Attempts(int count, @Nullable OutageFailure lastOutageFailure, long lostNanos) {
-    static final Attempts NONE = new Attempts(0, null, 0);
+  record Attempts(
+      int count,
+      @Nullable OutageFailure lastOutageFailure,
+      @Nullable Long firstOutageNanos,
+      long lostNanos) {
+    static final Attempts NONE = new Attempts(0, null, null, 0);
   }
 
   private final Map<Object, Attempts> byFingerprint = new LinkedHashMap<>();
 
   public void remember(UnsettledDeliveries unsettled, long now) {
     for (InboundDelivery d = unsettled.oldest(); d != null; d = d.next()) {
-      boolean retried =
-          (d.localAttempts() > 0 || d.keepsFailing()) && d.stage() != Stage.SETTLED_IN_HANDLER;
-      Object fingerprint = retried ? d.received().fingerprint() : null;
+      boolean retried = d.localAttempts() > 0 || d.keepsFailing();
+      boolean hasHistory =
+          (retried || d.firstOutageNanos() != null) && d.stage() != Stage.SETTLED_IN_HANDLER;
+      Object fingerprint = hasHistory ? d.received().fingerprint() : null;
       if (fingerprint != null) {
-        byFingerprint.put(fingerprint, new Attempts(d.localAttempts(), d.lastOutageFailure(), now));
+        OutageFailure last = retried ? d.lastOutageFailure() : null;
+        byFingerprint.put(
+            fingerprint, new Attempts(d.localAttempts(), last, d.firstOutageNanos(), now));
       }
       if (byFingerprint.size() > MAX_MESSAGES) {
         byFingerprint.remove(byFingerprint.keySet().iterator().next());

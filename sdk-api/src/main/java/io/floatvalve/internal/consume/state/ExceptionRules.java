@@ -1,6 +1,7 @@
 package io.floatvalve.internal.consume.state;
 
 import io.floatvalve.internal.util.Causes;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -13,9 +14,14 @@ import org.jspecify.annotations.Nullable;
  * backOffOn} wins.
  *
  * <p>The predicates are code of the application, so the caller must not hold the consumer's lock.
+ *
+ * @param maxOutage how long the outage failures of a message use no attempts; null if that depends
+ *     on whether other messages succeed
  */
 public record ExceptionRules(
-    List<Predicate<Throwable>> backOff, List<Predicate<Throwable>> noRetry) {
+    List<Predicate<Throwable>> backOff,
+    @Nullable Duration maxOutage,
+    List<Predicate<Throwable>> noRetry) {
   /** A longer chain of causes is taken for a cycle. */
   private static final int MAX_CAUSES = 100;
 

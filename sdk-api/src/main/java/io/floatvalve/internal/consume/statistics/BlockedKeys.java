@@ -3,6 +3,7 @@ package io.floatvalve.internal.consume.statistics;
 import static io.floatvalve.internal.health.TextFormat.count;
 import static io.floatvalve.internal.health.TextFormat.time;
 
+import io.floatvalve.internal.consume.limits.MaxOutage;
 import io.floatvalve.internal.consume.state.ConsumerSettings;
 import io.floatvalve.internal.consume.state.KeyOrder;
 import io.floatvalve.internal.event.Printable;
@@ -38,8 +39,16 @@ public final class BlockedKeys {
    *
    * @param error the class of the exception, or null if the application has asked for the retry
    * @param retryNanos the time at which the next call is due
+   * @param usedNoAttempt whether it was an outage failure that did not count
+   * @param firstOutageNanos when the message's {@code maxOutage} has begun, or null
    */
-  record Failure(String message, int attempt, @Nullable String error, long retryNanos) {}
+  record Failure(
+      String message,
+      int attempt,
+      @Nullable String error,
+      long retryNanos,
+      boolean usedNoAttempt,
+      @Nullable Long firstOutageNanos) {}
 
   private static final class Blocked {
     final String key;
@@ -61,10 +70,12 @@ public final class BlockedKeys {
 
   private final ConsumerSettings settings;
   private final KeyOrder keys;
+  private final MaxOutage maxOutage;
   private final Map<String, Blocked> byKey = new HashMap<>();
   private long checkedNanos = System.nanoTime();
 
-  public BlockedKeys(ConsumerSettings settings, KeyOrder keys) {
+  public BlockedKeys(ConsumerSettings settings, KeyOrder keys, MaxOutage maxOutage) {
+    this.maxOutage = maxOutage;
     this.settings = settings;
     this.keys = keys;
   }
@@ -113,8 +124,8 @@ public final class BlockedKeys {
                 new Finding(
                     "waiting-for-retry",
                     problem(longest, buffered, now),
-                    evidence(longest.last, all.size()),
-                    remedy(prefetchRemedy)));
+                    evidence(longest.last, all.size(), now),
+                    remedy(longest.last, prefetchRemedy)));
   }
 
   /** With {@code ordered()}, the later messages stay in the channel. */
@@ -135,21 +146,25 @@ public final class BlockedKeys {
             count(waitingBehind(blocked, buffered), "message"));
   }
 
-  private static List<String> evidence(Failure last, int blockedKeys) {
+  private List<String> evidence(Failure last, int blockedKeys, long now) {
     List<String> lines = new ArrayList<>();
     lines.add("attempt " + last.attempt + " failed for " + last.message);
     lines.add(
         last.error == null ? "the handler requests a retry" : "the last error: " + last.error);
+    if (last.usedNoAttempt) {
+      lines.add(maxOutage.describe("this message", last.firstOutageNanos, now));
+    }
     if (blockedKeys > 1) {
       lines.add(blockedKeys + " keys are blocked, and this one for the longest time");
     }
     return lines;
   }
 
-  private String remedy(@Nullable String prefetchRemedy) {
+  private String remedy(Failure last, @Nullable String prefetchRemedy) {
+    String ordinary = settings.hasLastAttempt() ? "shorten retryDelays" : "set deadLetter";
     return "look in the log for the exception that the handler throws, and remove its cause. If the"
         + " later messages must not wait, "
-        + (settings.hasLastAttempt() ? "shorten retryDelays" : "set deadLetter")
+        + (last.usedNoAttempt ? maxOutage.advice() : ordinary)
         + (prefetchRemedy != null && hasKeys()
             ? ". To let other keys pass, " + prefetchRemedy
             : "");

@@ -56,6 +56,10 @@ public final class FailureProperties {
    */
   private static final String REFUSAL = HeaderProperties.PREFIX + "refusal";
 
+  /** A property of messages in the retry topic: when its {@code maxOutage} has begun. */
+  private static final String FIRST_OUTAGE_FAILURE =
+      HeaderProperties.PREFIX + "first-outage-failure";
+
   /**
    * A property of dead letters: the subscription that failed. Several can share a dead-letter
    * topic.
@@ -86,6 +90,7 @@ public final class FailureProperties {
           RETRY_DELAY,
           ORIGIN_TIME,
           REFUSAL,
+          FIRST_OUTAGE_FAILURE,
           SUBSCRIPTION,
           KEPT_IN);
   private static final Set<String> PLAIN_HISTORY =
@@ -125,6 +130,9 @@ public final class FailureProperties {
       properties.put(ORIGIN_TIME, Long.toString(published));
       if (copy.outageFailure() != null) {
         properties.put(REFUSAL, copy.outageFailure());
+      }
+      if (copy.firstOutageFailure() != null) {
+        properties.put(FIRST_OUTAGE_FAILURE, copy.firstOutageFailure());
       }
     } else if (copy.headers()) {
       HeaderProperties.put(properties, REASON, shorten(copy.reason()));
@@ -215,6 +223,10 @@ public final class FailureProperties {
 
   public static @Nullable String outageFailure(Message<byte[]> retry) {
     return retry.getProperty(REFUSAL);
+  }
+
+  public static @Nullable String firstOutageFailure(Message<byte[]> retry) {
+    return retry.getProperty(FIRST_OUTAGE_FAILURE);
   }
 
   /**

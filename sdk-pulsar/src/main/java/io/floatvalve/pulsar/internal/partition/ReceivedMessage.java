@@ -160,6 +160,11 @@ public final class ReceivedMessage implements Received {
   }
 
   @Override
+  public @Nullable String firstOutageFailure() {
+    return partition.isRetryTopic() ? FailureProperties.firstOutageFailure(message) : null;
+  }
+
+  @Override
   public long nanosUntilDue() {
     return partition.isRetryTopic()
         ? TimeUnit.MILLISECONDS.toNanos(

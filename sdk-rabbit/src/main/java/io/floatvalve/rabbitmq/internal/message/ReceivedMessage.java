@@ -156,7 +156,16 @@ public class ReceivedMessage extends DeliveryTracker.Entry implements Received {
 
   @Override
   public @Nullable String outageFailure() {
-    Object value = isRetry() ? header(StoredHeaders.REFUSAL) : null;
+    return textOfRetry(StoredHeaders.REFUSAL);
+  }
+
+  @Override
+  public @Nullable String firstOutageFailure() {
+    return textOfRetry(StoredHeaders.FIRST_OUTAGE_FAILURE);
+  }
+
+  private @Nullable String textOfRetry(String name) {
+    Object value = isRetry() ? header(name) : null;
     return value == null ? null : MessageMapper.text(value);
   }
 

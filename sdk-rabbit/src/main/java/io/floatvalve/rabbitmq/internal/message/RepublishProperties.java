@@ -35,6 +35,9 @@ public final class RepublishProperties {
     if (copy.outageFailure() != null) {
       headers.put(StoredHeaders.REFUSAL, copy.outageFailure());
     }
+    if (copy.firstOutageFailure() != null) {
+      headers.put(StoredHeaders.FIRST_OUTAGE_FAILURE, copy.firstOutageFailure());
+    }
     headers.put(StoredHeaders.ORIGIN_KEY, original.routingKey());
     return withHeaders(original, headers);
   }

@@ -54,6 +54,9 @@ public final class StoredHeaders {
   /** A header of messages in the retry queue: when it last failed during an outage. */
   static final String REFUSAL = PREFIX + "refusal";
 
+  /** A header of messages in the retry queue: when its {@code maxOutage} has begun. */
+  static final String FIRST_OUTAGE_FAILURE = PREFIX + "first-outage-failure";
+
   /** A header of a retry that an earlier release has stored in the consumed queue: its name. */
   static final String RETURNED_TO = PREFIX + "returned-to";
 
@@ -73,7 +76,7 @@ public final class StoredHeaders {
 
   /** The headers that a retry keeps when it is moved to the end of its queue. */
   static final Set<String> OF_RETRIES =
-      Set.of(RETRY_ATTEMPTS, RETRY_AT, DELAY, REFUSAL, ORIGIN_KEY);
+      Set.of(RETRY_ATTEMPTS, RETRY_AT, DELAY, REFUSAL, FIRST_OUTAGE_FAILURE, ORIGIN_KEY);
 
   private StoredHeaders() {}
 }

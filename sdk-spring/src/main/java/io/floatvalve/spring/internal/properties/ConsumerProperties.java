@@ -46,6 +46,9 @@ import org.springframework.util.unit.DataSize;
  *     network, or both. They are added to back-off-on and to those of the code.
  * @param backOffOn Exception classes that mean an outage, which the consumer waits out without
  *     using attempts. They are added to those of the code.
+ * @param maxOutage Time after a message's first outage failure from which such failures use its
+ *     attempts. It needs outages or back-off-on. By default, they do only while other messages
+ *     succeed.
  * @param noRetryOn Exception classes after which a message is given up at once. They are added to
  *     those of the code.
  * @param handlerTimeout Time after which a handler is interrupted, and its attempt fails. By
@@ -68,6 +71,7 @@ public record ConsumerProperties(
     @Nullable Boolean discardFailed,
     @Nullable List<String> outages,
     @Nullable List<Class<?>> backOffOn,
+    @Nullable Duration maxOutage,
     @Nullable List<Class<?>> noRetryOn,
     @Nullable Duration handlerTimeout,
     @Nullable RateProperties rateLimit) {
@@ -138,6 +142,7 @@ public record ConsumerProperties(
     filter.set(
         Setting.BACK_OFF_ON, outages, all -> all.forEach(each -> builder.backOffOn(outage(each))));
     filter.set(Setting.BACK_OFF_ON, backOffOn, all -> all.forEach(builder::backOffOn));
+    filter.set(Setting.MAX_OUTAGE, maxOutage, builder::maxOutage);
     filter.set(Setting.NO_RETRY_ON, noRetryOn, all -> all.forEach(builder::noRetryOn));
   }
 

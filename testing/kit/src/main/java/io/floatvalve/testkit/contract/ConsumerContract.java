@@ -10,6 +10,7 @@ public abstract class ConsumerContract extends Contract
         PrefetchContract,
         FlowContract,
         BackOffContract,
+        MaxOutageContract,
         HandlerTimeoutContract,
         NamedExceptionContract,
         PauseContract,

@@ -25,7 +25,8 @@ final class ComparisonTest {
     "WAIT_P95, 0.01, 0.9, SAME", "CONFIRM_P95, 0.01, 0.9, WORSE", "DEAD, 0, 1, WORSE",
     "STUCK, 1, 0, BETTER", "REJECTED, 0, 1, WORSE", "REJECTED, 1, 0, LEFT_OUT"
   })
-  void figure_differsOnlyBeyondItsMargin(Figure figure, double before, double now, Verdict verdict) {
+  void figure_differsOnlyBeyondItsMargin(
+      Figure figure, double before, double now, Verdict verdict) {
     Pair pair = pair(figure, before, now);
 
     assertThat(compare(pair, pair, pair).verdict()).isEqualTo(verdict);

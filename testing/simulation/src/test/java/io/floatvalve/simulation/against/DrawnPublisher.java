@@ -29,7 +29,8 @@ final class DrawnPublisher extends DrawnService {
   private final SimulatedBroker.Style style = oneOf(SimulatedBroker.Style.values());
   private final boolean waits = random.nextBoolean();
   private final int threads = waits ? oneOf(1, 16, 64) : oneOf(1, 4);
-  private final Incident incident = random.nextInt(3) == 0 ? Incident.NONE : oneOf(Incident.values());
+  private final Incident incident =
+      random.nextInt(3) == 0 ? Incident.NONE : oneOf(Incident.values());
   private final double incidentSeconds = oneOf(1.0, 8.0, 45.0);
 
   private final BitSet confirmed = new BitSet();
@@ -149,7 +150,10 @@ final class DrawnPublisher extends DrawnService {
     for (int i = 0; i < threads; i++) {
       int thread = i;
       List<Integer> own =
-          stored.stream().filter(n -> n % threads == thread && confirmed.get(n)).distinct().toList();
+          stored.stream()
+              .filter(n -> n % threads == thread && confirmed.get(n))
+              .distinct()
+              .toList();
       overtaken +=
           (int) IntStream.range(1, own.size()).filter(n -> own.get(n) < own.get(n - 1)).count();
     }

@@ -48,7 +48,8 @@ abstract class DrawnService {
     rate = oneOf(rates);
     roundTrip = oneOf(0.000_4, 0.000_4, 0.000_4, 0.1);
     burst = random.nextInt(4) == 0;
-    limit = new Limit(random.nextInt(3) > 0 ? Limit.Kind.NONE : drawLimit(), Math.ceil(1.25 * rate));
+    limit =
+        new Limit(random.nextInt(3) > 0 ? Limit.Kind.NONE : drawLimit(), Math.ceil(1.25 * rate));
     double time = 1;
     for (int i = 0; i < MESSAGES; i++) {
       time += random.nextExponential() / rate;

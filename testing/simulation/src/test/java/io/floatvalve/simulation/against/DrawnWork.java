@@ -138,7 +138,11 @@ final class DrawnWork {
 
   /** Returns how many of these messages are good, and not handled. */
   long openAmong(List<Message> messages) {
-    return messages.stream().map(DrawnService::numberOf).distinct().filter(open()::contains).count();
+    return messages.stream()
+        .map(DrawnService::numberOf)
+        .distinct()
+        .filter(open()::contains)
+        .count();
   }
 
   double[] waits() {

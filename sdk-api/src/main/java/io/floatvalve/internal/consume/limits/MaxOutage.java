@@ -1,0 +1,83 @@
+package io.floatvalve.internal.consume.limits;
+
+import static io.floatvalve.internal.health.TextFormat.time;
+
+import io.floatvalve.internal.consume.state.ConsumerSettings;
+import io.floatvalve.internal.consume.state.InboundDelivery;
+import io.floatvalve.internal.flow.BackOffRule.Result;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies {@code maxOutage}: for that time after the first outage failure of a message, such
+ * failures use no attempts, and after it they all do. This replaces the guess of the {@code
+ * BackOffRule}, which still decides how far the consumer slows down.
+ *
+ * <p>Only a call for the message alone begins its time, or uses an attempt. If a whole batch fails,
+ * another message may be the cause. Guarded by the consumer's lock.
+ */
+public final class MaxOutage {
+  private final @Nullable Duration limit;
+  private final boolean hasLastAttempt;
+  private @Nullable Long latestFirstNanos; // of the message that has failed last
+  private @Nullable Long skippedNanos;
+
+  MaxOutage(ConsumerSettings settings) {
+    this.limit = settings.exceptions().maxOutage();
+    this.hasLastAttempt = settings.hasLastAttempt();
+  }
+
+  void recordResults(List<InboundDelivery> call, long now) {
+    for (int i = 0; limit != null && i < call.size(); i++) {
+      InboundDelivery d = call.get(i);
+      if (d.result() == Result.OUTAGE_FAILURE) {
+        long first = d.beginOutage(now);
+        latestFirstNanos = first;
+        if (nanosLeft(limit, first, now) <= 0) {
+          d.countOutageFailure();
+        }
+      }
+    }
+  }
+
+  private long nanosLeft(Duration time, long firstNanos, long now) {
+    boolean skipped = skippedNanos != null && skippedNanos - firstNanos > 0;
+    return skipped ? 0 : time.toNanos() - (now - firstNanos);
+  }
+
+  /** For tests. Ends the time of all messages that have failed so far. */
+  public void skip(long now) {
+    skippedNanos = now;
+  }
+
+  /** Says when the failures of the message that has failed last count as attempts. */
+  String describeLatest(long now) {
+    return describe("the message that has failed last", latestFirstNanos, now);
+  }
+
+  /** Says when the failures of a message count as attempts, for a finding. */
+  public String describe(String message, @Nullable Long firstNanos, long now) {
+    if (limit == null) {
+      return "a failure counts towards maxAttempts only while other messages succeed";
+    }
+    long left = nanosLeft(limit, firstNanos == null ? now : firstNanos, now);
+    return "the maxOutage of %s %s, and its failures %s towards maxAttempts"
+        .formatted(
+            message,
+            left > 0 ? "ends in " + time(Duration.ofNanos(left)) : "has ended",
+            left > 0 ? "then count" : "count");
+  }
+
+  /** Says which settings limit the time for which one message blocks others. */
+  public String advice() {
+    if (limit == null) {
+      return hasLastAttempt ? "set maxOutage" : "set maxOutage and deadLetter";
+    }
+    return hasLastAttempt ? "shorten maxOutage" : "set deadLetter";
+  }
+
+  boolean isSet() {
+    return limit != null;
+  }
+}
