@@ -1,5 +1,6 @@
 package orders;
 
+import static java.time.Duration.ofHours;
 import static java.time.Duration.ofSeconds;
 
 import io.floatvalve.MessageConsumer;
@@ -7,7 +8,6 @@ import io.floatvalve.Messaging;
 import io.floatvalve.Outages;
 import io.floatvalve.Publisher;
 import io.floatvalve.jackson.JsonCodec;
-import java.time.Duration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.dao.DataIntegrityViolationException;
@@ -34,7 +34,7 @@ class Queues {
         .deadLetter("orders.dead") // after 5 attempts
         .noRetryOn(DataIntegrityViolationException.class) // an invalid order
         .backOffOn(Outages.database()) // orders wait while the database is down,
-        .maxOutage(Duration.ofHours(2)) // and use their attempts only after two hours
+        .maxOutage(ofHours(2)) // and use their attempts only after two hours
         .start(delivery -> store.save(delivery.value()));
   }
 }

@@ -29,6 +29,7 @@ public final class BatchTurns {
   private final long maxWaitNanos;
   private final boolean takesBatches;
   private long openedNanos;
+  private long heldNanos; // from openedNanos until the previous batch has left the period
   private boolean firstHasWaited;
 
   public BatchTurns(
@@ -46,16 +47,19 @@ public final class BatchTurns {
       return rateLimits.nanosUntilAdmitted(d, callNanos(), now);
     }
     openedNanos = now;
+    heldNanos = 0;
     firstHasWaited = limits.hasWaitingMessage();
     return rateLimits.nanosUntilAdmitted(d, 0, now);
   }
 
   /** Returns how much longer the open batch should collect messages, although it is due. */
   public long nanosToCollect(long now) {
-    if (limits.hasWaitingMessage()) {
-      return limits.nanosUntilSpace(openedNanos, callNanos(), now);
-    }
-    return firstHasWaited ? openedNanos + Math.min(maxWaitNanos, callNanos()) - now : 0;
+    long untilSpace = limits.nanosUntilSpace(openedNanos, callNanos(), now);
+    heldNanos = untilSpace == 0 ? heldNanos : Math.max(heldNanos, now + untilSpace - openedNanos);
+    boolean awaitsBroker = firstHasWaited && !limits.hasWaitingMessage();
+    long forBroker = awaitsBroker ? Math.min(maxWaitNanos, callNanos()) : 0;
+    long open = Math.max(heldNanos, forBroker);
+    return open == 0 ? 0 : openedNanos + open - now;
   }
 
   /** Must be called when a handler gets the messages that were admitted. */
