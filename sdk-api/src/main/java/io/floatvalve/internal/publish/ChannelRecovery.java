@@ -6,9 +6,12 @@ import io.floatvalve.internal.health.TextFormat;
 import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.PublishLink;
+import io.floatvalve.internal.spi.StartupWait;
 import io.floatvalve.internal.util.Backoff;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
 
@@ -24,11 +27,13 @@ import org.jspecify.annotations.Nullable;
  * (fencing), no new channel is opened, and all queued and later messages fail.
  */
 final class ChannelRecovery {
+  private static final AtomicLong GENERATIONS = new AtomicLong();
   private static final long MAX_LOSS_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long STABLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final PublisherEngine engine;
-  private final Publishers publishers;
+  private final StartupWait startup;
+  private final Duration openTimeout;
   private final Condition loss;
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
   private final ConfirmTracker.IgnoredCounts counts = new ConfirmTracker.IgnoredCounts();
@@ -42,9 +47,11 @@ final class ChannelRecovery {
   private BrokerException.@Nullable Kind openFailure; // of the last attempt; CLOSED after fencing
   private String reported = ""; // the last failure for which an event was reported
 
-  ChannelRecovery(PublisherEngine engine, Condition loss) {
+  ChannelRecovery(
+      PublisherEngine engine, StartupWait startup, Duration openTimeout, Condition loss) {
     this.engine = engine;
-    this.publishers = engine.publishers();
+    this.startup = startup;
+    this.openTimeout = openTimeout;
     this.loss = loss;
     this.latest = new ConfirmTracker(engine, 0, counts);
   }
@@ -114,22 +121,21 @@ final class ChannelRecovery {
 
   /**
    * Opens the first channel. If the broker cannot be reached, this method returns after a few
-   * seconds (see {@link io.floatvalve.internal.spi.StartupWait}), and the attempts continue in the
-   * background.
+   * seconds (see {@link StartupWait}), and the attempts continue in the background.
    *
    * @throws BrokerException if the broker rejects the channel
    */
   void open() {
-    publishers.runInBackground(0, this::reopenChannel);
-    boolean unused = publishers.startup().await(opened);
+    engine.threads().runInBackground(0, this::reopenChannel);
+    boolean unused = startup.await(opened);
   }
 
   private void reopenChannel() {
     String failure;
     BrokerException.Kind rejected = null;
     try {
-      if (connect(new ConfirmTracker(engine, publishers.nextGeneration(), counts))) {
-        publishers.startup().brokerAnswered();
+      if (connect(new ConfirmTracker(engine, GENERATIONS.incrementAndGet(), counts))) {
+        startup.brokerAnswered();
         opened.complete(null);
         return;
       }
@@ -161,7 +167,7 @@ final class ChannelRecovery {
     } finally {
       engine.unlock();
     }
-    publishers.runInBackground(delay, this::reopenChannel);
+    engine.threads().runInBackground(delay, this::reopenChannel);
     if (isNew) { // do not log the same failure for each attempt
       engine.report(
           rejected != null ? Event.Type.REFUSED_BY_BROKER : Event.Type.CONNECTION_LOST,
@@ -176,14 +182,11 @@ final class ChannelRecovery {
     }
     PublisherSettings settings = engine.settings();
     PublishLink link =
-        publishers
+        engine
             .broker()
             .openPublish(
                 new Broker.PublishRequest(
-                    settings.address(),
-                    next.generation,
-                    settings.nativeSettings(),
-                    publishers.timeouts().open()),
+                    settings.address(), next.generation, settings.nativeSettings(), openTimeout),
                 next);
     boolean unneeded;
     engine.lock();
@@ -208,7 +211,7 @@ final class ChannelRecovery {
     if (unneeded) {
       link.abort();
     } else {
-      engine.report(Event.Type.CONNECTED, "connected to " + publishers.broker().describe());
+      engine.report(Event.Type.CONNECTED, "connected to " + engine.broker().describe());
     }
     return true;
   }
@@ -236,7 +239,7 @@ final class ChannelRecovery {
     } finally {
       engine.unlock();
     }
-    publishers.runInBackground(delay, this::reopenChannel);
+    engine.threads().runInBackground(delay, this::reopenChannel);
     engine.report(
         Event.Type.CONNECTION_LOST,
         (reason == Reason.CHANNEL_CLOSED ? "the channel was closed" : "the connection was lost")

@@ -102,7 +102,7 @@ final class ConfirmTracker implements PublishLink.Listener {
         new ConfirmWindow(
             settings.maxInFlight(),
             settings.timeout().toNanos(),
-            engine.publishers().broker().hasQuotas(),
+            engine.broker().hasQuotas(),
             System.nanoTime());
     this.outage = new PartitionOutage(settings, engine.memory());
   }

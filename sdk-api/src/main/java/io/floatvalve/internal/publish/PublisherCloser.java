@@ -2,6 +2,7 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.Event;
 import io.floatvalve.PublishOutcome.Reason;
+import io.floatvalve.internal.util.Bounds;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -24,14 +25,14 @@ final class PublisherCloser {
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final PublisherEngine engine;
-  private final Publishers publishers;
+  private final Runnable onClosed;
   private final OutcomeCounter outcomes;
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean complete = true;
 
-  PublisherCloser(PublisherEngine engine, OutcomeCounter outcomes) {
+  PublisherCloser(PublisherEngine engine, OutcomeCounter outcomes, Runnable onClosed) {
     this.engine = engine;
-    this.publishers = engine.publishers();
+    this.onClosed = onClosed;
     this.outcomes = outcomes;
   }
 
@@ -39,7 +40,7 @@ final class PublisherCloser {
   long flush(Duration timeout) {
     Runnable includeCaller = OutcomeDispatcher.excludeCallerFromFlush();
     try {
-      return flushUntil(Publishers.deadline(timeout));
+      return flushUntil(deadline(timeout));
     } finally {
       includeCaller.run();
     }
@@ -65,7 +66,7 @@ final class PublisherCloser {
   }
 
   private boolean closeAndWait(Duration timeout, boolean restarts) {
-    long deadline = Publishers.deadline(timeout);
+    long deadline = deadline(timeout);
     engine.lock();
     try {
       engine.changeState(PublisherState.Event.CLOSE);
@@ -90,7 +91,7 @@ final class PublisherCloser {
     boolean first = closeChannel(deadline);
     interrupted |= awaitCallbacks();
     if (first) {
-      publishers.unregister(engine); // only now, so that a closing Messaging awaits the callbacks
+      onClosed.run(); // only now, so that a closing Messaging awaits the callbacks
     } else {
       interrupted |= awaitClosed(deadline + MIN_CLOSE_NANOS + GRACE_NANOS);
     }
@@ -183,5 +184,13 @@ final class PublisherCloser {
     }
     closed.countDown();
     return true;
+  }
+
+  /**
+   * Adds a timeout to the current {@link System#nanoTime}. Timeouts above 100 years are shortened
+   * to avoid an overflow.
+   */
+  static long deadline(Duration timeout) {
+    return System.nanoTime() + Bounds.waitOf(timeout).toNanos();
   }
 }

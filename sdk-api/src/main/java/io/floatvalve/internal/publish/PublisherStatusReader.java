@@ -2,6 +2,7 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.internal.flow.InFlightWindow;
 import io.floatvalve.internal.health.BrokerStatistics;
+import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.health.PublisherStatus;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class PublisherStatusReader {
   private final PublisherEngine engine;
   private final PublisherSettings settings;
-  private final Publishers publishers;
+  private final BrokerStatisticsReader statistics;
   private final SendQueue queue;
   private final OutcomeCounter outcomes;
   private final RateMonitor throttling;
@@ -43,10 +44,11 @@ final class PublisherStatusReader {
       SendQueue queue,
       OutcomeCounter outcomes,
       RateMonitor throttling,
-      PublisherHistory watch) {
+      PublisherHistory watch,
+      BrokerStatisticsReader statistics) {
     this.engine = engine;
     this.settings = engine.settings();
-    this.publishers = engine.publishers();
+    this.statistics = statistics;
     this.queue = queue;
     this.outcomes = outcomes;
     this.throttling = throttling;
@@ -116,8 +118,7 @@ final class PublisherStatusReader {
 
   /** Diagnoses the publisher. Does not wait for the broker. */
   Explanation explain() {
-    return explain(
-        publishers.statisticsReader().of(List.of(settings.address()), null, "").orElse(null));
+    return explain(statistics.of(List.of(settings.address()), null, "").orElse(null));
   }
 
   private Explanation explain(@Nullable BrokerStatistics view) {
@@ -150,7 +151,7 @@ final class PublisherStatusReader {
                 status,
                 engine.toString(),
                 settings.maxInFlight(),
-                publishers.longestPause(now),
+                engine.threads().longestPause(now),
                 throttle,
                 peaks,
                 view));

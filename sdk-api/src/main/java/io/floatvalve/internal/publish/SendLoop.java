@@ -108,7 +108,7 @@ final class SendLoop {
         || Thread.currentThread().isInterrupted() // that closes some kinds of sockets
         || current == null
         || queue.size() + current.inFlight().size() > 1
-        || !engine.publishers().sender().tryTakeTurn()
+        || !engine.threads().sender().tryTakeTurn()
         || !current.link().canSendWithoutWaiting(only.message())
         || !tryStart()) {
       return false;
@@ -281,7 +281,7 @@ final class SendLoop {
     }
     rateLimited = true;
     rateLimitedNanos = now;
-    engine.publishers().runOnTimer(wait, retryAfterRateLimit);
+    engine.threads().runOnTimer(wait, retryAfterRateLimit);
     engine.throttling().countRateLimitWait(now, wait);
     return false;
   }
