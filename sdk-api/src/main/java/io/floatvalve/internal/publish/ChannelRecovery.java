@@ -13,7 +13,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a publisher supplied with an open channel (a producer on Pulsar). It opens the first one,
@@ -36,15 +35,9 @@ final class ChannelRecovery {
   private final Duration openTimeout;
   private final Condition loss;
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
-  private final ConfirmTracker.IgnoredCounts counts = new ConfirmTracker.IgnoredCounts();
 
   // guarded by the engine's lock
-  private @Nullable ConfirmTracker current;
-  private ConfirmTracker latest; // the newest channel, which may be lost
   private int attempt; // number of the next attempt; 0 after a channel has worked
-  private long reopened;
-  private String lastLoss = "";
-  private BrokerException.@Nullable Kind openFailure; // of the last attempt; CLOSED after fencing
   private String reported = ""; // the last failure for which an event was reported
 
   ChannelRecovery(
@@ -53,70 +46,6 @@ final class ChannelRecovery {
     this.startup = startup;
     this.openTimeout = openTimeout;
     this.loss = loss;
-    this.latest = new ConfirmTracker(engine, 0, counts);
-  }
-
-  /** Returns the open channel, or null if there is none. */
-  @Nullable ConfirmTracker current() {
-    assert engine.holdsLock();
-    return current;
-  }
-
-  /** Returns the newest channel, which may be lost. */
-  ConfirmTracker latest() {
-    assert engine.holdsLock();
-    return latest;
-  }
-
-  ConfirmTracker.IgnoredCounts counts() {
-    assert engine.holdsLock();
-    return counts;
-  }
-
-  long reconnectCount() {
-    assert engine.holdsLock();
-    return reopened;
-  }
-
-  /** Returns why the last channel was lost, or an empty text. */
-  String lastLoss() {
-    assert engine.holdsLock();
-    return lastLoss;
-  }
-
-  /** Returns why the broker rejected the last attempt to open a channel, or null. */
-  BrokerException.@Nullable Kind openFailure() {
-    assert engine.holdsLock();
-    return openFailure;
-  }
-
-  /** Returns why the broker blocks the connection; empty if it does not. */
-  String blockedBy() {
-    assert engine.holdsLock();
-    String reason = current == null ? null : current.blockedBy;
-    return reason == null ? "" : reason;
-  }
-
-  /** Must be called when the channel or the connection was lost. */
-  void connectionLost(String detail) {
-    assert engine.holdsLock();
-    engine.changeState(PublisherState.Event.LOST);
-    lastLoss = detail;
-    openFailure = null;
-  }
-
-  /** Must be called when the client library has reconnected. */
-  void reconnected() {
-    assert engine.holdsLock();
-    reopened++;
-  }
-
-  /** Removes and returns the open channel, so that the publisher can close it. */
-  @Nullable ConfirmTracker detach() {
-    assert engine.holdsLock();
-    ConfirmTracker detached = current;
-    current = null;
-    return detached;
   }
 
   /**
@@ -134,7 +63,7 @@ final class ChannelRecovery {
     String failure;
     BrokerException.Kind rejected = null;
     try {
-      if (connect(new ConfirmTracker(engine, GENERATIONS.incrementAndGet(), counts))) {
+      if (connect(new PublisherChannel(engine, GENERATIONS.incrementAndGet()))) {
         startup.brokerAnswered();
         opened.complete(null);
         return;
@@ -160,8 +89,7 @@ final class ChannelRecovery {
         return;
       }
       delay = Backoff.nanos(attempt++);
-      lastLoss = failure;
-      openFailure = rejected;
+      engine.channels().recordFailure(failure, rejected);
       isNew = !failure.equals(reported);
       reported = failure;
     } finally {
@@ -176,7 +104,7 @@ final class ChannelRecovery {
   }
 
   /** Opens a channel and starts to use it. Returns false if the channel was lost immediately. */
-  private boolean connect(ConfirmTracker next) {
+  private boolean connect(PublisherChannel next) {
     if (engine.isClosed()) {
       return true; // a closed publisher needs no channel
     }
@@ -187,7 +115,7 @@ final class ChannelRecovery {
             .openPublish(
                 new Broker.PublishRequest(
                     settings.address(), next.generation, settings.nativeSettings(), openTimeout),
-                next);
+                engine.newListener(next));
     boolean unneeded;
     engine.lock();
     try {
@@ -197,13 +125,11 @@ final class ChannelRecovery {
       }
       unneeded = engine.state() == PublisherState.CLOSED;
       if (!unneeded) {
-        reopened += latest.generation == 0 ? 0 : 1;
         next.openedNanos = System.nanoTime();
         next.acceptingSince = next.openedNanos;
-        current = next;
-        latest = next;
         reported = "";
-        engine.channelOpened(next);
+        engine.queue().moveDelayedToFront(next.openedNanos);
+        engine.channels().opened(next);
       }
     } finally {
       engine.unlock();
@@ -222,7 +148,7 @@ final class ChannelRecovery {
    *
    * @return false if the loss of this channel was already handled
    */
-  boolean handleLoss(ConfirmTracker channel, Reason reason, String detail) {
+  boolean handleLoss(PublisherChannel channel, Reason reason, String detail) {
     long unconfirmed;
     long delay;
     engine.lock();
@@ -235,7 +161,7 @@ final class ChannelRecovery {
         attempt = 0; // the channel worked, so begin with the shortest delay
       }
       delay = Backoff.nanos(attempt++);
-      unconfirmed = channel.endAllAttempts(reason, detail);
+      unconfirmed = engine.decider().endAllAttempts(channel, reason, detail);
     } finally {
       engine.unlock();
     }
@@ -251,27 +177,27 @@ final class ChannelRecovery {
   }
 
   /** Stops using a channel. Returns false if it was not the current one. */
-  private boolean markAsLost(ConfirmTracker channel, String detail) {
+  private boolean markAsLost(PublisherChannel channel, String detail) {
     channel.lost = true;
-    if (current != channel) {
+    if (engine.channel() != channel) {
       return false;
     }
-    current = null;
+    PublisherChannel unused = engine.channels().detach();
     loss.signalAll();
-    connectionLost(detail);
+    engine.channels().connectionLost(detail);
     return true;
   }
 
   /** Gives all messages an outcome, and opens no further channel. */
-  void stopAfterFencing(ConfirmTracker channel, String cause) {
+  void stopAfterFencing(PublisherChannel channel, String cause) {
     String detail = "fenced, because another producer has taken over the topic: " + cause;
     engine.lock();
     try {
       if (!markAsLost(channel, detail)) {
         return;
       }
-      openFailure = BrokerException.Kind.CLOSED;
-      long unused = channel.endAllAttempts(Reason.CHANNEL_CLOSED, detail);
+      engine.channels().recordFailure(detail, BrokerException.Kind.CLOSED);
+      long unused = engine.decider().endAllAttempts(channel, Reason.CHANNEL_CLOSED, detail);
       engine.decider().rejectQueued(detail, System.nanoTime());
       engine.admission().wakeAll();
     } finally {
@@ -280,24 +206,19 @@ final class ChannelRecovery {
     engine.report(Event.Type.REFUSED_BY_BROKER, detail + ". This publisher sends nothing more.");
   }
 
-  boolean isFenced() {
-    assert engine.holdsLock();
-    return openFailure == BrokerException.Kind.CLOSED;
-  }
-
   /** Closes a channel that may still be open, and opens another one. */
-  void replace(ConfirmTracker channel, Reason reason, String detail) {
+  void replace(PublisherChannel channel, Reason reason, String detail) {
     if (handleLoss(channel, reason, detail)) {
       channel.link().abort();
     }
   }
 
   /** Waits up to 250 ms until the client library reports that a channel was lost. */
-  void awaitLossReport(ConfirmTracker channel) {
+  void awaitLossReport(PublisherChannel channel) {
     engine.lock();
     try {
       long left = MAX_LOSS_WAIT_NANOS;
-      while (current == channel && left > 0) {
+      while (engine.channel() == channel && left > 0) {
         left = loss.awaitNanos(left);
       }
     } catch (InterruptedException e) {

@@ -31,7 +31,7 @@ final class DelayCause {
 
   /** Returns false if only a rate limit, a later attempt or some partitions delay messages. */
   boolean isBroker() {
-    ConfirmTracker channel = engine.recovery().latest();
+    PublisherChannel channel = engine.channels().latest();
     return !engine.state().sends()
         || channel.inFlight().size() > 0
         || (engine.hasMessageToSend() && !channel.outage().isActive());
@@ -40,18 +40,18 @@ final class DelayCause {
   /** Returns the reason for the delay, for error messages. */
   String describe() {
     return switch (engine.state()) {
-      case RECOVERING, CLOSING_RECOVERING -> "no connection: " + engine.recovery().lastLoss();
+      case RECOVERING, CLOSING_RECOVERING -> "no connection: " + engine.channels().lastLoss();
       case BLOCKED, CLOSING_BLOCKED ->
-          "the broker blocks the connection: " + engine.recovery().blockedBy();
+          "the broker blocks the connection: " + engine.channels().blockedBy();
       case OPEN, CLOSING ->
           sending.isRateLimited()
               ? "a rate limit delays messages"
-              : describe(engine.recovery().latest());
+              : describe(engine.channels().latest());
       case CLOSED -> engine + " is closed";
     };
   }
 
-  private static String describe(ConfirmTracker channel) {
+  private static String describe(PublisherChannel channel) {
     return channel.outage().isActive()
         ? channel.outage().describe()
         : channel.inFlight().size() + " messages are unconfirmed";

@@ -107,6 +107,12 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
     return failedAttempts != null && failedAttempts.mustBeSentAlone;
   }
 
+  /** Returns the outcome of a sent message whose confirm will not come in time. */
+  PublishOutcome outcomeWithoutConfirm(PublishOutcome.Reason reason, String detail) {
+    // The outcome of a returned message is known without a confirm.
+    return returned == null ? new PublishOutcome.Unknown(message(), reason, detail) : returned;
+  }
+
   void setOutcome(PublishOutcome newOutcome) {
     if (outcome != null) {
       throw new IllegalStateException(

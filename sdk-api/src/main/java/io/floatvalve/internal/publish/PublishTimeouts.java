@@ -1,5 +1,7 @@
 package io.floatvalve.internal.publish;
 
+import io.floatvalve.PublishOutcome;
+import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.internal.util.TimeText;
 
 /**
@@ -48,7 +50,7 @@ final class PublishTimeouts {
       return;
     }
     long next = queue.removeExpired(now, pending -> decideNotSent(pending, now));
-    ConfirmTracker channel = engine.channel();
+    PublisherChannel channel = engine.channel();
     if (channel != null) {
       String detail =
           "no confirm within "
@@ -56,9 +58,31 @@ final class PublishTimeouts {
               + (engine.state().sends() && !channel.outage().isActive()
                   ? ""
                   : "; " + delayCause.describe());
-      next = Math.min(next, channel.expire(now, detail));
+      next = Math.min(next, expireSent(channel, now, detail));
     }
     nextNanos = now + Math.min(next, settings.timeout().toNanos());
+  }
+
+  /**
+   * Decides the outcome of sent messages whose publish timeout has expired. They still count as
+   * unconfirmed until the broker confirms or nacks them.
+   *
+   * @param detail the error text for these outcomes
+   * @return the nanoseconds until the next timeout expires; {@code Long.MAX_VALUE} for none
+   */
+  private long expireSent(PublisherChannel channel, long now, String detail) {
+    channel.forEachInFlight(each -> each.restartTimeoutAt(channel.advancedNanos));
+    long next = Long.MAX_VALUE;
+    for (PendingPublish pending : channel.undecided()) {
+      long left = pending.deadlineNanos - now;
+      if (left > 0) {
+        next = Math.min(next, left);
+      } else {
+        PublishOutcome end = pending.outcomeWithoutConfirm(Reason.TIMEOUT, detail);
+        engine.decider().setOutcome(pending, end, now);
+      }
+    }
+    return next;
   }
 
   private void decideNotSent(PendingPublish pending, long now) {

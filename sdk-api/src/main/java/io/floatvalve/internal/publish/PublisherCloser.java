@@ -148,7 +148,7 @@ final class PublisherCloser {
    * @return false if another call has already done that
    */
   boolean closeChannel(long deadline) {
-    ConfirmTracker last;
+    PublisherChannel last;
     boolean orderly;
     String unconfirmed;
     engine.lock();
@@ -158,7 +158,7 @@ final class PublisherCloser {
       }
       long now = System.nanoTime();
       String detail = engine + " was closed; " + engine.delayCause().describe();
-      last = engine.recovery().detach();
+      last = engine.channels().detach();
       orderly =
           last != null
               && last.inFlight().size() == 0
@@ -167,7 +167,7 @@ final class PublisherCloser {
       engine.changeState(PublisherState.Event.CLOSED);
       engine.decider().rejectQueued(detail, now);
       if (last != null) {
-        long unused = last.endAllAttempts(Reason.CLOSED, detail);
+        long unused = engine.decider().endAllAttempts(last, Reason.CLOSED, detail);
       }
       unconfirmed = outcomes.reportNow(now);
     } finally {

@@ -57,7 +57,7 @@ final class PublisherStatusReader {
 
   PublisherStatus status(long now) {
     assert engine.holdsLock();
-    ConfirmTracker channel = engine.recovery().latest();
+    PublisherChannel channel = engine.channels().latest();
     return new PublisherStatus(
         now,
         switch (engine.state()) {
@@ -78,28 +78,27 @@ final class PublisherStatusReader {
         window(channel),
         new Outcomes(
             outcomes.byKind(), Map.copyOf(outcomes.byReason()), engine.decider().resendCount()),
-        engine.recovery().counts().toStatus());
+        engine.channels().ignored().toStatus());
   }
 
-  private Connection connection(ConfirmTracker channel, long now) {
-    ChannelRecovery recovery = engine.recovery();
+  private Connection connection(PublisherChannel channel, long now) {
     return new Connection(
         channel.generation,
         engine.channel() == null ? now : channel.acceptingSince,
-        recovery.reconnectCount(),
-        recovery.lastLoss(),
-        recovery.openFailure());
+        engine.channels().reconnectCount(),
+        engine.channels().lastLoss(),
+        engine.channels().openFailure());
   }
 
-  private Blocking blocking(ConfirmTracker channel, long now) {
+  private Blocking blocking(PublisherChannel channel, long now) {
     boolean blocked = engine.state() == PublisherState.BLOCKED;
     return new Blocking(
         blocked || engine.state() == PublisherState.CLOSING_BLOCKED,
-        engine.recovery().blockedBy(),
+        engine.channels().blockedBy(),
         blocked ? channel.blockedNanos : now);
   }
 
-  private static InFlight inFlight(ConfirmTracker channel, long now) {
+  private static InFlight inFlight(PublisherChannel channel, long now) {
     InFlightWindow<PendingPublish> sent = channel.inFlight();
     PendingPublish oldest = channel.oldest();
     Duration age = Duration.ofNanos(oldest == null ? 0 : Math.max(0, now - oldest.sentNanos));
@@ -108,7 +107,7 @@ final class PublisherStatusReader {
         sent.size(), sent.bytes(), age, oldest == null ? 0 : oldest.bytes, confirmedLater);
   }
 
-  private Window window(ConfirmTracker channel) {
+  private Window window(PublisherChannel channel) {
     int size = channel.window().size();
     // Each confirm frees a place for a moment, so the window counts as full at 75 %.
     boolean full =
@@ -133,14 +132,14 @@ final class PublisherStatusReader {
       throttle = throttling.throttle(now);
       boolean pausing =
           status.inFlight().messages() > 0
-              && engine.recovery().latest().window().backlog().isPausing(now);
+              && engine.channels().latest().window().backlog().isPausing(now);
       if (throttle.level() == Throttle.Level.NONE && pausing) {
         throttle = Throttle.PAUSE;
       }
       peaks = throttling.peaks(now);
       outage =
           status.state() == PublisherStatus.State.OPEN
-              ? engine.recovery().latest().outage().finding()
+              ? engine.channels().latest().outage().finding()
               : Optional.empty();
     } finally {
       engine.unlock();
@@ -175,7 +174,7 @@ final class PublisherStatusReader {
       boolean idle =
           status.state() == PublisherStatus.State.OPEN
               && status.pending() == 0
-              && engine.recovery().latest().outage().finding().isEmpty();
+              && engine.channels().latest().outage().finding().isEmpty();
       return idle ? status.outcomes() : null;
     } finally {
       engine.unlock();

@@ -48,7 +48,7 @@ final class SendLoop {
   private boolean waiterArrived; // a thread began to wait for an outcome during this run
 
   // used only by the thread that is sending
-  private @Nullable ConfirmTracker channel;
+  private @Nullable PublisherChannel channel;
   private final @Nullable PendingPublish[] batch = new @Nullable PendingPublish[MAX_BATCH];
   // Read under the lock, because a faulty confirm can make a future drop its message too early.
   private final @Nullable Message[] messages = new @Nullable Message[MAX_BATCH];
@@ -88,7 +88,7 @@ final class SendLoop {
    */
   boolean tryStartOnCaller() {
     assert engine.holdsLock();
-    ConfirmTracker current = engine.channel();
+    PublisherChannel current = engine.channel();
     if (current == null || !current.link().sendsImmediately() || !tryStart()) {
       return false;
     }
@@ -103,7 +103,7 @@ final class SendLoop {
    */
   boolean tryStartAlone(PendingPublish only) {
     assert engine.holdsLock();
-    ConfirmTracker current = engine.channel();
+    PublisherChannel current = engine.channel();
     if (!only.callerWaits
         || Thread.currentThread().isInterrupted() // that closes some kinds of sockets
         || current == null
@@ -139,7 +139,7 @@ final class SendLoop {
     return rateLimited;
   }
 
-  private boolean canSend(@Nullable ConfirmTracker current, @Nullable PendingPublish next) {
+  private boolean canSend(@Nullable PublisherChannel current, @Nullable PendingPublish next) {
     return next != null
         && current != null
         && !rateLimited
@@ -157,7 +157,7 @@ final class SendLoop {
   private void fillBatch() {
     assert engine.holdsLock();
     batchSize = 0;
-    ConfirmTracker current = engine.channel();
+    PublisherChannel current = engine.channel();
     if (current == null || (channel != null && current != channel)) {
       return; // the new channel needs a new run
     }
@@ -188,7 +188,7 @@ final class SendLoop {
   }
 
   /** Returns the next message that can be sent now, or null. Rejects invalid messages. */
-  private @Nullable PendingPublish nextToSend(ConfirmTracker current, long now) {
+  private @Nullable PendingPublish nextToSend(PublisherChannel current, long now) {
     while (true) {
       PendingPublish next = queue.first();
       if (!canSend(current, next)) {
@@ -226,7 +226,7 @@ final class SendLoop {
    * Returns whether the confirm would arrive after the timeout. Sending such a message would only
    * use up the broker's quota, and its outcome would be {@code Unknown}.
    */
-  private boolean isTooLate(ConfirmTracker current, PendingPublish next, long now) {
+  private boolean isTooLate(PublisherChannel current, PendingPublish next, long now) {
     return !next.timeoutRestarts
         && next.deadlineNanos - now < current.window().backlog().nanosToConfirm()
         && now - rateLimitedNanos >= RECENTLY_NANOS;
@@ -246,7 +246,7 @@ final class SendLoop {
         .setOutcome(first, new NotSent(first.message(), reason, detail), System.nanoTime());
   }
 
-  private static boolean mayBeUnavailable(ConfirmTracker current, PendingPublish next) {
+  private static boolean mayBeUnavailable(PublisherChannel current, PendingPublish next) {
     if (next.partition == PendingPublish.NO_PARTITION) {
       next.partition = current.link().partition(next.message());
     }
@@ -260,7 +260,7 @@ final class SendLoop {
     waitsForPartition = false;
   }
 
-  private static @Nullable String refusal(ConfirmTracker current, Message message) {
+  private static @Nullable String refusal(PublisherChannel current, Message message) {
     try {
       return current.link().refusal(message);
     } catch (Throwable e) { // reject this message, and continue with the others
@@ -268,7 +268,7 @@ final class SendLoop {
     }
   }
 
-  private boolean isAllowedByRateLimits(ConfirmTracker current, PendingPublish next) {
+  private boolean isAllowedByRateLimits(PublisherChannel current, PendingPublish next) {
     if (next.partition == PendingPublish.NO_PARTITION && limits.dependOnPartition()) {
       next.partition = current.link().partition(next.message());
     }
@@ -307,7 +307,7 @@ final class SendLoop {
       sendBatches(batchFilled);
     } catch (Throwable e) { // a bug; the sender thread must continue for other publishers
       LOG.error("{}: sending failed", engine, e);
-      ConfirmTracker failed;
+      PublisherChannel failed;
       engine.lock();
       try {
         failed = engine.channel();
@@ -330,7 +330,7 @@ final class SendLoop {
         engine.unlock();
       }
     }
-    ConfirmTracker current = channel;
+    PublisherChannel current = channel;
     boolean atOnce = current != null && current.link().sendsImmediately();
     boolean ended = false;
     while (current != null && batchSize > 0 && !ended) {
@@ -362,7 +362,7 @@ final class SendLoop {
     }
   }
 
-  private void flushChannel(ConfirmTracker current) {
+  private void flushChannel(PublisherChannel current) {
     assert !engine.holdsLock();
     try {
       current.link().flush();
@@ -374,7 +374,7 @@ final class SendLoop {
   /** Ends the run, so that another thread can begin one. */
   private void endRun() {
     assert engine.holdsLock();
-    ConfirmTracker current = channel;
+    PublisherChannel current = channel;
     if (current != null && (flushForWaiter || waiterArrived)) {
       engine.flushAfterUnlock(current);
     }
@@ -383,7 +383,7 @@ final class SendLoop {
   }
 
   /** Passes the messages of the batch to the client library. Returns false if that failed. */
-  private boolean sendBatch(ConfirmTracker current) {
+  private boolean sendBatch(PublisherChannel current) {
     assert !engine.holdsLock();
     int i = 0;
     try {
@@ -425,7 +425,7 @@ final class SendLoop {
   /**
    * Puts unsent messages back into the send queue, beginning at index {@code from} of the batch.
    */
-  private void requeueUnsent(ConfirmTracker current, int from) {
+  private void requeueUnsent(PublisherChannel current, int from) {
     engine.lock();
     try {
       for (int i = batchSize - 1; i >= from; i--) {
@@ -446,7 +446,7 @@ final class SendLoop {
    * channel, and then replaces the channel. The reader thread knows the cause, and may still have
    * to read confirms.
    */
-  private void writeFailed(ConfirmTracker current, Exception e) {
+  private void writeFailed(PublisherChannel current, Exception e) {
     engine.recovery().awaitLossReport(current);
     engine.recovery().replace(current, Reason.CONNECTION_LOST, "write failed: " + e);
   }

@@ -1,0 +1,167 @@
+package io.floatvalve.internal.publish;
+
+import io.floatvalve.internal.spi.PublishLink;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Receives what the adapter reports about one channel. What concerns messages goes to the {@link
+ * ConfirmTracker}, under the lock, and what concerns the connection goes to the {@link
+ * ChannelMonitor}. Confirms, nacks and returns that arrive after the channel was replaced are only
+ * counted, so they cannot be applied to the wrong message.
+ */
+final class ChannelListener implements PublishLink.Listener {
+  private final PublisherEngine engine;
+  private final PublisherChannel channel;
+  private final ConfirmTracker tracker;
+  private final ChannelMonitor monitor;
+
+  ChannelListener(
+      PublisherEngine engine,
+      PublisherChannel channel,
+      ConfirmTracker tracker,
+      ChannelMonitor monitor) {
+    this.engine = engine;
+    this.channel = channel;
+    this.tracker = tracker;
+    this.monitor = monitor;
+  }
+
+  @Override
+  public void confirmed(long sequence, boolean upTo, @Nullable Object receipt) {
+    confirmedOrNacked(sequence, upTo, receipt, null);
+  }
+
+  @Override
+  public void nacked(long sequence, boolean upTo, @Nullable String reason) {
+    confirmedOrNacked(sequence, upTo, null, reason == null ? "the broker gave no reason" : reason);
+  }
+
+  private void confirmedOrNacked(
+      long sequence, boolean upTo, @Nullable Object receipt, @Nullable String nack) {
+    long now = System.nanoTime();
+    engine.lock();
+    try {
+      if (isCurrent(1)) {
+        monitor.brokerAnswered(channel, nack == null, now);
+        tracker.confirmedOrNacked(sequence, upTo, receipt, nack, now);
+      }
+    } finally {
+      engine.unlock();
+    }
+  }
+
+  @Override
+  public void confirmed(long[] sequences, Object[] receipts, int count) {
+    long now = System.nanoTime();
+    engine.lock();
+    try {
+      if (isCurrent(count)) {
+        monitor.brokerAnswered(channel, true, now);
+        tracker.confirmed(sequences, receipts, count, now);
+      }
+    } finally {
+      engine.unlock();
+    }
+  }
+
+  @Override
+  public void returned(
+      long sequence, int replyCode, String replyText, String exchange, String routingKey) {
+    String where =
+        exchange.isEmpty()
+            ? "no queue '" + routingKey + "'"
+            : "no queue for routing key '" + routingKey + "' at exchange '" + exchange + "'";
+    runIfCurrent(() -> tracker.returned(sequence, replyCode + " " + replyText + ": " + where));
+  }
+
+  @Override
+  public void unknownMessageReturned(String detail) {
+    engine.lock();
+    try {
+      engine.channels().ignored().unknownReturns++;
+    } finally {
+      engine.unlock();
+    }
+  }
+
+  @Override
+  public void notSent(long sequence, PublishLink.Unsent why, String detail) {
+    runIfCurrent(() -> tracker.notSent(sequence, why, detail));
+  }
+
+  @Override
+  public void outcomeUnknown(long sequence, String detail) {
+    runIfCurrent(() -> tracker.outcomeUnknown(sequence, detail));
+  }
+
+  /** Not for confirms, because a lambda allocates. */
+  private void runIfCurrent(Runnable action) {
+    engine.lock();
+    try {
+      if (isCurrent(1)) {
+        action.run();
+      }
+    } finally {
+      engine.unlock();
+    }
+  }
+
+  /**
+   * Returns whether the publisher still uses this channel. If not, counts what has arrived as
+   * ignored.
+   *
+   * @param count how many confirms, nacks or returns have arrived
+   */
+  private boolean isCurrent(int count) {
+    if (engine.channel() != channel) {
+      engine.channels().ignored().ofOldChannels += count;
+      return false;
+    }
+    return true;
+  }
+
+  @Override
+  public void disconnected(String detail) {
+    monitor.disconnected(channel, detail);
+  }
+
+  @Override
+  public void reconnected() {
+    monitor.reconnected(channel);
+  }
+
+  @Override
+  public void blocked(String reason) {
+    monitor.blocked(channel, reason);
+  }
+
+  @Override
+  public void unblocked() {
+    monitor.unblocked(channel);
+  }
+
+  @Override
+  public void partitionsUnavailable(String names) {
+    monitor.partitionsUnavailable(channel, names);
+  }
+
+  @Override
+  public void buffered(long sequence) {
+    monitor.buffered(channel, sequence);
+  }
+
+  @Override
+  public void partitionOutageEnded() {
+    monitor.partitionOutageEnded(channel);
+  }
+
+  @Override
+  public void lost(boolean connection, String detail) {
+    monitor.lost(channel, connection, detail);
+  }
+
+  @Override
+  public void fenced(String detail) {
+    monitor.fenced(channel, detail);
+  }
+}

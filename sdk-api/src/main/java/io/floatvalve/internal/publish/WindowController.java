@@ -1,0 +1,42 @@
+package io.floatvalve.internal.publish;
+
+import io.floatvalve.internal.flow.ConfirmWindow;
+import io.floatvalve.internal.flow.InFlightWindow;
+import io.floatvalve.internal.health.RateMonitor;
+
+/**
+ * Passes what confirms and nacks show about the broker to the {@link ConfirmWindow}, which limits
+ * how many messages may be unconfirmed, and to the {@link RateMonitor}. It then wakes the callers
+ * for whom there is space again. Guarded by the engine's lock.
+ */
+final class WindowController {
+  private final PublisherEngine engine;
+
+  WindowController(PublisherEngine engine) {
+    this.engine = engine;
+  }
+
+  /**
+   * Adapts the limit on unconfirmed messages after confirms or nacks.
+   *
+   * @param settled how many messages the broker has confirmed or nacked
+   * @param bytes the size of their payloads
+   * @param latencyNanos the sum of their latencies
+   */
+  void adapt(PublisherChannel channel, long now, int settled, long bytes, double latencyNanos) {
+    assert engine.holdsLock();
+    if (settled == 0) {
+      return;
+    }
+    ConfirmWindow window = channel.window();
+    InFlightWindow<PendingPublish> inFlight = channel.inFlight();
+    long meanNanos = (long) (latencyNanos / settled);
+    boolean wasFull = !window.maySend(inFlight.size() + settled, inFlight.bytes() + bytes);
+    boolean waiting = engine.admission().hasBacklog(wasFull);
+    boolean ownLimit =
+        window.size() == engine.settings().maxInFlight() && window.isPrompt(meanNanos);
+    window.record(now, settled, bytes, meanNanos, waiting);
+    engine.throttling().passed(now, settled, bytes, engine.hasMessageToSend() && !ownLimit);
+    engine.admission().wakeIfHalfEmpty();
+  }
+}
