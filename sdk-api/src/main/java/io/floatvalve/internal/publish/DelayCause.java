@@ -13,18 +13,18 @@ import io.floatvalve.internal.util.TimeText;
  */
 final class DelayCause {
   private final PublisherEngine engine;
-  private final SendLoop sending;
+  private final RateLimitWait rateLimitWait;
 
-  DelayCause(PublisherEngine engine, SendLoop sending) {
+  DelayCause(PublisherEngine engine, RateLimitWait rateLimitWait) {
     this.engine = engine;
-    this.sending = sending;
+    this.rateLimitWait = rateLimitWait;
   }
 
   Reason reason() {
     return switch (engine.state()) {
       case RECOVERING, CLOSING_RECOVERING -> Reason.NO_CONNECTION;
       case BLOCKED, CLOSING_BLOCKED -> Reason.CONNECTION_BLOCKED;
-      case OPEN, CLOSING -> sending.isRateLimited() ? Reason.RATE_LIMITED : Reason.TIMEOUT;
+      case OPEN, CLOSING -> rateLimitWait.isRateLimited() ? Reason.RATE_LIMITED : Reason.TIMEOUT;
       case CLOSED -> Reason.CLOSED;
     };
   }
@@ -34,7 +34,15 @@ final class DelayCause {
     PublisherChannel channel = engine.channels().latest();
     return !engine.state().sends()
         || channel.inFlight().size() > 0
-        || (engine.hasMessageToSend() && !channel.outage().isActive());
+        || (hasMessageToSend() && !channel.outage().isActive());
+  }
+
+  /**
+   * Returns whether a message is ready to be sent. Only the limit on unconfirmed messages may still
+   * delay it.
+   */
+  boolean hasMessageToSend() {
+    return engine.queue().first() != null && engine.state().sends() && !rateLimitWait.isWaiting();
   }
 
   /** Returns the reason for the delay, for error messages. */
@@ -44,7 +52,7 @@ final class DelayCause {
       case BLOCKED, CLOSING_BLOCKED ->
           "the broker blocks the connection: " + engine.channels().blockedBy();
       case OPEN, CLOSING ->
-          sending.isRateLimited()
+          rateLimitWait.isRateLimited()
               ? "a rate limit delays messages"
               : describe(engine.channels().latest());
       case CLOSED -> engine + " is closed";

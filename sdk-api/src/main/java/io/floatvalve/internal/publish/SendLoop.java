@@ -33,19 +33,16 @@ final class SendLoop {
   private static final int MAX_RUN_BYTES = 1 << 20;
   private static final int MAX_BATCH = 32;
 
-  private static final long RECENTLY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
   private final PublisherEngine engine;
   private final SendQueue queue;
   private final RateLimits limits;
-  private final Runnable retryAfterRateLimit = this::retryAfterRateLimit;
+  private final RateLimitWait rateLimitWait;
+  private final OutcomeWaiters waits;
 
   // guarded by the engine's lock
   private boolean running;
-  private boolean rateLimited; // the first message waits for a rate limit
-  private long rateLimitedNanos; // when a message last had to wait for a rate limit
   private boolean waitsForPartition; // the first message waits for an unavailable partition
-  private boolean waiterArrived; // a thread began to wait for an outcome during this run
+  private long waitsBeforeRun; // to see whether a thread began to wait during this run
 
   // used only by the thread that is sending
   private @Nullable PublisherChannel channel;
@@ -58,11 +55,17 @@ final class SendLoop {
   private int runBytes;
   private boolean flushForWaiter; // a thread waits for the outcome of a message of this run
 
-  SendLoop(PublisherEngine engine, SendQueue queue, RateLimits limits) {
+  SendLoop(
+      PublisherEngine engine,
+      SendQueue queue,
+      RateLimits limits,
+      RateLimitWait rateLimitWait,
+      OutcomeWaiters waits) {
     this.engine = engine;
     this.queue = queue;
     this.limits = limits;
-    this.rateLimitedNanos = System.nanoTime() - RECENTLY_NANOS;
+    this.rateLimitWait = rateLimitWait;
+    this.waits = waits;
   }
 
   /**
@@ -75,6 +78,7 @@ final class SendLoop {
       return false;
     }
     running = true;
+    waitsBeforeRun = waits.begunCount();
     channel = null;
     runMessages = 0;
     runBytes = 0;
@@ -118,31 +122,10 @@ final class SendLoop {
     return true;
   }
 
-  /**
-   * Makes {@link #run} flush the client library's buffer at its end. Must be called when a thread
-   * begins to wait for an outcome.
-   */
-  void flushAfterRun() {
-    assert engine.holdsLock();
-    waiterArrived |= running;
-  }
-
-  /** Returns whether a message had to wait for a rate limit in the last 100 ms. */
-  boolean isRateLimited() {
-    assert engine.holdsLock();
-    return rateLimited || System.nanoTime() - rateLimitedNanos < RECENTLY_NANOS;
-  }
-
-  /** Returns whether a rate limit delays the next message now. */
-  boolean isWaitingForRateLimit() {
-    assert engine.holdsLock();
-    return rateLimited;
-  }
-
   private boolean canSend(@Nullable PublisherChannel current, @Nullable PendingPublish next) {
     return next != null
         && current != null
-        && !rateLimited
+        && !rateLimitWait.isWaiting()
         && !waitsForPartition
         && engine.state().sends()
         && current.hasSpace(next)
@@ -172,7 +155,7 @@ final class SendLoop {
       if (next == null) {
         return;
       }
-      engine.dequeue();
+      dequeue();
       long sequence = current.add(next, now);
       if (batchSize == 0) {
         firstSequence = sequence;
@@ -197,7 +180,7 @@ final class SendLoop {
       Objects.requireNonNull(next);
       String refusal = refusal(current, next.message());
       if (refusal != null) {
-        engine.dequeue();
+        dequeue();
         engine
             .decider()
             .attemptEnded(
@@ -217,7 +200,7 @@ final class SendLoop {
       } else if (limits.needsLongerThan(next.nanosLeft(System.nanoTime()), next, next.bytes)) {
         rejectAsRateLimited(next);
       } else {
-        return isAllowedByRateLimits(current, next) ? next : null;
+        return rateLimitWait.tryAdmit(current, next) ? next : null;
       }
     }
   }
@@ -229,7 +212,7 @@ final class SendLoop {
   private boolean isTooLate(PublisherChannel current, PendingPublish next, long now) {
     return !next.timeoutRestarts
         && next.deadlineNanos - now < current.window().backlog().nanosToConfirm()
-        && now - rateLimitedNanos >= RECENTLY_NANOS;
+        && !rateLimitWait.beganRecently(now);
   }
 
   private void rejectAsRateLimited(PendingPublish first) {
@@ -240,10 +223,16 @@ final class SendLoop {
   }
 
   private void reject(PendingPublish first, Reason reason, String detail) {
-    engine.dequeue();
+    dequeue();
     engine
         .decider()
         .setOutcome(first, new NotSent(first.message(), reason, detail), System.nanoTime());
+  }
+
+  /** Removes the first message from the send queue, because it will now be sent or rejected. */
+  private void dequeue() {
+    PendingPublish unused = queue.remove();
+    engine.admission().wakeIfHalfEmpty();
   }
 
   private static boolean mayBeUnavailable(PublisherChannel current, PendingPublish next) {
@@ -265,34 +254,6 @@ final class SendLoop {
       return current.link().refusal(message);
     } catch (Throwable e) { // reject this message, and continue with the others
       return "the message cannot be checked: " + e;
-    }
-  }
-
-  private boolean isAllowedByRateLimits(PublisherChannel current, PendingPublish next) {
-    if (next.partition == PendingPublish.NO_PARTITION && limits.dependOnPartition()) {
-      next.partition = current.link().partition(next.message());
-    }
-    long now = System.nanoTime();
-    String partition =
-        limits.dependOnPartition() ? engine.settings().address().name() + '#' + next.partition : "";
-    long wait = limits.nanosUntilAdmitted(next, next.bytes, partition, now);
-    if (wait == 0) {
-      return true;
-    }
-    rateLimited = true;
-    rateLimitedNanos = now;
-    engine.threads().runOnTimer(wait, retryAfterRateLimit);
-    engine.throttling().countRateLimitWait(now, wait);
-    return false;
-  }
-
-  /** Continues to send after a wait for a rate limit. Called by the timer, without the lock. */
-  private void retryAfterRateLimit() {
-    engine.lock();
-    try {
-      rateLimited = false;
-    } finally {
-      engine.unlock(); // begins a run if a message can be sent
     }
   }
 
@@ -371,15 +332,17 @@ final class SendLoop {
     }
   }
 
-  /** Ends the run, so that another thread can begin one. */
+  /**
+   * Ends the run, so that another thread can begin one. If a thread waits for an outcome, the
+   * client library must not keep the messages of this run in its buffer.
+   */
   private void endRun() {
     assert engine.holdsLock();
     PublisherChannel current = channel;
-    if (current != null && (flushForWaiter || waiterArrived)) {
-      engine.flushAfterUnlock(current);
+    if (current != null && (flushForWaiter || waits.begunCount() != waitsBeforeRun)) {
+      waits.flushAfterUnlock(current);
     }
     running = false;
-    waiterArrived = false;
   }
 
   /** Passes the messages of the batch to the client library. Returns false if that failed. */

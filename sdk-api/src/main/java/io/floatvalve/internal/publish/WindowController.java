@@ -36,7 +36,9 @@ final class WindowController {
     boolean ownLimit =
         window.size() == engine.settings().maxInFlight() && window.isPrompt(meanNanos);
     window.record(now, settled, bytes, meanNanos, waiting);
-    engine.throttling().passed(now, settled, bytes, engine.hasMessageToSend() && !ownLimit);
+    engine
+        .throttling()
+        .passed(now, settled, bytes, engine.delayCause().hasMessageToSend() && !ownLimit);
     engine.admission().wakeIfHalfEmpty();
   }
 }

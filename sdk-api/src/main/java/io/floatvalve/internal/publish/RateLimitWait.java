@@ -1,0 +1,69 @@
+package io.floatvalve.internal.publish;
+
+import io.floatvalve.internal.rate.RateLimits;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Makes the first message of the send queue wait for the application's rate limits, and remembers
+ * that it does. No thread sleeps meanwhile: the timer ends the wait, and sending continues. Guarded
+ * by the engine's lock.
+ */
+final class RateLimitWait {
+  private static final long RECENTLY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final PublisherEngine engine;
+  private final RateLimits limits;
+  private final Runnable endWait = this::endWait;
+  private boolean waiting;
+  private long beganNanos = System.nanoTime() - RECENTLY_NANOS; // of the last wait
+
+  RateLimitWait(PublisherEngine engine, RateLimits limits) {
+    this.engine = engine;
+    this.limits = limits;
+  }
+
+  /** Returns whether a rate limit delays the next message now. */
+  boolean isWaiting() {
+    assert engine.holdsLock();
+    return waiting;
+  }
+
+  /** Returns whether a wait has begun in the last 100 ms. */
+  boolean beganRecently(long now) {
+    return now - beganNanos < RECENTLY_NANOS;
+  }
+
+  /** Returns whether a message waits for a rate limit, or had to in the last 100 ms. */
+  boolean isRateLimited() {
+    return isWaiting() || beganRecently(System.nanoTime());
+  }
+
+  /** Uses up the message's part of the limits. If it must wait for that, returns false. */
+  boolean tryAdmit(PublisherChannel current, PendingPublish next) {
+    if (next.partition == PendingPublish.NO_PARTITION && limits.dependOnPartition()) {
+      next.partition = current.link().partition(next.message());
+    }
+    long now = System.nanoTime();
+    String partition =
+        limits.dependOnPartition() ? engine.settings().address().name() + '#' + next.partition : "";
+    long wait = limits.nanosUntilAdmitted(next, next.bytes, partition, now);
+    if (wait == 0) {
+      return true;
+    }
+    waiting = true;
+    beganNanos = now;
+    engine.threads().runOnTimer(wait, endWait);
+    engine.throttling().countRateLimitWait(now, wait);
+    return false;
+  }
+
+  /** Continues to send after a wait for a rate limit. Called by the timer, without the lock. */
+  private void endWait() {
+    engine.lock();
+    try {
+      waiting = false;
+    } finally {
+      engine.unlock(); // begins a run if a message can be sent
+    }
+  }
+}
