@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The threads that wait for space in one send queue, in the order of their arrival. Only one is
  * woken at a time, and only if its message fits. Thousands of woken threads would keep the lock
- * from the threads that send and confirm, only to wait again. Guarded by the engine's lock.
+ * from the threads that send and confirm, only to wait again. Guarded by the publisher's lock.
  */
 final class BlockedCallers {
   private final Lock lock;

@@ -10,17 +10,19 @@ import org.jspecify.annotations.Nullable;
  * counted, so they cannot be applied to the wrong message.
  */
 final class ChannelListener implements PublishLink.Listener {
-  private final PublisherEngine engine;
+  private final PublisherLock lock;
+  private final PublisherChannels channels;
   private final PublisherChannel channel;
   private final ConfirmTracker tracker;
   private final ChannelMonitor monitor;
 
   ChannelListener(
-      PublisherEngine engine,
+      PublisherContext context,
       PublisherChannel channel,
       ConfirmTracker tracker,
       ChannelMonitor monitor) {
-    this.engine = engine;
+    this.lock = context.lock();
+    this.channels = context.channels();
     this.channel = channel;
     this.tracker = tracker;
     this.monitor = monitor;
@@ -39,28 +41,28 @@ final class ChannelListener implements PublishLink.Listener {
   private void confirmedOrNacked(
       long sequence, boolean upTo, @Nullable Object receipt, @Nullable String nack) {
     long now = System.nanoTime();
-    engine.lock();
+    lock.lock();
     try {
       if (isCurrent(1)) {
         monitor.brokerAnswered(channel, nack == null, now);
         tracker.confirmedOrNacked(sequence, upTo, receipt, nack, now);
       }
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
   }
 
   @Override
   public void confirmed(long[] sequences, Object[] receipts, int count) {
     long now = System.nanoTime();
-    engine.lock();
+    lock.lock();
     try {
       if (isCurrent(count)) {
         monitor.brokerAnswered(channel, true, now);
         tracker.confirmed(sequences, receipts, count, now);
       }
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
   }
 
@@ -76,11 +78,11 @@ final class ChannelListener implements PublishLink.Listener {
 
   @Override
   public void unknownMessageReturned(String detail) {
-    engine.lock();
+    lock.lock();
     try {
-      engine.channels().ignored().unknownReturns++;
+      channels.ignored().unknownReturns++;
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
   }
 
@@ -96,13 +98,13 @@ final class ChannelListener implements PublishLink.Listener {
 
   /** Not for confirms, because a lambda allocates. */
   private void runIfCurrent(Runnable action) {
-    engine.lock();
+    lock.lock();
     try {
       if (isCurrent(1)) {
         action.run();
       }
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
   }
 
@@ -113,8 +115,8 @@ final class ChannelListener implements PublishLink.Listener {
    * @param count how many confirms, nacks or returns have arrived
    */
   private boolean isCurrent(int count) {
-    if (engine.channel() != channel) {
-      engine.channels().ignored().ofOldChannels += count;
+    if (channels.current() != channel) {
+      channels.ignored().ofOldChannels += count;
       return false;
     }
     return true;

@@ -34,16 +34,24 @@ final class ChannelMonitor {
   /** Why an open channel must be replaced, and the reason that its messages get. */
   record Fault(PublisherChannel channel, Reason reason, String detail) {}
 
-  private final PublisherEngine engine;
+  private final PublisherContext context;
+  private final PublisherLock lock;
+  private final PublisherChannels channels;
+  private final FailFastRule failFast;
+  private final ChannelRecovery recovery;
 
-  ChannelMonitor(PublisherEngine engine) {
-    this.engine = engine;
+  ChannelMonitor(PublisherContext context, FailFastRule failFast, ChannelRecovery recovery) {
+    this.context = context;
+    this.lock = context.lock();
+    this.channels = context.channels();
+    this.failFast = failFast;
+    this.recovery = recovery;
   }
 
   /** Returns null if there is no open channel, or if it can be kept. Called by the timer. */
   @Nullable Fault findFault(long now) {
-    assert engine.holdsLock();
-    PublisherChannel channel = engine.channel();
+    assert lock.isHeld();
+    PublisherChannel channel = channels.current();
     if (channel == null) {
       return null;
     }
@@ -62,7 +70,7 @@ final class ChannelMonitor {
 
   /** Closes the channel, so the caller must have released the lock. */
   void replaceChannel(Fault fault) {
-    engine.recovery().replace(fault.channel(), fault.reason(), fault.detail());
+    recovery.replace(fault.channel(), fault.reason(), fault.detail());
   }
 
   /**
@@ -72,8 +80,8 @@ final class ChannelMonitor {
    */
   private boolean isSilent(PublisherChannel channel, long now) {
     PendingPublish oldest = channel.oldest();
-    long silence = Math.max(2 * engine.timeoutNanos(), MIN_SILENCE_NANOS);
-    return engine.state().sends()
+    long silence = Math.max(2 * context.settings().timeout().toNanos(), MIN_SILENCE_NANOS);
+    return lock.state().sends()
         && !channel.link().isExclusive()
         && oldest != null
         && now - oldest.sentNanos >= silence
@@ -105,8 +113,8 @@ final class ChannelMonitor {
 
   /** Must be called for each confirm or nack of the open channel. */
   void brokerAnswered(PublisherChannel channel, boolean confirmed, long now) {
-    assert engine.holdsLock();
-    engine.failFast().brokerAnswered(now);
+    assert lock.isHeld();
+    failFast.brokerAnswered(now);
     if (confirmed || channel.outage().isActive() || channel.link().isExclusive()) {
       channel.nackingSince = 0;
     } else if (channel.nackingSince == 0) {
@@ -120,93 +128,93 @@ final class ChannelMonitor {
   // replaced, or may still be opening. Then the publisher's state does not change.
 
   void disconnected(PublisherChannel channel, String detail) {
-    engine.lock();
+    lock.lock();
     try {
       channel.connected = false;
-      if (engine.channel() != channel) {
+      if (channels.current() != channel) {
         return;
       }
-      engine.channels().connectionLost(detail);
+      channels.connectionLost(detail);
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
-    engine.report(
+    context.report(
         Event.Type.CONNECTION_LOST,
         "the connection was lost. Floatvalve reconnects. Reason: " + detail);
   }
 
   void reconnected(PublisherChannel channel) {
-    engine.lock();
+    lock.lock();
     try {
       channel.connected = true;
       channel.acceptingSince = System.nanoTime();
-      if (engine.channel() != channel) {
+      if (channels.current() != channel) {
         return;
       }
       if (!channel.outage().isActive()) {
         noteOldestAtReconnect(channel);
       }
-      engine.channels().reconnected();
+      channels.reconnected();
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
-    engine.report(Event.Type.CONNECTED, "connected again");
+    context.report(Event.Type.CONNECTED, "connected again");
   }
 
   void blocked(PublisherChannel channel, String reason) {
-    engine.lock();
+    lock.lock();
     try {
       channel.blockedBy = reason;
       channel.blockedNanos = System.nanoTime();
-      if (engine.channel() != channel) {
+      if (channels.current() != channel) {
         return;
       }
-      engine.changeState(PublisherState.Event.BLOCKED);
-      engine.throttling().checkForLimit(reason);
+      lock.changeState(PublisherState.Event.BLOCKED);
+      context.throttling().checkForLimit(reason);
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
-    engine.report(
+    context.report(
         Event.Type.CONNECTION_BLOCKED,
         "the broker has blocked the connection. Messages wait in the send queue. Reason: "
             + reason);
   }
 
   void unblocked(PublisherChannel channel) {
-    engine.lock();
+    lock.lock();
     try {
       channel.blockedBy = null;
       channel.acceptingSince = System.nanoTime();
-      if (engine.channel() != channel) {
+      if (channels.current() != channel) {
         return;
       }
-      engine.changeState(PublisherState.Event.UNBLOCKED);
+      lock.changeState(PublisherState.Event.UNBLOCKED);
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
-    engine.report(Event.Type.CONNECTION_UNBLOCKED, "the broker accepts messages again");
+    context.report(Event.Type.CONNECTION_UNBLOCKED, "the broker accepts messages again");
   }
 
   void partitionsUnavailable(PublisherChannel channel, String names) {
-    engine.lock();
+    lock.lock();
     try {
       channel.outage().begin(names, System.nanoTime());
       while (channel.inFlight().size() > 0) { // the partitions of these messages are unknown
         moveOutOfWindow(channel, channel.inFlight().oldest());
       }
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
   }
 
   void buffered(PublisherChannel channel, long sequence) {
-    engine.lock();
+    lock.lock();
     try {
       if (channel.outage().isActive()) {
         moveOutOfWindow(channel, sequence);
       }
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
   }
 
@@ -219,23 +227,23 @@ final class ChannelMonitor {
   }
 
   void partitionOutageEnded(PublisherChannel channel) {
-    engine.lock();
+    lock.lock();
     try {
       channel.outage().end();
       if (channel.connected) {
         noteOldestAtReconnect(channel);
       }
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
   }
 
   void lost(PublisherChannel channel, boolean connection, String detail) {
     Reason reason = connection ? Reason.CONNECTION_LOST : Reason.CHANNEL_CLOSED;
-    boolean unused = engine.recovery().handleLoss(channel, reason, detail);
+    boolean unused = recovery.handleLoss(channel, reason, detail);
   }
 
   void fenced(PublisherChannel channel, String detail) {
-    engine.recovery().stopAfterFencing(channel, detail);
+    recovery.stopAfterFencing(channel, detail);
   }
 }

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
+import java.util.function.Function;
 
 /**
  * Keeps a publisher supplied with an open channel (a producer on Pulsar). It opens the first one,
@@ -30,22 +31,42 @@ final class ChannelRecovery {
   private static final long MAX_LOSS_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final long STABLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final PublisherEngine engine;
+  private final PublisherContext context;
+  private final PublisherSettings settings;
+  private final PublisherLock lock;
+  private final PublisherChannels channels;
+  private final Broker broker;
   private final StartupWait startup;
   private final Duration openTimeout;
+  private final Function<PublisherChannel, PublishLink.Listener> listeners;
+  private final SendQueueAdmission admission;
+  private final OutcomeDecider decider;
   private final Condition loss;
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
 
-  // guarded by the engine's lock
+  // guarded by the publisher's lock
   private int attempt; // number of the next attempt; 0 after a channel has worked
   private String reported = ""; // the last failure for which an event was reported
 
   ChannelRecovery(
-      PublisherEngine engine, StartupWait startup, Duration openTimeout, Condition loss) {
-    this.engine = engine;
+      PublisherContext context,
+      Broker broker,
+      StartupWait startup,
+      Duration openTimeout,
+      Function<PublisherChannel, PublishLink.Listener> listeners,
+      SendQueueAdmission admission,
+      OutcomeDecider decider) {
+    this.context = context;
+    this.settings = context.settings();
+    this.lock = context.lock();
+    this.channels = context.channels();
+    this.broker = broker;
     this.startup = startup;
     this.openTimeout = openTimeout;
-    this.loss = loss;
+    this.listeners = listeners;
+    this.admission = admission;
+    this.decider = decider;
+    this.loss = lock.plain().newCondition();
   }
 
   /**
@@ -55,7 +76,7 @@ final class ChannelRecovery {
    * @throws BrokerException if the broker rejects the channel
    */
   void open() {
-    engine.threads().runInBackground(0, this::reopenChannel);
+    context.threads().runInBackground(0, this::reopenChannel);
     boolean unused = startup.await(opened);
   }
 
@@ -63,7 +84,8 @@ final class ChannelRecovery {
     String failure;
     BrokerException.Kind rejected = null;
     try {
-      if (connect(new PublisherChannel(engine, GENERATIONS.incrementAndGet()))) {
+      long generation = GENERATIONS.incrementAndGet();
+      if (connect(new PublisherChannel(generation, settings, lock, context.memory(), broker))) {
         startup.brokerAnswered();
         opened.complete(null);
         return;
@@ -83,21 +105,21 @@ final class ChannelRecovery {
     }
     long delay;
     boolean isNew;
-    engine.lock();
+    lock.lock();
     try {
-      if (engine.state() == PublisherState.CLOSED) {
+      if (lock.state() == PublisherState.CLOSED) {
         return;
       }
       delay = Backoff.nanos(attempt++);
-      engine.channels().recordFailure(failure, rejected);
+      channels.recordFailure(failure, rejected);
       isNew = !failure.equals(reported);
       reported = failure;
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
-    engine.threads().runInBackground(delay, this::reopenChannel);
+    context.threads().runInBackground(delay, this::reopenChannel);
     if (isNew) { // do not log the same failure for each attempt
-      engine.report(
+      context.report(
           rejected != null ? Event.Type.REFUSED_BY_BROKER : Event.Type.CONNECTION_LOST,
           "cannot connect. Floatvalve keeps trying. Reason: " + failure);
     }
@@ -105,39 +127,36 @@ final class ChannelRecovery {
 
   /** Opens a channel and starts to use it. Returns false if the channel was lost immediately. */
   private boolean connect(PublisherChannel next) {
-    if (engine.isClosed()) {
+    if (lock.read(() -> lock.state() == PublisherState.CLOSED)) {
       return true; // a closed publisher needs no channel
     }
-    PublisherSettings settings = engine.settings();
     PublishLink link =
-        engine
-            .broker()
-            .openPublish(
-                new Broker.PublishRequest(
-                    settings.address(), next.generation, settings.nativeSettings(), openTimeout),
-                engine.newListener(next));
+        broker.openPublish(
+            new Broker.PublishRequest(
+                settings.address(), next.generation, settings.nativeSettings(), openTimeout),
+            listeners.apply(next));
     boolean unneeded;
-    engine.lock();
+    lock.lock();
     try {
       next.setLink(link);
       if (next.lost) {
         return false;
       }
-      unneeded = engine.state() == PublisherState.CLOSED;
+      unneeded = lock.state() == PublisherState.CLOSED;
       if (!unneeded) {
         next.openedNanos = System.nanoTime();
         next.acceptingSince = next.openedNanos;
         reported = "";
-        engine.queue().moveDelayedToFront(next.openedNanos);
-        engine.channels().opened(next);
+        context.queue().moveDelayedToFront(next.openedNanos);
+        channels.opened(next);
       }
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
     if (unneeded) {
       link.abort();
     } else {
-      engine.report(Event.Type.CONNECTED, "connected to " + engine.broker().describe());
+      context.report(Event.Type.CONNECTED, "connected to " + broker.describe());
     }
     return true;
   }
@@ -151,22 +170,22 @@ final class ChannelRecovery {
   boolean handleLoss(PublisherChannel channel, Reason reason, String detail) {
     long unconfirmed;
     long delay;
-    engine.lock();
+    lock.lock();
     try {
       if (!markAsLost(channel, detail)) {
         return false;
       }
-      engine.throttling().checkForLimit(detail);
+      context.throttling().checkForLimit(detail);
       if (channel.responded || System.nanoTime() - channel.openedNanos > STABLE_NANOS) {
         attempt = 0; // the channel worked, so begin with the shortest delay
       }
       delay = Backoff.nanos(attempt++);
-      unconfirmed = engine.decider().endAllAttempts(channel, reason, detail);
+      unconfirmed = decider.endAllAttempts(channel, reason, detail);
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
-    engine.threads().runInBackground(delay, this::reopenChannel);
-    engine.report(
+    context.threads().runInBackground(delay, this::reopenChannel);
+    context.report(
         Event.Type.CONNECTION_LOST,
         (reason == Reason.CHANNEL_CLOSED ? "the channel was closed" : "the connection was lost")
             + " with "
@@ -179,31 +198,31 @@ final class ChannelRecovery {
   /** Stops using a channel. Returns false if it was not the current one. */
   private boolean markAsLost(PublisherChannel channel, String detail) {
     channel.lost = true;
-    if (engine.channel() != channel) {
+    if (channels.current() != channel) {
       return false;
     }
-    PublisherChannel unused = engine.channels().detach();
+    PublisherChannel unused = channels.detach();
     loss.signalAll();
-    engine.channels().connectionLost(detail);
+    channels.connectionLost(detail);
     return true;
   }
 
   /** Gives all messages an outcome, and opens no further channel. */
   void stopAfterFencing(PublisherChannel channel, String cause) {
     String detail = "fenced, because another producer has taken over the topic: " + cause;
-    engine.lock();
+    lock.lock();
     try {
       if (!markAsLost(channel, detail)) {
         return;
       }
-      engine.channels().recordFailure(detail, BrokerException.Kind.CLOSED);
-      long unused = engine.decider().endAllAttempts(channel, Reason.CHANNEL_CLOSED, detail);
-      engine.decider().rejectQueued(detail, System.nanoTime());
-      engine.admission().wakeAll();
+      channels.recordFailure(detail, BrokerException.Kind.CLOSED);
+      long unused = decider.endAllAttempts(channel, Reason.CHANNEL_CLOSED, detail);
+      decider.rejectQueued(detail, System.nanoTime());
+      admission.wakeAll();
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
-    engine.report(Event.Type.REFUSED_BY_BROKER, detail + ". This publisher sends nothing more.");
+    context.report(Event.Type.REFUSED_BY_BROKER, detail + ". This publisher sends nothing more.");
   }
 
   /** Closes a channel that may still be open, and opens another one. */
@@ -215,16 +234,16 @@ final class ChannelRecovery {
 
   /** Waits up to 250 ms until the client library reports that a channel was lost. */
   void awaitLossReport(PublisherChannel channel) {
-    engine.lock();
+    lock.lock();
     try {
       long left = MAX_LOSS_WAIT_NANOS;
-      while (engine.channel() == channel && left > 0) {
+      while (channels.current() == channel && left > 0) {
         left = loss.awaitNanos(left);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
   }
 }

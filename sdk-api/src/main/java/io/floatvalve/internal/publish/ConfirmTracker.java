@@ -7,6 +7,7 @@ import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
 import io.floatvalve.PublishOutcome.Returned;
 import io.floatvalve.internal.flow.InFlightWindow;
+import io.floatvalve.internal.publish.PublisherChannels.IgnoredCounts;
 import io.floatvalve.internal.spi.PublishLink;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -18,17 +19,27 @@ import org.jspecify.annotations.Nullable;
  * <p>For example, the messages 4, 5 and 7 are unconfirmed. An ack for 6 with RabbitMQ's {@code
  * multiple} flag removes 4 and 5 from the window, and an ack for 7 without that flag removes only
  * 7. Whatever matches no message, or one whose timeout has expired, is counted as ignored. Guarded
- * by the engine's lock.
+ * by the publisher's lock.
  */
 final class ConfirmTracker {
   private static final Confirmed CONFIRMED = new Confirmed();
 
-  private final PublisherEngine engine;
+  private final PublisherContext context;
   private final PublisherChannel channel;
+  private final OutcomeDecider decider;
+  private final WindowController window;
+  private final IgnoredCounts ignored;
 
-  ConfirmTracker(PublisherEngine engine, PublisherChannel channel) {
-    this.engine = engine;
+  ConfirmTracker(
+      PublisherContext context,
+      PublisherChannel channel,
+      OutcomeDecider decider,
+      WindowController window) {
+    this.context = context;
     this.channel = channel;
+    this.decider = decider;
+    this.window = window;
+    this.ignored = context.channels().ignored();
   }
 
   /**
@@ -47,7 +58,7 @@ final class ConfirmTracker {
     long openBytes = inFlight.bytes();
     double latencyNanos = 0;
     if (sequence > newest || sequence < (upTo ? 0 : 1)) {
-      engine.channels().ignored().unknownConfirms++; // no message was sent with this number
+      ignored.unknownConfirms++; // no message was sent with this number
     } else if (upTo) {
       latencyNanos = settleUpTo(sequence == 0 ? newest : sequence, receipt, nack, now);
     } else {
@@ -90,7 +101,7 @@ final class ConfirmTracker {
     }
     PendingPublish buffered = channel.outage().remove(sequence);
     if (buffered == null) {
-      engine.channels().ignored().unknownConfirms++;
+      ignored.unknownConfirms++;
     } else {
       settle(buffered, receipt, nack, now);
     }
@@ -101,9 +112,9 @@ final class ConfirmTracker {
       PendingPublish pending, @Nullable Object receipt, @Nullable String nack, long now) {
     if (pending.decided()) { // its timeout has already expired
       if (nack == null) {
-        engine.channels().ignored().lateConfirms++;
+        ignored.lateConfirms++;
       } else {
-        engine.channels().ignored().lateNacks++;
+        ignored.lateNacks++;
       }
       return;
     }
@@ -112,12 +123,12 @@ final class ConfirmTracker {
       end = pending.returned;
     } else if (nack == null) {
       end = receipt == null ? CONFIRMED : new Confirmed(receipt);
-      engine.latencies().recordConfirmTime(now - pending.sentNanos);
+      context.latency().recordConfirmTime(now - pending.sentNanos);
     } else {
       end = new Nacked(pending.message(), nack);
-      engine.throttling().checkForLimit(nack);
+      context.throttling().checkForLimit(nack);
     }
-    engine.decider().attemptEnded(pending, end, now);
+    decider.attemptEnded(pending, end, now);
   }
 
   /** Compares the window with its oldest number, size and bytes before the confirms or nacks. */
@@ -128,9 +139,7 @@ final class ConfirmTracker {
     if (inFlight.oldest() != oldest) {
       channel.advancedNanos = now;
     }
-    engine
-        .window()
-        .adapt(channel, now, open - inFlight.size(), openBytes - inFlight.bytes(), latencyNanos);
+    window.adapt(channel, now, open - inFlight.size(), openBytes - inFlight.bytes(), latencyNanos);
   }
 
   /** Notes the return. The message stays in the window, because a confirm follows. */
@@ -138,7 +147,7 @@ final class ConfirmTracker {
     channel.responded = true;
     PendingPublish pending = channel.inFlight().get(sequence);
     if (pending == null) {
-      engine.channels().ignored().unknownReturns++;
+      ignored.unknownReturns++;
     } else {
       pending.returned = new Returned(pending.message(), detail);
     }
@@ -175,10 +184,10 @@ final class ConfirmTracker {
             ? channel.outage().remove(sequence)
             : inFlight.remove(sequence);
     if (pending == null) {
-      engine.channels().ignored().unknownConfirms++;
+      ignored.unknownConfirms++;
     } else if (!pending.decided()) { // otherwise its timeout has already expired
-      engine.throttling().checkForLimit(detail);
-      engine.decider().attemptEnded(pending, result.apply(pending), System.nanoTime());
+      context.throttling().checkForLimit(detail);
+      decider.attemptEnded(pending, result.apply(pending), System.nanoTime());
     }
   }
 }

@@ -9,19 +9,25 @@ import io.floatvalve.internal.util.TimeText;
  * Explains why a publisher's messages are delayed: there is no connection, the broker blocks it, a
  * rate limit applies, a partition is unavailable, or earlier messages are unconfirmed. The text
  * goes into the outcome of a message that times out before it is sent or finds the send queue full,
- * so that the application sees the cause and not only "timeout". Guarded by the engine's lock.
+ * so that the application sees the cause and not only "timeout". Guarded by the publisher's lock.
  */
 final class DelayCause {
-  private final PublisherEngine engine;
+  private final PublisherContext context;
+  private final PublisherSettings settings;
+  private final PublisherLock lock;
+  private final PublisherChannels channels;
   private final RateLimitWait rateLimitWait;
 
-  DelayCause(PublisherEngine engine, RateLimitWait rateLimitWait) {
-    this.engine = engine;
+  DelayCause(PublisherContext context, RateLimitWait rateLimitWait) {
+    this.context = context;
+    this.settings = context.settings();
+    this.lock = context.lock();
+    this.channels = context.channels();
     this.rateLimitWait = rateLimitWait;
   }
 
   Reason reason() {
-    return switch (engine.state()) {
+    return switch (lock.state()) {
       case RECOVERING, CLOSING_RECOVERING -> Reason.NO_CONNECTION;
       case BLOCKED, CLOSING_BLOCKED -> Reason.CONNECTION_BLOCKED;
       case OPEN, CLOSING -> rateLimitWait.isRateLimited() ? Reason.RATE_LIMITED : Reason.TIMEOUT;
@@ -31,8 +37,8 @@ final class DelayCause {
 
   /** Returns false if only a rate limit, a later attempt or some partitions delay messages. */
   boolean isBroker() {
-    PublisherChannel channel = engine.channels().latest();
-    return !engine.state().sends()
+    PublisherChannel channel = channels.latest();
+    return !lock.state().sends()
         || channel.inFlight().size() > 0
         || (hasMessageToSend() && !channel.outage().isActive());
   }
@@ -42,20 +48,19 @@ final class DelayCause {
    * delay it.
    */
   boolean hasMessageToSend() {
-    return engine.queue().first() != null && engine.state().sends() && !rateLimitWait.isWaiting();
+    return context.queue().first() != null && lock.state().sends() && !rateLimitWait.isWaiting();
   }
 
   /** Returns the reason for the delay, for error messages. */
   String describe() {
-    return switch (engine.state()) {
-      case RECOVERING, CLOSING_RECOVERING -> "no connection: " + engine.channels().lastLoss();
-      case BLOCKED, CLOSING_BLOCKED ->
-          "the broker blocks the connection: " + engine.channels().blockedBy();
+    return switch (lock.state()) {
+      case RECOVERING, CLOSING_RECOVERING -> "no connection: " + channels.lastLoss();
+      case BLOCKED, CLOSING_BLOCKED -> "the broker blocks the connection: " + channels.blockedBy();
       case OPEN, CLOSING ->
           rateLimitWait.isRateLimited()
               ? "a rate limit delays messages"
-              : describe(engine.channels().latest());
-      case CLOSED -> engine + " is closed";
+              : describe(channels.latest());
+      case CLOSED -> context.name() + " is closed";
     };
   }
 
@@ -68,7 +73,7 @@ final class DelayCause {
   /** Says why a message is not sent shortly before its timeout expires. */
   String describeLateness() {
     return "the broker is too slow to confirm it within the timeout of "
-        + TimeText.of(engine.settings().timeout())
+        + TimeText.of(settings.timeout())
         + "; "
         + describe();
   }
@@ -77,7 +82,7 @@ final class DelayCause {
   NotSent outcomeOfFailFast(Message message) {
     String detail =
         "rejected by failFast, because the broker has answered nothing for at least "
-            + TimeText.of(engine.settings().timeout())
+            + TimeText.of(settings.timeout())
             + "; "
             + describe();
     return new NotSent(message, reason(), detail);
@@ -86,8 +91,6 @@ final class DelayCause {
   /** Returns the outcome of a message that was not sent before its timeout expired. */
   NotSent outcomeAfterTimeout(Message message) {
     return new NotSent(
-        message,
-        reason(),
-        "waited for " + TimeText.of(engine.settings().timeout()) + "; " + describe());
+        message, reason(), "waited for " + TimeText.of(settings.timeout()) + "; " + describe());
   }
 }

@@ -27,7 +27,7 @@ final class InterceptedPublish implements Function<Message, CompletableFuture<Pu
   private volatile @Nullable PendingPublish first; // an interceptor may publish again without end
   private volatile @Nullable Message
       original; // until `first` has it, which drops it at the confirm
-  private boolean waitedForRunningCallback; // guarded by the engine's lock
+  private boolean waitedForRunningCallback; // guarded by the publisher's lock
 
   InterceptedPublish(
       PublisherEngine engine,

@@ -10,7 +10,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * Records the three latencies of a publisher that {@link io.floatvalve.Latency} and the metrics
  * show: the time in the send queue, the time from sending to the confirm, and the total time from
  * the call of {@code publish} to the confirm. If the caller passes an earlier intended publish
- * time, the total time begins there. Recording needs the engine's lock.
+ * time, the total time begins there. Recording needs the publisher's lock.
  */
 final class PublishLatency {
   private final ReentrantLock lock;

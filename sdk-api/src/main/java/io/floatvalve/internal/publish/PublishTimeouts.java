@@ -18,26 +18,35 @@ import io.floatvalve.internal.util.TimeText;
  * would wait for as long as the other partitions work.
  *
  * <p>A timer task for each message would be expensive. So this class remembers only the earliest
- * deadline, and looks through the messages when that has passed. Guarded by the engine's lock.
+ * deadline, and looks through the messages when that has passed. Guarded by the publisher's lock.
  */
 final class PublishTimeouts {
-  private final PublisherEngine engine;
+  private final PublisherContext context;
   private final PublisherSettings settings;
-  private final SendQueue queue;
+  private final PublisherLock lock;
   private final DelayCause delayCause;
+  private final SendQueueAdmission admission;
+  private final OutcomeDecider decider;
   private long nextNanos; // no message expires before this time
 
-  PublishTimeouts(PublisherEngine engine, SendQueue queue, DelayCause delayCause, long now) {
-    this.engine = engine;
-    this.settings = engine.settings();
-    this.queue = queue;
+  PublishTimeouts(
+      PublisherContext context,
+      DelayCause delayCause,
+      SendQueueAdmission admission,
+      OutcomeDecider decider,
+      long now) {
+    this.context = context;
+    this.settings = context.settings();
+    this.lock = context.lock();
     this.delayCause = delayCause;
+    this.admission = admission;
+    this.decider = decider;
     this.nextNanos = now + settings.timeout().toNanos();
   }
 
   /** Must be called for each message that enters the send queue. */
   void add(PendingPublish pending) {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     if (pending.deadlineNanos - nextNanos < 0) {
       nextNanos = pending.deadlineNanos;
     }
@@ -45,17 +54,17 @@ final class PublishTimeouts {
 
   /** Sets the outcome of all messages whose publish timeout has expired. Called by the timer. */
   void expireMessages(long now) {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     if (now - nextNanos < 0) {
       return;
     }
-    long next = queue.removeExpired(now, pending -> decideNotSent(pending, now));
-    PublisherChannel channel = engine.channel();
+    long next = context.queue().removeExpired(now, pending -> decideNotSent(pending, now));
+    PublisherChannel channel = context.channels().current();
     if (channel != null) {
       String detail =
           "no confirm within "
               + TimeText.of(settings.timeout())
-              + (engine.state().sends() && !channel.outage().isActive()
+              + (lock.state().sends() && !channel.outage().isActive()
                   ? ""
                   : "; " + delayCause.describe());
       next = Math.min(next, expireSent(channel, now, detail));
@@ -79,14 +88,14 @@ final class PublishTimeouts {
         next = Math.min(next, left);
       } else {
         PublishOutcome end = pending.outcomeWithoutConfirm(Reason.TIMEOUT, detail);
-        engine.decider().setOutcome(pending, end, now);
+        decider.setOutcome(pending, end, now);
       }
     }
     return next;
   }
 
   private void decideNotSent(PendingPublish pending, long now) {
-    engine.decider().setOutcome(pending, delayCause.outcomeAfterTimeout(pending.message()), now);
-    engine.admission().wakeIfHalfEmpty();
+    decider.setOutcome(pending, delayCause.outcomeAfterTimeout(pending.message()), now);
+    admission.wakeIfHalfEmpty();
   }
 }

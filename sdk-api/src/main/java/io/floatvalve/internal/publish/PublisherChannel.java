@@ -2,6 +2,8 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.internal.flow.ConfirmWindow;
 import io.floatvalve.internal.flow.InFlightWindow;
+import io.floatvalve.internal.memory.PublisherMemory;
+import io.floatvalve.internal.spi.Broker;
 import io.floatvalve.internal.spi.PublishLink;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * process it.
  */
 final class PublisherChannel {
-  private final PublisherEngine engine;
+  private final PublisherLock lock;
   private final InFlightWindow<PendingPublish> inFlight;
   private final ConfirmWindow window;
   private final PartitionOutage outage;
@@ -29,7 +31,7 @@ final class PublisherChannel {
   /** The number of this channel, unique among the publishing channels of this process. */
   final long generation;
 
-  // guarded by the engine's lock
+  // guarded by the publisher's lock
   boolean responded; // whether a confirm, nack or return has arrived
   boolean lost;
   boolean connected = true; // false while the client library reconnects
@@ -46,10 +48,14 @@ final class PublisherChannel {
   boolean sameOldest; // that message was also the oldest at the reconnect before
   boolean retired; // sends no more messages; replaced when none is unconfirmed
 
-  PublisherChannel(PublisherEngine engine, long generation) {
-    this.engine = engine;
+  PublisherChannel(
+      long generation,
+      PublisherSettings settings,
+      PublisherLock lock,
+      PublisherMemory memory,
+      Broker broker) {
+    this.lock = lock;
     this.generation = generation;
-    PublisherSettings settings = engine.settings();
     // A new channel is no progress, so this time is too early to restart a timeout.
     this.advancedNanos = System.nanoTime() - settings.timeout().toNanos();
     this.inFlight = new InFlightWindow<>(settings.maxInFlight(), settings.memoryLimit().bytes());
@@ -57,9 +63,9 @@ final class PublisherChannel {
         new ConfirmWindow(
             settings.maxInFlight(),
             settings.timeout().toNanos(),
-            engine.broker().hasQuotas(),
+            broker.hasQuotas(),
             System.nanoTime());
-    this.outage = new PartitionOutage(settings, engine.memory());
+    this.outage = new PartitionOutage(settings, memory);
   }
 
   void setLink(PublishLink opened) {
@@ -71,23 +77,23 @@ final class PublisherChannel {
   }
 
   InFlightWindow<PendingPublish> inFlight() {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     return inFlight;
   }
 
   ConfirmWindow window() {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     return window;
   }
 
   PartitionOutage outage() {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     return outage;
   }
 
   /** Returns the sent messages that have no outcome yet. */
   List<PendingPublish> undecided() {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     List<PendingPublish> all = new ArrayList<>(outage.messages());
     forEachInFlight(all::add);
     all.removeIf(PendingPublish::decided);
@@ -105,7 +111,7 @@ final class PublisherChannel {
 
   /** Returns whether this message may be sent now. */
   boolean hasSpace(PendingPublish next) {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     if (retired
         || !inFlight.hasSpace(next.bytes)
         || !window.maySend(inFlight.size(), inFlight.bytes())) {
@@ -120,7 +126,7 @@ final class PublisherChannel {
 
   /** Adds a message that will now be sent, and returns its sequence number on this channel. */
   long add(PendingPublish next, long now) {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     if (inFlight.size() == 0) {
       window.sendingFirst(now);
     }
@@ -137,7 +143,7 @@ final class PublisherChannel {
    * Removes a message that was added but not sent. Returns false if its outcome is already decided.
    */
   boolean removeUnsent(long sequence, PendingPublish unsent) {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     if (inFlight.get(sequence) != unsent || unsent.decided()) {
       return false;
     }
@@ -147,7 +153,7 @@ final class PublisherChannel {
 
   /** Returns the oldest unconfirmed message, or null. */
   @Nullable PendingPublish oldest() {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     return inFlight.get(inFlight.oldest());
   }
 

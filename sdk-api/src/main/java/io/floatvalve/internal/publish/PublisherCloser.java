@@ -24,19 +24,33 @@ final class PublisherCloser {
   private static final long MIN_CLOSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final PublisherEngine engine;
+  private final PublisherContext context;
+  private final PublisherLock lock;
+  private final CallbackQueue callbacks;
+  private final DelayCause delayCause;
+  private final SendQueueAdmission admission;
+  private final OutcomeDecider decider;
   private final Runnable onClosed;
-  private final OutcomeCounter outcomes;
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean complete = true;
 
-  PublisherCloser(PublisherEngine engine, OutcomeCounter outcomes, Runnable onClosed) {
-    this.engine = engine;
+  PublisherCloser(
+      PublisherContext context,
+      CallbackQueue callbacks,
+      DelayCause delayCause,
+      SendQueueAdmission admission,
+      OutcomeDecider decider,
+      Runnable onClosed) {
+    this.context = context;
+    this.lock = context.lock();
+    this.callbacks = callbacks;
+    this.delayCause = delayCause;
+    this.admission = admission;
+    this.decider = decider;
     this.onClosed = onClosed;
-    this.outcomes = outcomes;
   }
 
-  /** See {@link PublisherEngine#flush}. */
+  /** Returns how many messages still have no outcome, or have unfinished callbacks. */
   long flush(Duration timeout) {
     Runnable includeCaller = OutcomeDispatcher.excludeCallerFromFlush();
     try {
@@ -46,8 +60,19 @@ final class PublisherCloser {
     }
   }
 
+  /** Returns the messages that have no outcome now, or have unfinished callbacks. */
+  UnfinishedPublishes unfinished() {
+    return lock.read(
+        () ->
+            new UnfinishedPublishes(
+                context.channels().latest().undecided(),
+                context.queue(),
+                context.threads().dispatcher(),
+                callbacks));
+  }
+
   private long flushUntil(long deadline) {
-    return engine.unfinished().await(deadline);
+    return unfinished().await(deadline);
   }
 
   /**
@@ -67,22 +92,22 @@ final class PublisherCloser {
 
   private boolean closeAndWait(Duration timeout, boolean restarts) {
     long deadline = deadline(timeout);
-    engine.lock();
+    lock.lock();
     try {
-      engine.changeState(PublisherState.Event.CLOSE);
-      engine.admission().wakeAll();
+      lock.changeState(PublisherState.Event.CLOSE);
+      admission.wakeAll();
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
     // An interrupt does not stop closing. The interrupt status is restored below.
     boolean interrupted = Thread.interrupted();
     if (restarts) {
       long progress;
       do {
-        progress = engine.decider().progressNanos();
+        progress = decider.progressNanos();
         deadline += Math.max(0, progress + timeout.toNanos() - deadline);
         interrupted |= flushUninterrupted(deadline);
-      } while (engine.decider().progressNanos() != progress);
+      } while (decider.progressNanos() != progress);
     }
     interrupted |= flushUninterrupted(deadline);
     if (flushUntil(System.nanoTime()) > 0) {
@@ -115,7 +140,7 @@ final class PublisherCloser {
 
   /** Returns whether the thread was interrupted, which does not end the wait. */
   private boolean awaitCallbacks() {
-    UnfinishedPublishes unfinished = engine.unfinished();
+    UnfinishedPublishes unfinished = unfinished();
     boolean interrupted = false;
     while (unfinished.awaitWhileCallbacksEnd() > 0 && Thread.interrupted()) {
       interrupted = true;
@@ -132,7 +157,7 @@ final class PublisherCloser {
           LOG.warn(
               "{}: close() returns before the publisher is closed. Another thread is still closing"
                   + " it. A thread dump shows what that thread waits for",
-              engine);
+              context.name());
         }
         return interrupted;
       } catch (InterruptedException e) {
@@ -151,30 +176,30 @@ final class PublisherCloser {
     PublisherChannel last;
     boolean orderly;
     String unconfirmed;
-    engine.lock();
+    lock.lock();
     try {
-      if (engine.state() == PublisherState.CLOSED) {
+      if (lock.state() == PublisherState.CLOSED) {
         return false;
       }
       long now = System.nanoTime();
-      String detail = engine + " was closed; " + engine.delayCause().describe();
-      last = engine.channels().detach();
+      String detail = context.name() + " was closed; " + delayCause.describe();
+      last = context.channels().detach();
       orderly =
           last != null
               && last.inFlight().size() == 0
               && last.outage().messages().isEmpty()
-              && engine.state().sends();
-      engine.changeState(PublisherState.Event.CLOSED);
-      engine.decider().rejectQueued(detail, now);
+              && lock.state().sends();
+      lock.changeState(PublisherState.Event.CLOSED);
+      decider.rejectQueued(detail, now);
       if (last != null) {
-        long unused = engine.decider().endAllAttempts(last, Reason.CLOSED, detail);
+        long unused = decider.endAllAttempts(last, Reason.CLOSED, detail);
       }
-      unconfirmed = outcomes.reportNow(now);
+      unconfirmed = context.outcomes().reportNow(now);
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
     if (unconfirmed != null) {
-      engine.report(Event.Type.NOT_CONFIRMED, unconfirmed);
+      context.report(Event.Type.NOT_CONFIRMED, unconfirmed);
     }
     if (last != null && orderly) {
       long left = Math.max(MIN_CLOSE_NANOS, deadline - System.nanoTime());

@@ -23,44 +23,49 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the state and the counters of a publisher from its parts into a {@link PublisherStatus},
- * under the engine's lock. For a health check, it adds the recent history and the broker's cached
- * statistics, and has them diagnosed as an {@link Explanation}. It changes nothing about the
+ * under the publisher's lock. For a health check, it adds the recent history and the broker's
+ * cached statistics, and has them diagnosed as an {@link Explanation}. It changes nothing about the
  * messages, and never waits for the broker.
  */
 final class PublisherStatusReader {
-  private final PublisherEngine engine;
+  private final PublisherContext context;
   private final PublisherSettings settings;
-  private final BrokerStatisticsReader statistics;
+  private final PublisherLock lock;
+  private final PublisherChannels channels;
   private final SendQueue queue;
-  private final OutcomeCounter outcomes;
   private final RateMonitor throttling;
-  private final PublisherHistory watch;
+  private final PublisherHistory history;
+  private final BrokerStatisticsReader statistics;
+  private final SendQueueAdmission admission;
+  private final OutcomeDecider decider;
 
   /** The outcomes with which the publisher was last seen idle and without findings. */
   private volatile PublisherStatus.@Nullable Outcomes withoutFindings;
 
   PublisherStatusReader(
-      PublisherEngine engine,
-      SendQueue queue,
-      OutcomeCounter outcomes,
-      RateMonitor throttling,
-      PublisherHistory watch,
-      BrokerStatisticsReader statistics) {
-    this.engine = engine;
-    this.settings = engine.settings();
+      PublisherContext context,
+      PublisherHistory history,
+      BrokerStatisticsReader statistics,
+      SendQueueAdmission admission,
+      OutcomeDecider decider) {
+    this.context = context;
+    this.settings = context.settings();
+    this.lock = context.lock();
+    this.channels = context.channels();
+    this.queue = context.queue();
+    this.throttling = context.throttling();
+    this.history = history;
     this.statistics = statistics;
-    this.queue = queue;
-    this.outcomes = outcomes;
-    this.throttling = throttling;
-    this.watch = watch;
+    this.admission = admission;
+    this.decider = decider;
   }
 
   PublisherStatus status(long now) {
-    assert engine.holdsLock();
-    PublisherChannel channel = engine.channels().latest();
+    assert lock.isHeld();
+    PublisherChannel channel = channels.latest();
     return new PublisherStatus(
         now,
-        switch (engine.state()) {
+        switch (lock.state()) {
           case RECOVERING -> PublisherStatus.State.RECOVERING;
           case OPEN -> PublisherStatus.State.OPEN;
           case BLOCKED -> PublisherStatus.State.BLOCKED;
@@ -72,29 +77,31 @@ final class PublisherStatusReader {
         new Queued(
             queue.size(),
             queue.bytes(),
-            engine.admission().waiters(),
+            admission.waiters(),
             throttling.isWaitingForRateLimit(now)),
         inFlight(channel, now),
         window(channel),
         new Outcomes(
-            outcomes.byKind(), Map.copyOf(outcomes.byReason()), engine.decider().resendCount()),
-        engine.channels().ignored().toStatus());
+            context.outcomes().byKind(),
+            Map.copyOf(context.outcomes().byReason()),
+            decider.resendCount()),
+        channels.ignored().toStatus());
   }
 
   private Connection connection(PublisherChannel channel, long now) {
     return new Connection(
         channel.generation,
-        engine.channel() == null ? now : channel.acceptingSince,
-        engine.channels().reconnectCount(),
-        engine.channels().lastLoss(),
-        engine.channels().openFailure());
+        channels.current() == null ? now : channel.acceptingSince,
+        channels.reconnectCount(),
+        channels.lastLoss(),
+        channels.openFailure());
   }
 
   private Blocking blocking(PublisherChannel channel, long now) {
-    boolean blocked = engine.state() == PublisherState.BLOCKED;
+    boolean blocked = lock.state() == PublisherState.BLOCKED;
     return new Blocking(
-        blocked || engine.state() == PublisherState.CLOSING_BLOCKED,
-        engine.channels().blockedBy(),
+        blocked || lock.state() == PublisherState.CLOSING_BLOCKED,
+        channels.blockedBy(),
         blocked ? channel.blockedNanos : now);
   }
 
@@ -126,31 +133,30 @@ final class PublisherStatusReader {
     Throttle throttle;
     Peaks peaks;
     Optional<Finding> outage;
-    engine.lock();
+    lock.lock();
     try {
       status = status(now);
       throttle = throttling.throttle(now);
       boolean pausing =
-          status.inFlight().messages() > 0
-              && engine.channels().latest().window().backlog().isPausing(now);
+          status.inFlight().messages() > 0 && channels.latest().window().backlog().isPausing(now);
       if (throttle.level() == Throttle.Level.NONE && pausing) {
         throttle = Throttle.PAUSE;
       }
       peaks = throttling.peaks(now);
       outage =
           status.state() == PublisherStatus.State.OPEN
-              ? engine.channels().latest().outage().finding()
+              ? channels.latest().outage().finding()
               : Optional.empty();
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
     Explanation explanation =
         Explanation.of(
-            watch.snapshot(
+            history.snapshot(
                 status,
-                engine.toString(),
+                context.name(),
                 settings.maxInFlight(),
-                engine.threads().longestPause(now),
+                context.threads().longestPause(now),
                 throttle,
                 peaks,
                 view));
@@ -168,16 +174,16 @@ final class PublisherStatusReader {
   }
 
   private PublisherStatus.@Nullable Outcomes outcomesIfIdle() {
-    engine.lock();
+    lock.lock();
     try {
       PublisherStatus status = status(System.nanoTime());
       boolean idle =
           status.state() == PublisherStatus.State.OPEN
               && status.pending() == 0
-              && engine.channels().latest().outage().finding().isEmpty();
+              && channels.latest().outage().finding().isEmpty();
       return idle ? status.outcomes() : null;
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
   }
 }

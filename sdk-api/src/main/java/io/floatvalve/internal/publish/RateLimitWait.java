@@ -6,25 +6,27 @@ import java.util.concurrent.TimeUnit;
 /**
  * Makes the first message of the send queue wait for the application's rate limits, and remembers
  * that it does. No thread sleeps meanwhile: the timer ends the wait, and sending continues. Guarded
- * by the engine's lock.
+ * by the publisher's lock.
  */
 final class RateLimitWait {
   private static final long RECENTLY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private final PublisherEngine engine;
+  private final PublisherContext context;
+  private final PublisherLock lock;
   private final RateLimits limits;
   private final Runnable endWait = this::endWait;
   private boolean waiting;
   private long beganNanos = System.nanoTime() - RECENTLY_NANOS; // of the last wait
 
-  RateLimitWait(PublisherEngine engine, RateLimits limits) {
-    this.engine = engine;
+  RateLimitWait(PublisherContext context, RateLimits limits) {
+    this.context = context;
+    this.lock = context.lock();
     this.limits = limits;
   }
 
   /** Returns whether a rate limit delays the next message now. */
   boolean isWaiting() {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     return waiting;
   }
 
@@ -45,25 +47,27 @@ final class RateLimitWait {
     }
     long now = System.nanoTime();
     String partition =
-        limits.dependOnPartition() ? engine.settings().address().name() + '#' + next.partition : "";
+        limits.dependOnPartition()
+            ? context.settings().address().name() + '#' + next.partition
+            : "";
     long wait = limits.nanosUntilAdmitted(next, next.bytes, partition, now);
     if (wait == 0) {
       return true;
     }
     waiting = true;
     beganNanos = now;
-    engine.threads().runOnTimer(wait, endWait);
-    engine.throttling().countRateLimitWait(now, wait);
+    context.threads().runOnTimer(wait, endWait);
+    context.throttling().countRateLimitWait(now, wait);
     return false;
   }
 
   /** Continues to send after a wait for a rate limit. Called by the timer, without the lock. */
   private void endWait() {
-    engine.lock();
+    lock.lock();
     try {
       waiting = false;
     } finally {
-      engine.unlock(); // begins a run if a message can be sent
+      lock.unlock(); // begins a run if a message can be sent
     }
   }
 }

@@ -33,13 +33,19 @@ final class SendLoop {
   private static final int MAX_RUN_BYTES = 1 << 20;
   private static final int MAX_BATCH = 32;
 
-  private final PublisherEngine engine;
+  private final PublisherContext context;
+  private final PublisherLock lock;
+  private final PublisherChannels channels;
   private final SendQueue queue;
   private final RateLimits limits;
   private final RateLimitWait rateLimitWait;
+  private final DelayCause delayCause;
+  private final SendQueueAdmission admission;
   private final OutcomeWaiters waits;
+  private final OutcomeDecider decider;
+  private final ChannelRecovery recovery;
 
-  // guarded by the engine's lock
+  // guarded by the publisher's lock
   private boolean running;
   private boolean waitsForPartition; // the first message waits for an unavailable partition
   private long waitsBeforeRun; // to see whether a thread began to wait during this run
@@ -56,16 +62,25 @@ final class SendLoop {
   private boolean flushForWaiter; // a thread waits for the outcome of a message of this run
 
   SendLoop(
-      PublisherEngine engine,
-      SendQueue queue,
+      PublisherContext context,
       RateLimits limits,
       RateLimitWait rateLimitWait,
-      OutcomeWaiters waits) {
-    this.engine = engine;
-    this.queue = queue;
+      DelayCause delayCause,
+      SendQueueAdmission admission,
+      OutcomeWaiters waits,
+      OutcomeDecider decider,
+      ChannelRecovery recovery) {
+    this.context = context;
+    this.lock = context.lock();
+    this.channels = context.channels();
+    this.queue = context.queue();
     this.limits = limits;
     this.rateLimitWait = rateLimitWait;
+    this.delayCause = delayCause;
+    this.admission = admission;
     this.waits = waits;
+    this.decider = decider;
+    this.recovery = recovery;
   }
 
   /**
@@ -73,8 +88,8 @@ final class SendLoop {
    * {@link #run}.
    */
   boolean tryStart() {
-    assert engine.holdsLock();
-    if (running || !canSend(engine.channel(), queue.first())) {
+    assert lock.isHeld();
+    if (running || !canSend(channels.current(), queue.first())) {
       return false;
     }
     running = true;
@@ -91,8 +106,8 @@ final class SendLoop {
    * itself. Also fills the first batch.
    */
   boolean tryStartOnCaller() {
-    assert engine.holdsLock();
-    PublisherChannel current = engine.channel();
+    assert lock.isHeld();
+    PublisherChannel current = channels.current();
     if (current == null || !current.link().sendsImmediately() || !tryStart()) {
       return false;
     }
@@ -106,13 +121,13 @@ final class SendLoop {
    * caller must call {@link SenderThread#endTurn} afterwards, whatever the result.
    */
   boolean tryStartAlone(PendingPublish only) {
-    assert engine.holdsLock();
-    PublisherChannel current = engine.channel();
+    assert lock.isHeld();
+    PublisherChannel current = channels.current();
     if (!only.callerWaits
         || Thread.currentThread().isInterrupted() // that closes some kinds of sockets
         || current == null
         || queue.size() + current.inFlight().size() > 1
-        || !engine.threads().sender().tryTakeTurn()
+        || !context.threads().sender().tryTakeTurn()
         || !current.link().canSendWithoutWaiting(only.message())
         || !tryStart()) {
       return false;
@@ -127,9 +142,9 @@ final class SendLoop {
         && current != null
         && !rateLimitWait.isWaiting()
         && !waitsForPartition
-        && engine.state().sends()
+        && lock.state().sends()
         && current.hasSpace(next)
-        && (!next.sharesPayload || engine.memory().mayCopy(current.inFlight().bytes()));
+        && (!next.sharesPayload || context.memory().mayCopy(current.inFlight().bytes()));
   }
 
   /**
@@ -138,9 +153,9 @@ final class SendLoop {
    * may wait for the network.
    */
   private void fillBatch() {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     batchSize = 0;
-    PublisherChannel current = engine.channel();
+    PublisherChannel current = channels.current();
     if (current == null || (channel != null && current != channel)) {
       return; // the new channel needs a new run
     }
@@ -160,10 +175,10 @@ final class SendLoop {
       if (batchSize == 0) {
         firstSequence = sequence;
       }
-      engine.latencies().recordQueueTime(now - next.queuedNanos);
+      context.latency().recordQueueTime(now - next.queuedNanos);
       runMessages++;
       runBytes += next.bytes;
-      engine.throttling().countMessage(now, next.bytes);
+      context.throttling().countMessage(now, next.bytes);
       flushForWaiter |= next.awaited;
       messages[batchSize] = next.message();
       batch[batchSize++] = next;
@@ -181,10 +196,8 @@ final class SendLoop {
       String refusal = refusal(current, next.message());
       if (refusal != null) {
         dequeue();
-        engine
-            .decider()
-            .attemptEnded(
-                next, new NotSent(next.message(), Reason.INVALID, refusal), System.nanoTime());
+        decider.attemptEnded(
+            next, new NotSent(next.message(), Reason.INVALID, refusal), System.nanoTime());
       } else if (current.outage().isFull() && mayBeUnavailable(current, next)) {
         // A short outage, such as the move of a partition, must not fail messages.
         if (next.partition == PendingPublish.NO_PARTITION
@@ -194,7 +207,7 @@ final class SendLoop {
         }
         reject(next, Reason.QUEUE_FULL, "too many messages wait; " + current.outage().describe());
       } else if (isTooLate(current, next, now)) {
-        reject(next, Reason.TIMEOUT, engine.delayCause().describeLateness());
+        reject(next, Reason.TIMEOUT, delayCause.describeLateness());
       } else if (limits.isEmpty()) {
         return next;
       } else if (limits.needsLongerThan(next.nanosLeft(System.nanoTime()), next, next.bytes)) {
@@ -218,21 +231,19 @@ final class SendLoop {
   private void rejectAsRateLimited(PendingPublish first) {
     String detail =
         "a rate limit would delay the message beyond its timeout of "
-            + TimeText.of(engine.settings().timeout());
+            + TimeText.of(context.settings().timeout());
     reject(first, Reason.RATE_LIMITED, detail);
   }
 
   private void reject(PendingPublish first, Reason reason, String detail) {
     dequeue();
-    engine
-        .decider()
-        .setOutcome(first, new NotSent(first.message(), reason, detail), System.nanoTime());
+    decider.setOutcome(first, new NotSent(first.message(), reason, detail), System.nanoTime());
   }
 
   /** Removes the first message from the send queue, because it will now be sent or rejected. */
   private void dequeue() {
     PendingPublish unused = queue.remove();
-    engine.admission().wakeIfHalfEmpty();
+    admission.wakeIfHalfEmpty();
   }
 
   private static boolean mayBeUnavailable(PublisherChannel current, PendingPublish next) {
@@ -245,7 +256,7 @@ final class SendLoop {
 
   /** Lets the next run try a message that waits for its partition. Called by the timer. */
   void checkPartitionAgain() {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     waitsForPartition = false;
   }
 
@@ -263,32 +274,32 @@ final class SendLoop {
    * @param batchFilled whether the start of the run has already filled the first batch
    */
   void run(boolean batchFilled) {
-    assert !engine.holdsLock();
+    assert !lock.isHeld();
     try {
       sendBatches(batchFilled);
     } catch (Throwable e) { // a bug; the sender thread must continue for other publishers
-      LOG.error("{}: sending failed", engine, e);
+      LOG.error("{}: sending failed", context.name(), e);
       PublisherChannel failed;
-      engine.lock();
+      lock.lock();
       try {
-        failed = engine.channel();
+        failed = channels.current();
         endRun();
       } finally {
-        engine.unlock();
+        lock.unlock();
       }
       if (failed != null) {
-        engine.recovery().replace(failed, Reason.CONNECTION_LOST, "sending failed: " + e);
+        recovery.replace(failed, Reason.CONNECTION_LOST, "sending failed: " + e);
       }
     }
   }
 
   private void sendBatches(boolean batchFilled) {
     if (!batchFilled) {
-      engine.lock();
+      lock.lock();
       try {
         fillBatch();
       } finally {
-        engine.unlock();
+        lock.unlock();
       }
     }
     PublisherChannel current = channel;
@@ -299,7 +310,7 @@ final class SendLoop {
         current = null;
         break;
       }
-      engine.lock();
+      lock.lock();
       try {
         fillBatch();
         if (batchSize == 0 && atOnce) { // nothing to flush, so end the run without locking again
@@ -307,24 +318,24 @@ final class SendLoop {
           endRun();
         }
       } finally {
-        engine.unlock();
+        lock.unlock();
       }
     }
     if (!ended) {
       if (current != null && runMessages > 0 && !atOnce) {
         flushChannel(current);
       }
-      engine.lock();
+      lock.lock();
       try {
         endRun();
       } finally {
-        engine.unlock();
+        lock.unlock();
       }
     }
   }
 
   private void flushChannel(PublisherChannel current) {
-    assert !engine.holdsLock();
+    assert !lock.isHeld();
     try {
       current.link().flush();
     } catch (Exception e) {
@@ -337,7 +348,7 @@ final class SendLoop {
    * client library must not keep the messages of this run in its buffer.
    */
   private void endRun() {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     PublisherChannel current = channel;
     if (current != null && (flushForWaiter || waits.begunCount() != waitsBeforeRun)) {
       waits.flushAfterUnlock(current);
@@ -347,7 +358,7 @@ final class SendLoop {
 
   /** Passes the messages of the batch to the client library. Returns false if that failed. */
   private boolean sendBatch(PublisherChannel current) {
-    assert !engine.holdsLock();
+    assert !lock.isHeld();
     int i = 0;
     try {
       while (i < batchSize) {
@@ -389,18 +400,18 @@ final class SendLoop {
    * Puts unsent messages back into the send queue, beginning at index {@code from} of the batch.
    */
   private void requeueUnsent(PublisherChannel current, int from) {
-    engine.lock();
+    lock.lock();
     try {
       for (int i = batchSize - 1; i >= from; i--) {
         PendingPublish unsent = Objects.requireNonNull(batch[i]);
         batch[i] = null;
         messages[i] = null;
-        if (engine.channel() == current && current.removeUnsent(firstSequence + i, unsent)) {
+        if (channels.current() == current && current.removeUnsent(firstSequence + i, unsent)) {
           queue.putBack(unsent);
         }
       }
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
   }
 
@@ -410,7 +421,7 @@ final class SendLoop {
    * to read confirms.
    */
   private void writeFailed(PublisherChannel current, Exception e) {
-    engine.recovery().awaitLossReport(current);
-    engine.recovery().replace(current, Reason.CONNECTION_LOST, "write failed: " + e);
+    recovery.awaitLossReport(current);
+    recovery.replace(current, Reason.CONNECTION_LOST, "write failed: " + e);
   }
 }

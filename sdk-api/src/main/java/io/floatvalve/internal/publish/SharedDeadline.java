@@ -6,7 +6,7 @@ package io.floatvalve.internal.publish;
  * call ends after one timeout if the broker is down.
  *
  * <p>With a timeout for each message, publishing 10,000 messages to an unreachable broker would
- * take ten timeouts, because the send queue holds only 1,000 at a time. Guarded by the engine's
+ * take ten timeouts, because the send queue holds only 1,000 at a time. Guarded by the publisher's
  * lock.
  */
 final class SharedDeadline {

@@ -18,7 +18,7 @@ final class UnfinishedPublishes {
   private final OutcomeDispatcher dispatcher;
   private final List<PendingPublish> messages = new ArrayList<>();
 
-  /** The caller holds the engine's lock, so that no message moves on meanwhile. */
+  /** The caller holds the publisher's lock, so that no message moves on meanwhile. */
   UnfinishedPublishes(
       List<PendingPublish> sent,
       SendQueue queue,

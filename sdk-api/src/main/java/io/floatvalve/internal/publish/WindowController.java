@@ -7,13 +7,17 @@ import io.floatvalve.internal.health.RateMonitor;
 /**
  * Passes what confirms and nacks show about the broker to the {@link ConfirmWindow}, which limits
  * how many messages may be unconfirmed, and to the {@link RateMonitor}. It then wakes the callers
- * for whom there is space again. Guarded by the engine's lock.
+ * for whom there is space again. Guarded by the publisher's lock.
  */
 final class WindowController {
-  private final PublisherEngine engine;
+  private final PublisherContext context;
+  private final DelayCause delayCause;
+  private final SendQueueAdmission admission;
 
-  WindowController(PublisherEngine engine) {
-    this.engine = engine;
+  WindowController(PublisherContext context, DelayCause delayCause, SendQueueAdmission admission) {
+    this.context = context;
+    this.delayCause = delayCause;
+    this.admission = admission;
   }
 
   /**
@@ -24,7 +28,7 @@ final class WindowController {
    * @param latencyNanos the sum of their latencies
    */
   void adapt(PublisherChannel channel, long now, int settled, long bytes, double latencyNanos) {
-    assert engine.holdsLock();
+    assert context.lock().isHeld();
     if (settled == 0) {
       return;
     }
@@ -32,13 +36,11 @@ final class WindowController {
     InFlightWindow<PendingPublish> inFlight = channel.inFlight();
     long meanNanos = (long) (latencyNanos / settled);
     boolean wasFull = !window.maySend(inFlight.size() + settled, inFlight.bytes() + bytes);
-    boolean waiting = engine.admission().hasBacklog(wasFull);
+    boolean waiting = admission.hasBacklog(wasFull);
     boolean ownLimit =
-        window.size() == engine.settings().maxInFlight() && window.isPrompt(meanNanos);
+        window.size() == context.settings().maxInFlight() && window.isPrompt(meanNanos);
     window.record(now, settled, bytes, meanNanos, waiting);
-    engine
-        .throttling()
-        .passed(now, settled, bytes, engine.delayCause().hasMessageToSend() && !ownLimit);
-    engine.admission().wakeIfHalfEmpty();
+    context.throttling().passed(now, settled, bytes, delayCause.hasMessageToSend() && !ownLimit);
+    admission.wakeIfHalfEmpty();
   }
 }

@@ -25,7 +25,7 @@ final class WindowLogTest {
   @Test
   void changeOfTheWindow_isLoggedWithItsReason() throws Exception {
     broker.hasQuotas = true;
-    Logger logger = LoggerFactory.getLogger(PublisherEngine.class);
+    Logger logger = LoggerFactory.getLogger(PeriodicChecks.class);
     // slf4j-simple has no method that changes a level.
     Field level = logger.getClass().getDeclaredField("currentLogLevel");
     level.setAccessible(true);
