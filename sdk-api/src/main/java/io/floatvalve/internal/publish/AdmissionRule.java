@@ -7,22 +7,21 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a published message enters the send queue, waits or is rejected. This back
- * pressure limits the memory of a publisher, and keeps a fast caller from queueing messages that
- * would only time out. {@link SendQueueAdmission} acts on the decision.
+ * Decides whether a published message enters the send queue, waits or is rejected. {@link
+ * SendQueueAdmission} acts on the decision. This back pressure has two purposes.
  *
- * <p>The queue is full at 1,000 messages, or when the queued and unconfirmed payloads reach the
- * {@code memoryLimit}, or the lower limit from the {@link PublisherMemory}. A caller also waits if
- * the queued messages would take too long to send: more than 75 % of the timeout at the
- * application's own rate limit, or more than {@link SendBacklog#hasSpace} allows at the broker's
- * rate. For example, with a rate limit of 10 messages per second and a timeout of 30 s, at most
- * about 225 messages are queued.
+ * <p>First, it limits the memory of a publisher. The queue is full at 1,000 messages, or when the
+ * queued and unconfirmed payloads reach the {@code memoryLimit}, or the lower limit from the {@link
+ * PublisherMemory}. Only callbacks of publish futures may go beyond 1,000 messages, because they
+ * cannot wait, and one confirm can start thousands of them. Once a callback has published, other
+ * callers leave space for it, and wait at a quarter of the memory limit. That ends when they have
+ * published as much as the whole limit, and no callback has published again.
  *
- * <p>A callback of a publish future cannot wait, and one confirm can start thousands of them. So a
- * callback may fill the queue beyond 1,000 messages, up to the {@code memoryLimit}. Once a callback
- * has published, other callers wait at a quarter of that limit, so that they leave space for it.
- * That ends when they have published as much as the whole limit, and no callback has published
- * again.
+ * <p>Second, it keeps a fast caller from queueing messages that would only time out. A caller waits
+ * if the queued messages would need more than 75 % of the timeout at the application's own rate
+ * limit, or longer than {@link SendBacklog#hasSpace} allows at the broker's rate. For example, with
+ * a rate limit of 10 messages per second and a timeout of 30 s, at most about 225 messages are
+ * queued.
  */
 final class AdmissionRule {
   /** The number of messages at which the send queue is full. */

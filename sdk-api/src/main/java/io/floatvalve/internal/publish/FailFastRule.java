@@ -2,18 +2,17 @@ package io.floatvalve.internal.publish;
 
 /**
  * Decides when a publisher with {@code failFast(true)} rejects new messages. Once the broker has
- * answered nothing for a whole timeout while a message waited for it, a new message may wait only
- * if no other one does. That message finds out whether the broker is back.
+ * been silent for a whole timeout, a new message may wait only if no other one does. That message
+ * finds out whether the broker is back.
  *
- * <p>For example, the timeout is 2 s, the last confirm arrives at 10:00:00, and the next message is
- * published at 10:00:30. The idle time does not count, so rejections begin at 10:00:32. Not
- * thread-safe.
+ * <p>Silence counts only while a message waits for the broker, and not for a rate limit or for its
+ * next attempt. A partition that hangs but stays connected counts once its messages have filled the
+ * window. For example, the timeout is 2 s, the last confirm arrives at 10:00:00, and the next
+ * message is published at 10:00:30. The idle time does not count, so rejections begin at 10:00:32.
  *
- * <p>The next confirm or nack ends the rejections. If no message is waiting, a reconnect or the end
- * of an alarm ends them too. If the waiting message is for a partition that is still unavailable,
- * they last for another timeout. Waiting for a rate limit or for the next attempt does not count as
- * silence. A partition that hangs but stays connected does count, once its messages have filled the
- * window.
+ * <p>They end with the next confirm or nack, or, if no message is waiting, with a reconnect or the
+ * end of an alarm. If the waiting message is for a partition that is still unavailable, they last
+ * for another timeout. Not thread-safe.
  */
 final class FailFastRule {
   private final boolean enabled;

@@ -13,19 +13,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the messages of one publisher from its send queue to its channel, as far as the confirm
- * window and the rate limits allow. A message that is invalid, or can no longer be confirmed within
- * its timeout, gets the outcome {@code NotSent} instead. While the {@link PartitionOutage} is full,
- * a message for an unavailable partition waits or is rejected. If a write fails, the messages that
- * were not written yet return to the queue, and the channel is replaced.
+ * Moves the messages of one publisher from its send queue to its channel. The work is done in runs
+ * of up to 256 messages or about 1 MiB, so that the publishers of a connection take turns on the
+ * {@link SenderThread}. If the client library never waits for the network, the thread that calls
+ * {@code publish} executes the run itself when none is in progress. Each publisher has at most one
+ * run at a time, so its messages are sent in order.
  *
- * <p>The work is done in runs of up to 256 messages or about 1 MiB, so that the publishers of a
- * connection take turns on the {@link SenderThread}. If the client library never waits for the
- * network, the thread that calls {@code publish} executes the run itself when none is in progress.
- * Each publisher has at most one run at a time, so its messages are sent in order.
- *
- * <p>Rate limits are checked last, when nothing else prevents a message from being sent, because
- * the check uses up a part of the limit, and that cannot be undone.
+ * <p>A run takes messages for as long as the confirm window has space. One that is invalid, or can
+ * no longer be confirmed within its timeout, gets the outcome {@code NotSent}. One for an
+ * unavailable partition waits or is rejected while the {@link PartitionOutage} is full. The rate
+ * limits are checked last, because that uses up a part of them, and cannot be undone. The run then
+ * writes the messages. If that fails, those that were not written yet return to the queue, and the
+ * channel is replaced.
  */
 final class SendLoop {
   private static final Logger LOG = LoggerFactory.getLogger(SendLoop.class);
