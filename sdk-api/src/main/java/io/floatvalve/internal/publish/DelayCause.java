@@ -9,49 +9,62 @@ import io.floatvalve.internal.util.TimeText;
  * Explains why a publisher's messages are delayed: there is no connection, the broker blocks it, a
  * rate limit applies, a partition is unavailable, or earlier messages are unconfirmed. The text
  * goes into the outcome of a message that times out before it is sent or finds the send queue full,
- * so that the application sees the cause and not only "timeout". Guarded by the engine's lock.
+ * so that the application sees the cause and not only "timeout". Guarded by the publisher's lock.
  */
 final class DelayCause {
-  private final PublisherEngine engine;
-  private final SendLoop sending;
+  private final PublisherContext context;
+  private final PublisherSettings settings;
+  private final PublisherLock lock;
+  private final PublisherChannels channels;
+  private final RateLimitWait rateLimitWait;
 
-  DelayCause(PublisherEngine engine, SendLoop sending) {
-    this.engine = engine;
-    this.sending = sending;
+  DelayCause(PublisherContext context, RateLimitWait rateLimitWait) {
+    this.context = context;
+    this.settings = context.settings();
+    this.lock = context.lock();
+    this.channels = context.channels();
+    this.rateLimitWait = rateLimitWait;
   }
 
   Reason reason() {
-    return switch (engine.state()) {
+    return switch (lock.state()) {
       case RECOVERING, CLOSING_RECOVERING -> Reason.NO_CONNECTION;
       case BLOCKED, CLOSING_BLOCKED -> Reason.CONNECTION_BLOCKED;
-      case OPEN, CLOSING -> sending.isRateLimited() ? Reason.RATE_LIMITED : Reason.TIMEOUT;
+      case OPEN, CLOSING -> rateLimitWait.isRateLimited() ? Reason.RATE_LIMITED : Reason.TIMEOUT;
       case CLOSED -> Reason.CLOSED;
     };
   }
 
   /** Returns false if only a rate limit, a later attempt or some partitions delay messages. */
   boolean isBroker() {
-    ConfirmTracker channel = engine.recovery().latest();
-    return !engine.state().sends()
+    PublisherChannel channel = channels.latest();
+    return !lock.state().sends()
         || channel.inFlight().size() > 0
-        || (engine.hasMessageToSend() && !channel.outage().isActive());
+        || (hasMessageToSend() && !channel.outage().isActive());
+  }
+
+  /**
+   * Returns whether a message is ready to be sent. Only the limit on unconfirmed messages may still
+   * delay it.
+   */
+  boolean hasMessageToSend() {
+    return context.queue().first() != null && lock.state().sends() && !rateLimitWait.isWaiting();
   }
 
   /** Returns the reason for the delay, for error messages. */
   String describe() {
-    return switch (engine.state()) {
-      case RECOVERING, CLOSING_RECOVERING -> "no connection: " + engine.recovery().lastLoss();
-      case BLOCKED, CLOSING_BLOCKED ->
-          "the broker blocks the connection: " + engine.recovery().blockedBy();
+    return switch (lock.state()) {
+      case RECOVERING, CLOSING_RECOVERING -> "no connection: " + channels.lastLoss();
+      case BLOCKED, CLOSING_BLOCKED -> "the broker blocks the connection: " + channels.blockedBy();
       case OPEN, CLOSING ->
-          sending.isRateLimited()
+          rateLimitWait.isRateLimited()
               ? "a rate limit delays messages"
-              : describe(engine.recovery().latest());
-      case CLOSED -> engine + " is closed";
+              : describe(channels.latest());
+      case CLOSED -> context.name() + " is closed";
     };
   }
 
-  private static String describe(ConfirmTracker channel) {
+  private static String describe(PublisherChannel channel) {
     return channel.outage().isActive()
         ? channel.outage().describe()
         : channel.inFlight().size() + " messages are unconfirmed";
@@ -60,7 +73,7 @@ final class DelayCause {
   /** Says why a message is not sent shortly before its timeout expires. */
   String describeLateness() {
     return "the broker is too slow to confirm it within the timeout of "
-        + TimeText.of(engine.settings().timeout())
+        + TimeText.of(settings.timeout())
         + "; "
         + describe();
   }
@@ -69,7 +82,7 @@ final class DelayCause {
   NotSent outcomeOfFailFast(Message message) {
     String detail =
         "rejected by failFast, because the broker has answered nothing for at least "
-            + TimeText.of(engine.settings().timeout())
+            + TimeText.of(settings.timeout())
             + "; "
             + describe();
     return new NotSent(message, reason(), detail);
@@ -78,8 +91,6 @@ final class DelayCause {
   /** Returns the outcome of a message that was not sent before its timeout expired. */
   NotSent outcomeAfterTimeout(Message message) {
     return new NotSent(
-        message,
-        reason(),
-        "waited for " + TimeText.of(engine.settings().timeout()) + "; " + describe());
+        message, reason(), "waited for " + TimeText.of(settings.timeout()) + "; " + describe());
   }
 }

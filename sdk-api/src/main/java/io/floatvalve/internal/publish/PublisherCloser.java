@@ -2,6 +2,7 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.Event;
 import io.floatvalve.PublishOutcome.Reason;
+import io.floatvalve.internal.util.Bounds;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -23,30 +24,55 @@ final class PublisherCloser {
   private static final long MIN_CLOSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final PublisherEngine engine;
-  private final Publishers publishers;
-  private final OutcomeCounter outcomes;
+  private final PublisherContext context;
+  private final PublisherLock lock;
+  private final CallbackQueue callbacks;
+  private final DelayCause delayCause;
+  private final SendQueueAdmission admission;
+  private final OutcomeDecider decider;
+  private final Runnable onClosed;
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean complete = true;
 
-  PublisherCloser(PublisherEngine engine, OutcomeCounter outcomes) {
-    this.engine = engine;
-    this.publishers = engine.publishers();
-    this.outcomes = outcomes;
+  PublisherCloser(
+      PublisherContext context,
+      CallbackQueue callbacks,
+      DelayCause delayCause,
+      SendQueueAdmission admission,
+      OutcomeDecider decider,
+      Runnable onClosed) {
+    this.context = context;
+    this.lock = context.lock();
+    this.callbacks = callbacks;
+    this.delayCause = delayCause;
+    this.admission = admission;
+    this.decider = decider;
+    this.onClosed = onClosed;
   }
 
-  /** See {@link PublisherEngine#flush}. */
+  /** Returns how many messages still have no outcome, or have unfinished callbacks. */
   long flush(Duration timeout) {
     Runnable includeCaller = OutcomeDispatcher.excludeCallerFromFlush();
     try {
-      return flushUntil(Publishers.deadline(timeout));
+      return flushUntil(deadline(timeout));
     } finally {
       includeCaller.run();
     }
   }
 
+  /** Returns the messages that have no outcome now, or have unfinished callbacks. */
+  UnfinishedPublishes unfinished() {
+    return lock.read(
+        () ->
+            new UnfinishedPublishes(
+                context.channels().latest().undecided(),
+                context.queue(),
+                context.threads().dispatcher(),
+                callbacks));
+  }
+
   private long flushUntil(long deadline) {
-    return engine.unfinished().await(deadline);
+    return unfinished().await(deadline);
   }
 
   /**
@@ -65,23 +91,23 @@ final class PublisherCloser {
   }
 
   private boolean closeAndWait(Duration timeout, boolean restarts) {
-    long deadline = Publishers.deadline(timeout);
-    engine.lock();
+    long deadline = deadline(timeout);
+    lock.lock();
     try {
-      engine.changeState(PublisherState.Event.CLOSE);
-      engine.admission().wakeAll();
+      lock.changeState(PublisherState.Event.CLOSE);
+      admission.wakeAll();
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
     // An interrupt does not stop closing. The interrupt status is restored below.
     boolean interrupted = Thread.interrupted();
     if (restarts) {
       long progress;
       do {
-        progress = engine.decider().progressNanos();
+        progress = decider.progressNanos();
         deadline += Math.max(0, progress + timeout.toNanos() - deadline);
         interrupted |= flushUninterrupted(deadline);
-      } while (engine.decider().progressNanos() != progress);
+      } while (decider.progressNanos() != progress);
     }
     interrupted |= flushUninterrupted(deadline);
     if (flushUntil(System.nanoTime()) > 0) {
@@ -90,7 +116,7 @@ final class PublisherCloser {
     boolean first = closeChannel(deadline);
     interrupted |= awaitCallbacks();
     if (first) {
-      publishers.unregister(engine); // only now, so that a closing Messaging awaits the callbacks
+      onClosed.run(); // only now, so that a closing Messaging awaits the callbacks
     } else {
       interrupted |= awaitClosed(deadline + MIN_CLOSE_NANOS + GRACE_NANOS);
     }
@@ -114,7 +140,7 @@ final class PublisherCloser {
 
   /** Returns whether the thread was interrupted, which does not end the wait. */
   private boolean awaitCallbacks() {
-    UnfinishedPublishes unfinished = engine.unfinished();
+    UnfinishedPublishes unfinished = unfinished();
     boolean interrupted = false;
     while (unfinished.awaitWhileCallbacksEnd() > 0 && Thread.interrupted()) {
       interrupted = true;
@@ -131,7 +157,7 @@ final class PublisherCloser {
           LOG.warn(
               "{}: close() returns before the publisher is closed. Another thread is still closing"
                   + " it. A thread dump shows what that thread waits for",
-              engine);
+              context.name());
         }
         return interrupted;
       } catch (InterruptedException e) {
@@ -147,33 +173,33 @@ final class PublisherCloser {
    * @return false if another call has already done that
    */
   boolean closeChannel(long deadline) {
-    ConfirmTracker last;
+    PublisherChannel last;
     boolean orderly;
     String unconfirmed;
-    engine.lock();
+    lock.lock();
     try {
-      if (engine.state() == PublisherState.CLOSED) {
+      if (lock.state() == PublisherState.CLOSED) {
         return false;
       }
       long now = System.nanoTime();
-      String detail = engine + " was closed; " + engine.delayCause().describe();
-      last = engine.recovery().detach();
+      String detail = context.name() + " was closed; " + delayCause.describe();
+      last = context.channels().detach();
       orderly =
           last != null
               && last.inFlight().size() == 0
               && last.outage().messages().isEmpty()
-              && engine.state().sends();
-      engine.changeState(PublisherState.Event.CLOSED);
-      engine.decider().rejectQueued(detail, now);
+              && lock.state().sends();
+      lock.changeState(PublisherState.Event.CLOSED);
+      decider.rejectQueued(detail, now);
       if (last != null) {
-        long unused = last.endAllAttempts(Reason.CLOSED, detail);
+        long unused = decider.endAllAttempts(last, Reason.CLOSED, detail);
       }
-      unconfirmed = outcomes.reportNow(now);
+      unconfirmed = context.outcomes().reportNow(now);
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
     if (unconfirmed != null) {
-      engine.report(Event.Type.NOT_CONFIRMED, unconfirmed);
+      context.report(Event.Type.NOT_CONFIRMED, unconfirmed);
     }
     if (last != null && orderly) {
       long left = Math.max(MIN_CLOSE_NANOS, deadline - System.nanoTime());
@@ -183,5 +209,13 @@ final class PublisherCloser {
     }
     closed.countDown();
     return true;
+  }
+
+  /**
+   * Adds a timeout to the current {@link System#nanoTime}. Timeouts above 100 years are shortened
+   * to avoid an overflow.
+   */
+  static long deadline(Duration timeout) {
+    return System.nanoTime() + Bounds.waitOf(timeout).toNanos();
   }
 }

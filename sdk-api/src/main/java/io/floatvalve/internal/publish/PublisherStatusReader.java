@@ -2,6 +2,7 @@ package io.floatvalve.internal.publish;
 
 import io.floatvalve.internal.flow.InFlightWindow;
 import io.floatvalve.internal.health.BrokerStatistics;
+import io.floatvalve.internal.health.BrokerStatisticsReader;
 import io.floatvalve.internal.health.Explanation;
 import io.floatvalve.internal.health.Finding;
 import io.floatvalve.internal.health.PublisherStatus;
@@ -22,43 +23,49 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the state and the counters of a publisher from its parts into a {@link PublisherStatus},
- * under the engine's lock. For a health check, it adds the recent history and the broker's cached
- * statistics, and has them diagnosed as an {@link Explanation}. It changes nothing about the
+ * under the publisher's lock. For a health check, it adds the recent history and the broker's
+ * cached statistics, and has them diagnosed as an {@link Explanation}. It changes nothing about the
  * messages, and never waits for the broker.
  */
 final class PublisherStatusReader {
-  private final PublisherEngine engine;
+  private final PublisherContext context;
   private final PublisherSettings settings;
-  private final Publishers publishers;
+  private final PublisherLock lock;
+  private final PublisherChannels channels;
   private final SendQueue queue;
-  private final OutcomeCounter outcomes;
   private final RateMonitor throttling;
-  private final PublisherHistory watch;
+  private final PublisherHistory history;
+  private final BrokerStatisticsReader statistics;
+  private final SendQueueAdmission admission;
+  private final OutcomeDecider decider;
 
   /** The outcomes with which the publisher was last seen idle and without findings. */
   private volatile PublisherStatus.@Nullable Outcomes withoutFindings;
 
   PublisherStatusReader(
-      PublisherEngine engine,
-      SendQueue queue,
-      OutcomeCounter outcomes,
-      RateMonitor throttling,
-      PublisherHistory watch) {
-    this.engine = engine;
-    this.settings = engine.settings();
-    this.publishers = engine.publishers();
-    this.queue = queue;
-    this.outcomes = outcomes;
-    this.throttling = throttling;
-    this.watch = watch;
+      PublisherContext context,
+      PublisherHistory history,
+      BrokerStatisticsReader statistics,
+      SendQueueAdmission admission,
+      OutcomeDecider decider) {
+    this.context = context;
+    this.settings = context.settings();
+    this.lock = context.lock();
+    this.channels = context.channels();
+    this.queue = context.queue();
+    this.throttling = context.throttling();
+    this.history = history;
+    this.statistics = statistics;
+    this.admission = admission;
+    this.decider = decider;
   }
 
   PublisherStatus status(long now) {
-    assert engine.holdsLock();
-    ConfirmTracker channel = engine.recovery().latest();
+    assert lock.isHeld();
+    PublisherChannel channel = channels.latest();
     return new PublisherStatus(
         now,
-        switch (engine.state()) {
+        switch (lock.state()) {
           case RECOVERING -> PublisherStatus.State.RECOVERING;
           case OPEN -> PublisherStatus.State.OPEN;
           case BLOCKED -> PublisherStatus.State.BLOCKED;
@@ -70,34 +77,35 @@ final class PublisherStatusReader {
         new Queued(
             queue.size(),
             queue.bytes(),
-            engine.admission().waiters(),
+            admission.waiters(),
             throttling.isWaitingForRateLimit(now)),
         inFlight(channel, now),
         window(channel),
         new Outcomes(
-            outcomes.byKind(), Map.copyOf(outcomes.byReason()), engine.decider().resendCount()),
-        engine.recovery().counts().toStatus());
+            context.outcomes().byKind(),
+            Map.copyOf(context.outcomes().byReason()),
+            decider.resendCount()),
+        channels.ignored().toStatus());
   }
 
-  private Connection connection(ConfirmTracker channel, long now) {
-    ChannelRecovery recovery = engine.recovery();
+  private Connection connection(PublisherChannel channel, long now) {
     return new Connection(
         channel.generation,
-        engine.channel() == null ? now : channel.acceptingSince,
-        recovery.reconnectCount(),
-        recovery.lastLoss(),
-        recovery.openFailure());
+        channels.current() == null ? now : channel.acceptingSince,
+        channels.reconnectCount(),
+        channels.lastLoss(),
+        channels.openFailure());
   }
 
-  private Blocking blocking(ConfirmTracker channel, long now) {
-    boolean blocked = engine.state() == PublisherState.BLOCKED;
+  private Blocking blocking(PublisherChannel channel, long now) {
+    boolean blocked = lock.state() == PublisherState.BLOCKED;
     return new Blocking(
-        blocked || engine.state() == PublisherState.CLOSING_BLOCKED,
-        engine.recovery().blockedBy(),
+        blocked || lock.state() == PublisherState.CLOSING_BLOCKED,
+        channels.blockedBy(),
         blocked ? channel.blockedNanos : now);
   }
 
-  private static InFlight inFlight(ConfirmTracker channel, long now) {
+  private static InFlight inFlight(PublisherChannel channel, long now) {
     InFlightWindow<PendingPublish> sent = channel.inFlight();
     PendingPublish oldest = channel.oldest();
     Duration age = Duration.ofNanos(oldest == null ? 0 : Math.max(0, now - oldest.sentNanos));
@@ -106,7 +114,7 @@ final class PublisherStatusReader {
         sent.size(), sent.bytes(), age, oldest == null ? 0 : oldest.bytes, confirmedLater);
   }
 
-  private Window window(ConfirmTracker channel) {
+  private Window window(PublisherChannel channel) {
     int size = channel.window().size();
     // Each confirm frees a place for a moment, so the window counts as full at 75 %.
     boolean full =
@@ -116,8 +124,7 @@ final class PublisherStatusReader {
 
   /** Diagnoses the publisher. Does not wait for the broker. */
   Explanation explain() {
-    return explain(
-        publishers.statisticsReader().of(List.of(settings.address()), null, "").orElse(null));
+    return explain(statistics.of(List.of(settings.address()), null, "").orElse(null));
   }
 
   private Explanation explain(@Nullable BrokerStatistics view) {
@@ -126,31 +133,30 @@ final class PublisherStatusReader {
     Throttle throttle;
     Peaks peaks;
     Optional<Finding> outage;
-    engine.lock();
+    lock.lock();
     try {
       status = status(now);
       throttle = throttling.throttle(now);
       boolean pausing =
-          status.inFlight().messages() > 0
-              && engine.recovery().latest().window().backlog().isPausing(now);
+          status.inFlight().messages() > 0 && channels.latest().window().backlog().isPausing(now);
       if (throttle.level() == Throttle.Level.NONE && pausing) {
         throttle = Throttle.PAUSE;
       }
       peaks = throttling.peaks(now);
       outage =
           status.state() == PublisherStatus.State.OPEN
-              ? engine.recovery().latest().outage().finding()
+              ? channels.latest().outage().finding()
               : Optional.empty();
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
     Explanation explanation =
         Explanation.of(
-            watch.snapshot(
+            history.snapshot(
                 status,
-                engine.toString(),
+                context.name(),
                 settings.maxInFlight(),
-                publishers.longestPause(now),
+                context.threads().longestPause(now),
                 throttle,
                 peaks,
                 view));
@@ -168,16 +174,16 @@ final class PublisherStatusReader {
   }
 
   private PublisherStatus.@Nullable Outcomes outcomesIfIdle() {
-    engine.lock();
+    lock.lock();
     try {
       PublisherStatus status = status(System.nanoTime());
       boolean idle =
           status.state() == PublisherStatus.State.OPEN
               && status.pending() == 0
-              && engine.recovery().latest().outage().finding().isEmpty();
+              && channels.latest().outage().finding().isEmpty();
       return idle ? status.outcomes() : null;
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
   }
 }

@@ -13,19 +13,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the messages of one publisher from its send queue to its channel, as far as the confirm
- * window and the rate limits allow. A message that is invalid, or can no longer be confirmed within
- * its timeout, gets the outcome {@code NotSent} instead. While the {@link PartitionOutage} is full,
- * a message for an unavailable partition waits or is rejected. If a write fails, the messages that
- * were not written yet return to the queue, and the channel is replaced.
+ * Moves the messages of one publisher from its send queue to its channel. The work is done in runs
+ * of up to 256 messages or about 1 MiB, so that the publishers of a connection take turns on the
+ * {@link SenderThread}. If the client library never waits for the network, the thread that calls
+ * {@code publish} executes the run itself when none is in progress. Each publisher has at most one
+ * run at a time, so its messages are sent in order.
  *
- * <p>The work is done in runs of up to 256 messages or about 1 MiB, so that the publishers of a
- * connection take turns on the {@link SenderThread}. If the client library never waits for the
- * network, the thread that calls {@code publish} executes the run itself when none is in progress.
- * Each publisher has at most one run at a time, so its messages are sent in order.
- *
- * <p>Rate limits are checked last, when nothing else prevents a message from being sent, because
- * the check uses up a part of the limit, and that cannot be undone.
+ * <p>A run takes messages for as long as the confirm window has space. One that is invalid, or can
+ * no longer be confirmed within its timeout, gets the outcome {@code NotSent}. One for an
+ * unavailable partition waits or is rejected while the {@link PartitionOutage} is full. The rate
+ * limits are checked last, because that uses up a part of them, and cannot be undone. The run then
+ * writes the messages. If that fails, those that were not written yet return to the queue, and the
+ * channel is replaced.
  */
 final class SendLoop {
   private static final Logger LOG = LoggerFactory.getLogger(SendLoop.class);
@@ -33,22 +32,25 @@ final class SendLoop {
   private static final int MAX_RUN_BYTES = 1 << 20;
   private static final int MAX_BATCH = 32;
 
-  private static final long RECENTLY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
-  private final PublisherEngine engine;
+  private final PublisherContext context;
+  private final PublisherLock lock;
+  private final PublisherChannels channels;
   private final SendQueue queue;
   private final RateLimits limits;
-  private final Runnable retryAfterRateLimit = this::retryAfterRateLimit;
+  private final RateLimitWait rateLimitWait;
+  private final DelayCause delayCause;
+  private final SendQueueAdmission admission;
+  private final OutcomeWaiters waits;
+  private final OutcomeDecider decider;
+  private final ChannelRecovery recovery;
 
-  // guarded by the engine's lock
+  // guarded by the publisher's lock
   private boolean running;
-  private boolean rateLimited; // the first message waits for a rate limit
-  private long rateLimitedNanos; // when a message last had to wait for a rate limit
   private boolean waitsForPartition; // the first message waits for an unavailable partition
-  private boolean waiterArrived; // a thread began to wait for an outcome during this run
+  private long waitsBeforeRun; // to see whether a thread began to wait during this run
 
   // used only by the thread that is sending
-  private @Nullable ConfirmTracker channel;
+  private @Nullable PublisherChannel channel;
   private final @Nullable PendingPublish[] batch = new @Nullable PendingPublish[MAX_BATCH];
   // Read under the lock, because a faulty confirm can make a future drop its message too early.
   private final @Nullable Message[] messages = new @Nullable Message[MAX_BATCH];
@@ -58,11 +60,26 @@ final class SendLoop {
   private int runBytes;
   private boolean flushForWaiter; // a thread waits for the outcome of a message of this run
 
-  SendLoop(PublisherEngine engine, SendQueue queue, RateLimits limits) {
-    this.engine = engine;
-    this.queue = queue;
+  SendLoop(
+      PublisherContext context,
+      RateLimits limits,
+      RateLimitWait rateLimitWait,
+      DelayCause delayCause,
+      SendQueueAdmission admission,
+      OutcomeWaiters waits,
+      OutcomeDecider decider,
+      ChannelRecovery recovery) {
+    this.context = context;
+    this.lock = context.lock();
+    this.channels = context.channels();
+    this.queue = context.queue();
     this.limits = limits;
-    this.rateLimitedNanos = System.nanoTime() - RECENTLY_NANOS;
+    this.rateLimitWait = rateLimitWait;
+    this.delayCause = delayCause;
+    this.admission = admission;
+    this.waits = waits;
+    this.decider = decider;
+    this.recovery = recovery;
   }
 
   /**
@@ -70,11 +87,12 @@ final class SendLoop {
    * {@link #run}.
    */
   boolean tryStart() {
-    assert engine.holdsLock();
-    if (running || !canSend(engine.channel(), queue.first())) {
+    assert lock.isHeld();
+    if (running || !canSend(channels.current(), queue.first())) {
       return false;
     }
     running = true;
+    waitsBeforeRun = waits.begunCount();
     channel = null;
     runMessages = 0;
     runBytes = 0;
@@ -87,8 +105,8 @@ final class SendLoop {
    * itself. Also fills the first batch.
    */
   boolean tryStartOnCaller() {
-    assert engine.holdsLock();
-    ConfirmTracker current = engine.channel();
+    assert lock.isHeld();
+    PublisherChannel current = channels.current();
     if (current == null || !current.link().sendsImmediately() || !tryStart()) {
       return false;
     }
@@ -102,13 +120,13 @@ final class SendLoop {
    * caller must call {@link SenderThread#endTurn} afterwards, whatever the result.
    */
   boolean tryStartAlone(PendingPublish only) {
-    assert engine.holdsLock();
-    ConfirmTracker current = engine.channel();
+    assert lock.isHeld();
+    PublisherChannel current = channels.current();
     if (!only.callerWaits
         || Thread.currentThread().isInterrupted() // that closes some kinds of sockets
         || current == null
         || queue.size() + current.inFlight().size() > 1
-        || !engine.publishers().sender().tryTakeTurn()
+        || !context.threads().sender().tryTakeTurn()
         || !current.link().canSendWithoutWaiting(only.message())
         || !tryStart()) {
       return false;
@@ -118,35 +136,14 @@ final class SendLoop {
     return true;
   }
 
-  /**
-   * Makes {@link #run} flush the client library's buffer at its end. Must be called when a thread
-   * begins to wait for an outcome.
-   */
-  void flushAfterRun() {
-    assert engine.holdsLock();
-    waiterArrived |= running;
-  }
-
-  /** Returns whether a message had to wait for a rate limit in the last 100 ms. */
-  boolean isRateLimited() {
-    assert engine.holdsLock();
-    return rateLimited || System.nanoTime() - rateLimitedNanos < RECENTLY_NANOS;
-  }
-
-  /** Returns whether a rate limit delays the next message now. */
-  boolean isWaitingForRateLimit() {
-    assert engine.holdsLock();
-    return rateLimited;
-  }
-
-  private boolean canSend(@Nullable ConfirmTracker current, @Nullable PendingPublish next) {
+  private boolean canSend(@Nullable PublisherChannel current, @Nullable PendingPublish next) {
     return next != null
         && current != null
-        && !rateLimited
+        && !rateLimitWait.isWaiting()
         && !waitsForPartition
-        && engine.state().sends()
+        && lock.state().sends()
         && current.hasSpace(next)
-        && (!next.sharesPayload || engine.memory().mayCopy(current.inFlight().bytes()));
+        && (!next.sharesPayload || context.memory().mayCopy(current.inFlight().bytes()));
   }
 
   /**
@@ -155,9 +152,9 @@ final class SendLoop {
    * may wait for the network.
    */
   private void fillBatch() {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     batchSize = 0;
-    ConfirmTracker current = engine.channel();
+    PublisherChannel current = channels.current();
     if (current == null || (channel != null && current != channel)) {
       return; // the new channel needs a new run
     }
@@ -172,15 +169,15 @@ final class SendLoop {
       if (next == null) {
         return;
       }
-      engine.dequeue();
+      dequeue();
       long sequence = current.add(next, now);
       if (batchSize == 0) {
         firstSequence = sequence;
       }
-      engine.latencies().recordQueueTime(now - next.queuedNanos);
+      context.latency().recordQueueTime(now - next.queuedNanos);
       runMessages++;
       runBytes += next.bytes;
-      engine.throttling().countMessage(now, next.bytes);
+      context.throttling().countMessage(now, next.bytes);
       flushForWaiter |= next.awaited;
       messages[batchSize] = next.message();
       batch[batchSize++] = next;
@@ -188,7 +185,7 @@ final class SendLoop {
   }
 
   /** Returns the next message that can be sent now, or null. Rejects invalid messages. */
-  private @Nullable PendingPublish nextToSend(ConfirmTracker current, long now) {
+  private @Nullable PendingPublish nextToSend(PublisherChannel current, long now) {
     while (true) {
       PendingPublish next = queue.first();
       if (!canSend(current, next)) {
@@ -197,11 +194,9 @@ final class SendLoop {
       Objects.requireNonNull(next);
       String refusal = refusal(current, next.message());
       if (refusal != null) {
-        engine.dequeue();
-        engine
-            .decider()
-            .attemptEnded(
-                next, new NotSent(next.message(), Reason.INVALID, refusal), System.nanoTime());
+        dequeue();
+        decider.attemptEnded(
+            next, new NotSent(next.message(), Reason.INVALID, refusal), System.nanoTime());
       } else if (current.outage().isFull() && mayBeUnavailable(current, next)) {
         // A short outage, such as the move of a partition, must not fail messages.
         if (next.partition == PendingPublish.NO_PARTITION
@@ -211,13 +206,13 @@ final class SendLoop {
         }
         reject(next, Reason.QUEUE_FULL, "too many messages wait; " + current.outage().describe());
       } else if (isTooLate(current, next, now)) {
-        reject(next, Reason.TIMEOUT, engine.delayCause().describeLateness());
+        reject(next, Reason.TIMEOUT, delayCause.describeLateness());
       } else if (limits.isEmpty()) {
         return next;
       } else if (limits.needsLongerThan(next.nanosLeft(System.nanoTime()), next, next.bytes)) {
         rejectAsRateLimited(next);
       } else {
-        return isAllowedByRateLimits(current, next) ? next : null;
+        return rateLimitWait.tryAdmit(current, next) ? next : null;
       }
     }
   }
@@ -226,27 +221,31 @@ final class SendLoop {
    * Returns whether the confirm would arrive after the timeout. Sending such a message would only
    * use up the broker's quota, and its outcome would be {@code Unknown}.
    */
-  private boolean isTooLate(ConfirmTracker current, PendingPublish next, long now) {
+  private boolean isTooLate(PublisherChannel current, PendingPublish next, long now) {
     return !next.timeoutRestarts
         && next.deadlineNanos - now < current.window().backlog().nanosToConfirm()
-        && now - rateLimitedNanos >= RECENTLY_NANOS;
+        && !rateLimitWait.beganRecently(now);
   }
 
   private void rejectAsRateLimited(PendingPublish first) {
     String detail =
         "a rate limit would delay the message beyond its timeout of "
-            + TimeText.of(engine.settings().timeout());
+            + TimeText.of(context.settings().timeout());
     reject(first, Reason.RATE_LIMITED, detail);
   }
 
   private void reject(PendingPublish first, Reason reason, String detail) {
-    engine.dequeue();
-    engine
-        .decider()
-        .setOutcome(first, new NotSent(first.message(), reason, detail), System.nanoTime());
+    dequeue();
+    decider.setOutcome(first, new NotSent(first.message(), reason, detail), System.nanoTime());
   }
 
-  private static boolean mayBeUnavailable(ConfirmTracker current, PendingPublish next) {
+  /** Removes the first message from the send queue, because it will now be sent or rejected. */
+  private void dequeue() {
+    PendingPublish unused = queue.remove();
+    admission.wakeIfHalfEmpty();
+  }
+
+  private static boolean mayBeUnavailable(PublisherChannel current, PendingPublish next) {
     if (next.partition == PendingPublish.NO_PARTITION) {
       next.partition = current.link().partition(next.message());
     }
@@ -256,43 +255,15 @@ final class SendLoop {
 
   /** Lets the next run try a message that waits for its partition. Called by the timer. */
   void checkPartitionAgain() {
-    assert engine.holdsLock();
+    assert lock.isHeld();
     waitsForPartition = false;
   }
 
-  private static @Nullable String refusal(ConfirmTracker current, Message message) {
+  private static @Nullable String refusal(PublisherChannel current, Message message) {
     try {
       return current.link().refusal(message);
     } catch (Throwable e) { // reject this message, and continue with the others
       return "the message cannot be checked: " + e;
-    }
-  }
-
-  private boolean isAllowedByRateLimits(ConfirmTracker current, PendingPublish next) {
-    if (next.partition == PendingPublish.NO_PARTITION && limits.dependOnPartition()) {
-      next.partition = current.link().partition(next.message());
-    }
-    long now = System.nanoTime();
-    String partition =
-        limits.dependOnPartition() ? engine.settings().address().name() + '#' + next.partition : "";
-    long wait = limits.nanosUntilAdmitted(next, next.bytes, partition, now);
-    if (wait == 0) {
-      return true;
-    }
-    rateLimited = true;
-    rateLimitedNanos = now;
-    engine.publishers().runOnTimer(wait, retryAfterRateLimit);
-    engine.throttling().countRateLimitWait(now, wait);
-    return false;
-  }
-
-  /** Continues to send after a wait for a rate limit. Called by the timer, without the lock. */
-  private void retryAfterRateLimit() {
-    engine.lock();
-    try {
-      rateLimited = false;
-    } finally {
-      engine.unlock(); // begins a run if a message can be sent
     }
   }
 
@@ -302,35 +273,35 @@ final class SendLoop {
    * @param batchFilled whether the start of the run has already filled the first batch
    */
   void run(boolean batchFilled) {
-    assert !engine.holdsLock();
+    assert !lock.isHeld();
     try {
       sendBatches(batchFilled);
     } catch (Throwable e) { // a bug; the sender thread must continue for other publishers
-      LOG.error("{}: sending failed", engine, e);
-      ConfirmTracker failed;
-      engine.lock();
+      LOG.error("{}: sending failed", context.name(), e);
+      PublisherChannel failed;
+      lock.lock();
       try {
-        failed = engine.channel();
+        failed = channels.current();
         endRun();
       } finally {
-        engine.unlock();
+        lock.unlock();
       }
       if (failed != null) {
-        engine.recovery().replace(failed, Reason.CONNECTION_LOST, "sending failed: " + e);
+        recovery.replace(failed, Reason.CONNECTION_LOST, "sending failed: " + e);
       }
     }
   }
 
   private void sendBatches(boolean batchFilled) {
     if (!batchFilled) {
-      engine.lock();
+      lock.lock();
       try {
         fillBatch();
       } finally {
-        engine.unlock();
+        lock.unlock();
       }
     }
-    ConfirmTracker current = channel;
+    PublisherChannel current = channel;
     boolean atOnce = current != null && current.link().sendsImmediately();
     boolean ended = false;
     while (current != null && batchSize > 0 && !ended) {
@@ -338,7 +309,7 @@ final class SendLoop {
         current = null;
         break;
       }
-      engine.lock();
+      lock.lock();
       try {
         fillBatch();
         if (batchSize == 0 && atOnce) { // nothing to flush, so end the run without locking again
@@ -346,24 +317,24 @@ final class SendLoop {
           endRun();
         }
       } finally {
-        engine.unlock();
+        lock.unlock();
       }
     }
     if (!ended) {
       if (current != null && runMessages > 0 && !atOnce) {
         flushChannel(current);
       }
-      engine.lock();
+      lock.lock();
       try {
         endRun();
       } finally {
-        engine.unlock();
+        lock.unlock();
       }
     }
   }
 
-  private void flushChannel(ConfirmTracker current) {
-    assert !engine.holdsLock();
+  private void flushChannel(PublisherChannel current) {
+    assert !lock.isHeld();
     try {
       current.link().flush();
     } catch (Exception e) {
@@ -371,20 +342,22 @@ final class SendLoop {
     }
   }
 
-  /** Ends the run, so that another thread can begin one. */
+  /**
+   * Ends the run, so that another thread can begin one. If a thread waits for an outcome, the
+   * client library must not keep the messages of this run in its buffer.
+   */
   private void endRun() {
-    assert engine.holdsLock();
-    ConfirmTracker current = channel;
-    if (current != null && (flushForWaiter || waiterArrived)) {
-      engine.flushAfterUnlock(current);
+    assert lock.isHeld();
+    PublisherChannel current = channel;
+    if (current != null && (flushForWaiter || waits.begunCount() != waitsBeforeRun)) {
+      waits.flushAfterUnlock(current);
     }
     running = false;
-    waiterArrived = false;
   }
 
   /** Passes the messages of the batch to the client library. Returns false if that failed. */
-  private boolean sendBatch(ConfirmTracker current) {
-    assert !engine.holdsLock();
+  private boolean sendBatch(PublisherChannel current) {
+    assert !lock.isHeld();
     int i = 0;
     try {
       while (i < batchSize) {
@@ -425,19 +398,19 @@ final class SendLoop {
   /**
    * Puts unsent messages back into the send queue, beginning at index {@code from} of the batch.
    */
-  private void requeueUnsent(ConfirmTracker current, int from) {
-    engine.lock();
+  private void requeueUnsent(PublisherChannel current, int from) {
+    lock.lock();
     try {
       for (int i = batchSize - 1; i >= from; i--) {
         PendingPublish unsent = Objects.requireNonNull(batch[i]);
         batch[i] = null;
         messages[i] = null;
-        if (engine.channel() == current && current.removeUnsent(firstSequence + i, unsent)) {
+        if (channels.current() == current && current.removeUnsent(firstSequence + i, unsent)) {
           queue.putBack(unsent);
         }
       }
     } finally {
-      engine.unlock();
+      lock.unlock();
     }
   }
 
@@ -446,8 +419,8 @@ final class SendLoop {
    * channel, and then replaces the channel. The reader thread knows the cause, and may still have
    * to read confirms.
    */
-  private void writeFailed(ConfirmTracker current, Exception e) {
-    engine.recovery().awaitLossReport(current);
-    engine.recovery().replace(current, Reason.CONNECTION_LOST, "write failed: " + e);
+  private void writeFailed(PublisherChannel current, Exception e) {
+    recovery.awaitLossReport(current);
+    recovery.replace(current, Reason.CONNECTION_LOST, "write failed: " + e);
   }
 }
