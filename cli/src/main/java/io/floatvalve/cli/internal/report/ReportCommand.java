@@ -107,6 +107,17 @@ public final class ReportCommand implements Callable<Integer> {
         throw new IOException("--csv would replace the log " + csv + ". Choose another name");
       }
     }
+    try {
+      report(logs, baselineLogs);
+    } catch (OutOfMemoryError e) { // What filled the heap is no longer reachable here.
+      throw new IOException(
+          "The logs need more memory than Java's heap has. Select some publishers and consumers with --tag, or raise the heap, for example with JDK_JAVA_OPTIONS=-Xmx2g",
+          e);
+    }
+    return 0;
+  }
+
+  private void report(LogFiles logs, LogFiles baselineLogs) throws IOException {
     Recording run = read(logs, new Span(from, to));
     Recording baseline = read(baselineLogs, Span.ALWAYS);
     checkUnit(run, baseline);
@@ -128,7 +139,6 @@ public final class ReportCommand implements Callable<Integer> {
             + ". Each percentile comes from a sum of histograms. No percentiles were averaged.");
     writeCsv(run, baseline);
     printSummary(run, summary, command.commandLine().getOut());
-    return 0;
   }
 
   private Recording read(LogFiles logs, Span window) throws IOException {

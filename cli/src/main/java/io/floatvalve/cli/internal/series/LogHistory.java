@@ -15,7 +15,8 @@ import java.util.Set;
  * pauses. A timer ends each interval, so an interval that is too long shows a pause.
  */
 public final class LogHistory {
-  private static final int MAX_ENTRIES = 1000;
+  private static final int MAX_PAUSES = 1000;
+  private static final int MAX_TAGS = 2 * Recording.MAX_SERIES;
 
   private final Path file;
   private final Map<SeriesName, Timeline> timelines = new HashMap<>();
@@ -37,14 +38,14 @@ public final class LogHistory {
   }
 
   public void add(String tag, Span interval) {
-    if (tags.size() < MAX_ENTRIES) {
+    if (tags.size() < MAX_TAGS) {
       tags.add(tag);
     }
     if (interval.equals(last)) {
       return;
     }
     double late = interval.seconds() - usualSeconds;
-    if (late >= 1 && pauses.size() < MAX_ENTRIES) {
+    if (late >= 1 && pauses.size() < MAX_PAUSES) {
       // The pause can have begun before the log was due, but only the rest of it is certain.
       pauses.add(new Span(interval.end() - late, interval.end()));
     }
@@ -85,7 +86,7 @@ public final class LogHistory {
 
   /** This and the times are those of the whole file, whatever the options have selected. */
   public boolean has(SeriesName name) {
-    return tags.contains(name.tag());
+    return timelines.containsKey(name) || tags.contains(name.tag());
   }
 
   public Span span() {

@@ -1,5 +1,6 @@
 package io.floatvalve.cli.internal.series;
 
+import io.floatvalve.cli.internal.common.Html;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,12 +16,14 @@ import org.jspecify.annotations.Nullable;
  * All latencies of one run, from any number of logs, as one {@link Series} for each tag. The
  * charts, the tables and the diagnosis read from it.
  *
- * <p>A run may have up to 200 tags. A chart over time has up to about 240 points. Each adds up the
- * histograms of its intervals, so no peak is lost, but its percentiles have only two digits. With
- * {@code --compare}, each run is drawn from its own start.
+ * <p>A run may have up to 2,000 tags, and as many again for failures. A chart over time has up to
+ * about 240 points, and fewer if there are many tags. Each adds up the histograms of its intervals,
+ * so no peak is lost, but its percentiles have only two digits. With {@code --compare}, each run is
+ * drawn from its own start.
  */
 public final class Recording {
-  private static final int MAX_SERIES = 200;
+  static final int MAX_SERIES = 2000;
+  private static final int MIN_PERIODS = 24;
   private static final int MAX_PERIODS = 240;
 
   /** Limits the memory, and the size of the page. */
@@ -37,6 +40,7 @@ public final class Recording {
   private Span span = Span.NEVER;
 
   private final Map<String, SeriesName> namesByTag = new HashMap<>();
+  private int subsets;
   private int timelinesOfLogs;
   private int stepsOfALog = Timeline.MAX_STEPS;
 
@@ -51,19 +55,9 @@ public final class Recording {
       return;
     }
     SeriesName name = namesByTag.computeIfAbsent(interval.tag(), SeriesName::of);
-    if (!has(name)) {
-      // Subsets count separately, so that failures cannot make a log too large to report.
-      if (names().stream().filter(each -> each.isSubset() == name.isSubset()).count()
-          == MAX_SERIES) {
-        throw new IllegalArgumentException(
-            "there are more than " + MAX_SERIES + " tags. Select some with --tag");
-      }
-      series.put(name, new Series(interval));
-      int periods = Math.min(MAX_PERIODS, MAX_PERIODS_OF_ALL / series.size());
-      series.values().forEach(each -> each.limitPeriods(periods));
-    }
+    Series known = series.get(name);
     Totals totals = Totals.of(interval, name.isWork());
-    get(name).add(interval, totals);
+    (known == null ? addSeries(name, interval) : known).add(interval, totals);
     if (log != null && log.add(name, interval.span(), totals, stepsOfALog)) {
       timelinesOfLogs++;
       if (timelinesOfLogs > MAX_STEPS_OF_LOGS / stepsOfALog && stepsOfALog > MIN_STEPS_OF_A_LOG) {
@@ -71,6 +65,20 @@ public final class Recording {
         logs.forEach(each -> each.limitSteps(stepsOfALog));
       }
     }
+  }
+
+  private Series addSeries(SeriesName name, Interval first) {
+    // Subsets count separately, so that failures cannot make a log too large to report.
+    if ((name.isSubset() ? subsets : series.size() - subsets) == MAX_SERIES) {
+      throw new IllegalArgumentException(
+          "there are more than %s tags. Select some publishers and consumers with --tag"
+              .formatted(Html.count(MAX_SERIES)));
+    }
+    subsets += name.isSubset() ? 1 : 0;
+    series.put(name, new Series(first));
+    int periods = Math.max(MIN_PERIODS, Math.min(MAX_PERIODS, MAX_PERIODS_OF_ALL / series.size()));
+    series.values().forEach(each -> each.limitPeriods(periods));
+    return get(name);
   }
 
   /** Returns the history to which the reader of another file adds its intervals. */

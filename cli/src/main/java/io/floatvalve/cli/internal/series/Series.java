@@ -44,11 +44,17 @@ public final class Series {
     origin = first.span().start();
     span = new Span(origin, origin);
     width = Math.max(0.001, first.span().seconds());
-    total = new Histogram(first.values());
-    total.setAutoResize(true);
-    current = total.copy();
-    current.setAutoResize(true);
+    total = emptyLike(first.values());
+    current = emptyLike(first.values());
     timeline = new Timeline(SeriesName.of(first.tag()).isWork(), Timeline.MAX_STEPS);
+  }
+
+  /** The histograms of a log have the range of its slowest tag, which most tags do not need. */
+  private static Histogram emptyLike(Histogram values) {
+    long lowest = values.getLowestDiscernibleValue();
+    Histogram empty = new Histogram(lowest, 2 * lowest, values.getNumberOfSignificantValueDigits());
+    empty.setAutoResize(true);
+    return empty;
   }
 
   /** Joins periods, now and later, so that there are about this many at most. */

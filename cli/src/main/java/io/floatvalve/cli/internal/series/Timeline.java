@@ -30,8 +30,9 @@ public final class Timeline {
 
   private final int fields; // of a step: the maximum, the count, and perhaps the two sums
 
-  // A ring, with the number of a step since the time 0 as its index.
-  private float[] values;
+  // A ring, with the number of a step since the time 0 as its index. It grows up to the capacity.
+  private float[] values = {};
+  private int slots; // a power of two
   private int capacity;
   private double width = 1;
   private Span span = Span.NEVER;
@@ -39,7 +40,6 @@ public final class Timeline {
   Timeline(boolean withSums, int capacity) {
     this.fields = withSums ? 4 : 2;
     this.capacity = capacity;
-    values = new float[fields * capacity];
   }
 
   void add(Span interval, Totals totals) {
@@ -70,22 +70,27 @@ public final class Timeline {
     fit(span, steps);
   }
 
-  /** Joins steps until this time needs no more than this many. */
+  /** Makes space for this time, and joins steps until it needs no more than this many. */
   private void fit(Span all, int steps) {
-    if (steps != capacity || last(all) - first(all) >= steps) {
+    capacity = steps;
+    if (slots > steps || last(all) - first(all) >= slots) {
       long first = first(span);
       List<Totals> earlier = stepsOf(span).mapToObj(this::get).toList();
       int doublings = 0;
       for (; last(all) - first(all) >= steps; doublings++) {
         width *= 2;
       }
-      capacity = steps;
-      values = new float[fields * steps];
+      allocate((int) (last(all) - first(all) + 1));
       for (int i = 0; i < earlier.size(); i++) {
         add((first + i) >> doublings, earlier.get(i));
       }
     }
     span = all;
+  }
+
+  private void allocate(int steps) {
+    slots = Integer.highestOneBit(2 * steps - 1);
+    values = new float[fields * slots];
   }
 
   /** Returns the counts that remain without a subset. The maxima are still those of the whole. */
@@ -94,6 +99,7 @@ public final class Timeline {
       return this;
     }
     Timeline rest = new Timeline(false, capacity);
+    rest.allocate(slots);
     rest.span = span;
     rest.width = width;
     for (long step = first(span); step <= last(span); step++) {
@@ -243,6 +249,6 @@ public final class Timeline {
   }
 
   private int slot(long step) {
-    return fields * Math.floorMod(step, capacity);
+    return fields * (int) (step & (slots - 1));
   }
 }
