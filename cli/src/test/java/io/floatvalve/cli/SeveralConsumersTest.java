@@ -1,5 +1,6 @@
 package io.floatvalve.cli;
 
+import static io.floatvalve.cli.DrawnIncident.inLane;
 import static io.floatvalve.cli.Logs.START;
 import static io.floatvalve.cli.Logs.line;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.IntFunction;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -145,14 +145,35 @@ final class SeveralConsumersTest {
     assertThat(incidents)
         .extracting(ListedIncident::cause)
         .containsExactlyInAnyOrder(OUTAGE, FAILED, UNDECODABLE, SLOWER);
-    assertThat(labels("narrow")).containsExactly("1", "2", "3", "4");
+    assertThat(DrawnIncident.in(logs.page(), "narrow")).containsExactly(inLane(1, 0, 1), inLane(2, 1, 1), inLane(3, 2, 1), inLane(4, 3, 1));
   }
 
   @Test
-  void sameCauseOneAfterTheOther_staysApart_andCloseBandsShareALabel() throws IOException {
+  void sameCauseOneAfterTheOther_staysApart_andBarsThatWouldTouchGetTwoLanes() throws IOException {
     assertThat(incidents(i -> calls("a", i, i == 30) + calls("b", i, i == 31))).hasSize(2);
-    assertThat(labels("widest")).containsExactly("1", "2");
-    assertThat(labels("narrow")).containsExactly("1–2");
+    assertThat(DrawnIncident.in(logs.page(), "narrow")).containsExactly(inLane(1, 0, 1), inLane(2, 1, 1));
+  }
+
+  @Test
+  void incidentsAtDifferentTimes_shareALane() throws IOException {
+    incidents(i -> calls("a", i, i / 6 == 2) + calls("b", i, i / 6 == 7));
+
+    assertThat(DrawnIncident.in(logs.page(), "narrow")).containsExactly(inLane(1, 0, 1), inLane(2, 0, 1));
+  }
+
+  @Test
+  void overlappingIncidents_haveOneShade_andTheirLanesEndAboveThePlot() throws IOException {
+    incidents(
+        i ->
+            calls("a", i, i >= 20 && i < 30, "outage_failures")
+                + calls("b", i, i >= 25 && i < 35)
+                + calls("c", i, i >= 28 && i < 40, "decoding_failures"));
+
+    // The plot begins at a height of 28, and three lanes take 46.
+    assertThat(DrawnIncident.drawing(logs.page(), "wide"))
+        .contains("viewBox=\"0 -32 520 292\"", "translate(0 -18)")
+        .containsOnlyOnce("class=\"band\"")
+        .contains("class=\"band\" d=\"M201 28H347v194H201z\"");
   }
 
   @Test
@@ -201,15 +222,6 @@ final class SeveralConsumersTest {
         .extracting(ListedIncident::cause)
         .containsExactlyInAnyOrder(
             "more messages arrived than the consumer could handle", UNDECODABLE);
-  }
-
-  private List<String> labels(String size) throws IOException {
-    String drawing = logs.page().split("\"drawing " + size, 2)[1].split("</svg>", 2)[0];
-    return Pattern.compile("class=\"number\"[^>]*>([^<]*)")
-        .matcher(drawing)
-        .results()
-        .map(each -> each.group(1))
-        .toList();
   }
 
   private List<ListedIncident> incidents(IntFunction<String> interval) throws IOException {

@@ -25,6 +25,7 @@ public final class Summary {
    * some were affected.
    */
   public record Row(
+      int number,
       List<Span> times,
       String when,
       String length,
@@ -151,16 +152,17 @@ public final class Summary {
   }
 
   public List<Row> rows() {
-    return listed.stream().map(this::rowOf).toList();
+    return IntStream.range(0, listed.size()).mapToObj(i -> rowOf(i + 1, listed.get(i))).toList();
   }
 
-  private Row rowOf(Recurrence all) {
+  private Row rowOf(int number, Recurrence all) {
     Incident longest = all.longest();
     String which =
         all.recurs()
             ? "the longest time, from " + longest.span().describeAsPartOf(run.span()) + ": "
             : "";
     return new Row(
+        number,
         all.spans(),
         all.describeTime(),
         all.describeLength(),
@@ -259,13 +261,12 @@ public final class Summary {
   /** Returns all this for a terminal, in which a row of the table would be too wide. */
   public List<String> lines() {
     List<String> lines = new ArrayList<>(List.of(verdict()));
-    int number = 0;
     for (Row row : rows()) {
       lines.add("");
       lines.add(
           "%d. %s, for %s: %s%s"
               .formatted(
-                  ++number,
+                  row.number,
                   row.when,
                   row.length,
                   row.names,

@@ -3,6 +3,8 @@ package io.floatvalve.cli.internal.page;
 import io.floatvalve.cli.internal.common.Durations;
 import io.floatvalve.cli.internal.common.Html;
 import io.floatvalve.cli.internal.page.Axis.Scale;
+import io.floatvalve.cli.internal.page.IncidentBands.Bar;
+import io.floatvalve.cli.internal.series.Span;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
@@ -16,13 +18,11 @@ public final class Chart {
   private static final int COLOURS = 7;
   private static final int MAX_DOTS = 12;
   private static final double LEFT = 56;
-  private static final double TOP = 28;
+  private static final int TOP = 28;
 
   private record Point(double x, double y, boolean afterGap) {}
 
   private record Readout(double reach, String heading) {}
-
-  private record Band(int number, double from, double to) {}
 
   private final String title;
   private final String xUnit;
@@ -30,7 +30,7 @@ public final class Chart {
   private final Scale xScale;
   private final Scale yScale;
   private final List<Line> lines = new ArrayList<>();
-  private final List<Band> bands = new ArrayList<>();
+  private final Map<Integer, List<Span>> incidents = new TreeMap<>();
   private final Map<Double, String> marks = new TreeMap<>();
   private final Map<Double, Readout> readouts = new TreeMap<>();
   private final DoubleSummaryStatistics xValues = new DoubleSummaryStatistics();
@@ -55,9 +55,9 @@ public final class Chart {
     marks.put(x, label);
   }
 
-  /** Shades and numbers a part of the horizontal axis. */
-  void band(int number, double from, double to) {
-    bands.add(new Band(number, from, to));
+  /** Shades and numbers the times of an incident, which are values of the horizontal axis. */
+  void incident(int number, List<Span> times) {
+    incidents.put(number, times);
   }
 
   /** Shows a heading, and each line's nearest value within {@code reach}, under the pointer. */
@@ -187,16 +187,23 @@ public final class Chart {
     private final StringBuilder svg = new StringBuilder();
     private final Axis xAxis = Axis.exact(xScale, xValues);
     private final Axis yAxis = Axis.rounded(yScale, yValues);
+    private final IncidentBands bands = new IncidentBands();
     private final double right;
-    private final double bottom;
+    private final int bottom;
 
     private Drawing(String kind, int width, int height) {
       right = width - 28;
       bottom = height - 38;
+      incidents.forEach((number, times) -> bands.add(number, times.stream().map(this::bar).toList()));
+      // Further lanes extend the drawing upwards, so that the plot keeps its size.
       svg.append(
           Html.format(
-              "<svg class=\"drawing %s\" viewBox=\"0 0 %d %d\" role=\"img\" aria-label=\"%s\">\n",
-              kind, width, height, title));
+              "<svg class=\"drawing %s\" viewBox=\"0 %d %d %d\" role=\"img\" aria-label=\"%s\">\n",
+              kind, -bands.extraHeight(), width, height + bands.extraHeight(), title));
+    }
+
+    private Bar bar(Span time) {
+      return new Bar(Math.min(right, x(time.start())), Math.min(right, x(time.end())));
     }
 
     private double x(double value) {
@@ -208,11 +215,7 @@ public final class Chart {
     }
 
     private String svg() {
-      IncidentBands incidents = new IncidentBands(TOP, bottom);
-      bands.stream()
-          .sorted(Comparator.comparingDouble(Band::from))
-          .forEach(band -> incidents.add(band.number, x(band.from), Math.min(right, x(band.to))));
-      svg.append(incidents.shadesSvg());
+      svg.append(bands.svg(TOP, bottom));
       drawGrid();
       marks.forEach(
           (at, label) -> {
@@ -220,7 +223,7 @@ public final class Chart {
             text("middle bad", x(at), 14, label);
           });
       lines.forEach(this::drawLine);
-      return svg + incidents.labelsSvg() + "</svg>\n";
+      return svg + "</svg>\n";
     }
 
     private void drawLine(Line line) {
@@ -254,7 +257,7 @@ public final class Chart {
               });
       rule("axis", LEFT, bottom, right, bottom);
       text("middle", (LEFT + right) / 2, bottom + 34, xUnit);
-      text("start", 0, 10, yUnit);
+      text("start", 0, 10 - bands.extraHeight(), yUnit);
     }
 
     private void rule(String style, double x1, double y1, double x2, double y2) {

@@ -140,10 +140,12 @@ public record Charts(Recording run, Recording baseline, List<Summary.Row> incide
                 title, timeUnit().name().toLowerCase(Locale.ROOT), unit, Scale.LINEAR, scale);
     chart.include(x(run, run.span().start()));
     chart.include(x(run, run.span().end()));
-    for (int i = 0; i < incidents.size(); i++) {
-      for (Span time : incidents.get(i).times()) {
-        chart.band(i + 1, x(run, time.start()), x(run, time.end()));
-      }
+    for (Summary.Row incident : incidents) {
+      chart.incident(
+          incident.number(),
+          incident.times().stream()
+              .map(time -> new Span(x(run, time.start()), x(run, time.end())))
+              .toList());
     }
     return chart;
   }

@@ -2,92 +2,89 @@ package io.floatvalve.cli.internal.page;
 
 import io.floatvalve.cli.internal.common.Html;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.BitSet;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /**
- * Shades the incidents in one drawing, and puts the number of each on a bar as wide as its band.
- * Bars that would touch go into different rows. Bands that are too close to tell apart share a
- * label if their numbers follow each other, such as "2–5". All lengths are in the units of the
- * drawing.
+ * Draws the incidents of one drawing: bars in lanes above the plot, and one shade behind it for all
+ * of them.
+ *
+ * <p>An incident has its lane from its first time to its last, and a thin line connects those
+ * times. Another incident uses that lane only afterwards. All lengths are in the units of the
+ * drawing, and are rounded to whole ones, so that frequent incidents give no larger page.
  */
 final class IncidentBands {
-  private static final double ROW_HEIGHT = 16;
-  private static final double MAX_SHARED_WIDTH = 16;
+  private static final int LANE_HEIGHT = 16;
+  private static final int BAR_HEIGHT = 14;
+  private static final int MIN_WIDTH = 2;
 
-  private record Label(int first, int last, double left, double right) {
-    String text() {
-      return first == last ? Integer.toString(first) : first + "–" + last;
+  /** The place of one time of an incident. */
+  record Bar(double left, double right) {}
+
+  private final List<Integer> laneEnds = new ArrayList<>();
+  private final BitSet shaded = new BitSet();
+  private final StringBuilder lanes = new StringBuilder();
+
+  /** Adds the times of an incident in their order. The first one gets the number. */
+  void add(int number, List<Bar> times) {
+    BitSet bars = new BitSet();
+    for (Bar time : times) {
+      int left = (int) Math.round(time.left);
+      bars.set(left, Math.max(left + MIN_WIDTH, (int) Math.round(time.right)));
     }
-
-    double middle() {
-      return (left + right) / 2;
-    }
-
-    double width() {
-      return Math.max(right - left, 4 + 7.5 * text().length());
-    }
-  }
-
-  private final double top;
-  private final double bottom;
-  private final StringBuilder shades = new StringBuilder();
-  private final List<Label> labels = new ArrayList<>();
-
-  IncidentBands(double top, double bottom) {
-    this.top = top;
-    this.bottom = bottom;
-  }
-
-  /** Adds a time of an incident, which must not begin before the previous one. */
-  void add(int number, double left, double right) {
-    shades.append(
+    shaded.or(bars);
+    int middle = (int) Math.round((times.get(0).left + times.get(0).right) / 2);
+    int halfLabel = 2 + 4 * Integer.toString(number).length();
+    bars.set(middle - halfLabel, middle + halfLabel);
+    int first = bars.nextSetBit(0);
+    int top = LANE_HEIGHT * takeLane(first, bars.length());
+    lanes.append(
         Html.format(
-            "<rect class=\"band\" x=\"%.1f\" y=\"%.0f\" width=\"%.1f\" height=\"%.0f\"/>",
-            left, top, Math.max(2, right - left), bottom - top));
-    if (!labels.isEmpty()) {
-      Label previous = labels.get(labels.size() - 1);
-      Label both =
-          new Label(
-              previous.first,
-              Math.max(previous.last, number),
-              previous.left,
-              Math.max(previous.right, right));
-      boolean follows = number >= previous.first && number <= previous.last + 1;
-      if (follows && both.right - both.left <= MAX_SHARED_WIDTH) {
-        labels.set(labels.size() - 1, both);
-        return;
+            "<path class=\"bad\" d=\"%sM%d %dH%dv1H%2$dz\"/><text class=\"number\" x=\"%d\" y=\"%d\">%d</text>\n",
+            rectangles(bars, top, BAR_HEIGHT),
+            first,
+            top + BAR_HEIGHT / 2,
+            bars.length(),
+            middle,
+            top + 11,
+            number));
+  }
+
+  private int takeLane(int left, int right) {
+    for (int lane = 0; lane < laneEnds.size(); lane++) {
+      if (laneEnds.get(lane) < left) {
+        laneEnds.set(lane, right);
+        return lane;
       }
     }
-    labels.add(new Label(number, number, left, right));
+    laneEnds.add(right);
+    return laneEnds.size() - 1;
   }
 
-  String shadesSvg() {
-    return shades.toString();
+  /** Returns the height of the lanes beyond the first, for which each drawing has space. */
+  int extraHeight() {
+    return LANE_HEIGHT * Math.max(0, laneEnds.size() - 1);
   }
 
-  String labelsSvg() {
-    StringBuilder svg = new StringBuilder();
-    double[] rowEnds = new double[(int) ((bottom - top) / ROW_HEIGHT) + 1];
-    for (Label label : labels) {
-      double left = label.middle() - label.width() / 2;
-      int row = freestRow(rowEnds, left);
-      rowEnds[row] = left + label.width() + 1;
-      double y = top - 14 + row * ROW_HEIGHT;
-      svg.append(
-          Html.format(
-              "<rect class=\"bad\" x=\"%.1f\" y=\"%.0f\" width=\"%.1f\" height=\"14\"/><text class=\"number\" x=\"%.1f\" y=\"%.0f\">%s</text>\n",
-              left, y, label.width(), label.middle(), y + 11, label.text()));
+  /** Returns the shade of a plot between these heights, and the lanes above it. */
+  String svg(int top, int bottom) {
+    return shaded.isEmpty()
+        ? ""
+        : Html.format(
+                "<path class=\"band\" d=\"%s\"/><g transform=\"translate(0 %d)\">\n",
+                rectangles(shaded, top, bottom - top), top - BAR_HEIGHT - extraHeight())
+            + lanes
+            + "</g>";
+  }
+
+  private static String rectangles(BitSet columns, int top, int height) {
+    StringBuilder path = new StringBuilder();
+    int left = columns.nextSetBit(0);
+    while (left >= 0) {
+      int right = columns.nextClearBit(left);
+      path.append("M" + left + " " + top + "H" + right + "v" + height + "H" + left + "z");
+      left = columns.nextSetBit(right);
     }
-    return svg.toString();
-  }
-
-  /** Returns the first row that is free from {@code left} on, or else the one that ends first. */
-  private static int freestRow(double[] rowEnds, double left) {
-    return IntStream.range(0, rowEnds.length)
-        .boxed()
-        .min(Comparator.comparingDouble(row -> Math.max(left, rowEnds[row])))
-        .orElseThrow();
+    return path.toString();
   }
 }

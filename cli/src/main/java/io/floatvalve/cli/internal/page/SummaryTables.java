@@ -19,12 +19,11 @@ public final class SummaryTables {
       return "";
     }
     StringBuilder html = new StringBuilder("<ol class=\"incidents\">\n");
-    int number = 0;
     for (Summary.Row row : rows) {
       html.append(
           Html.format(
               "<li><span class=\"badge\">%d</span><div><h3>%s</h3>%s<b>%s</b><small>%s, for %s</small></div><div>%s",
-              ++number,
+              row.number(),
               row.heading(),
               row.names(),
               row.instances().isEmpty() ? "" : " in " + row.instances(),
