@@ -145,6 +145,10 @@ final class LogReader {
     try {
       interval = parse(line);
     } catch (DataFormatException | RuntimeException e) { // HdrHistogram throws many kinds
+      // It creates a histogram by reflection, which hides a full heap behind two exceptions.
+      if (e.getCause() != null && e.getCause().getCause() instanceof OutOfMemoryError full) {
+        throw full;
+      }
       if (!isLog || !lines.isCut()) {
         throw new IllegalArgumentException(whyNoInterval(line), e);
       }
