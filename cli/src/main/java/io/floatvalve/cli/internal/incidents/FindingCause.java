@@ -130,7 +130,7 @@ record FindingCause(Recording run, Instances instances, Findings findings) {
           "fewer instances were running, and the others could not keep up",
           "Look at why the instances ended. Keep enough instances or concurrency to do without some.");
     }
-    return Traffic.during(run, Incidents.workOf(incident.owner()), incident.span())
+    return Traffic.during(run, incident.owner().work(), incident.span())
         .map(
             traffic ->
                 incident

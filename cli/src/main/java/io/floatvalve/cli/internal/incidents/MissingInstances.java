@@ -18,7 +18,7 @@ record MissingInstances(SeriesName work, int running, int usual, Span before, Sp
   private static final double BEFORE_SECONDS = 300;
 
   static Optional<MissingInstances> during(Instances instances, Incident incident) {
-    SeriesName work = Incidents.workOf(incident.owner());
+    SeriesName work = incident.owner().work();
     Span known = instances.loggedTime(work);
     Span span = incident.span().within(known);
     Span before = new Span(span.start() - BEFORE_SECONDS, span.start()).within(known);

@@ -65,7 +65,7 @@ record SharedIncidents(Recording run, Instances instances) {
   }
 
   private static List<SeriesName> owners(Incident incident) {
-    return incident.series().stream().map(Incidents::workOf).distinct().toList();
+    return incident.series().stream().map(SeriesName::work).distinct().toList();
   }
 
   private Incident sum(List<Incident> parts) {

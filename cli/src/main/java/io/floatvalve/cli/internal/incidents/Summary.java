@@ -27,6 +27,7 @@ public final class Summary {
   public record Row(
       int number,
       List<Span> times,
+      List<SeriesName> series,
       String when,
       String length,
       String names,
@@ -34,6 +35,11 @@ public final class Summary {
       String measured,
       String cause,
       List<String> findings) {
+    /** Returns whether the publisher or consumer with this stage was affected. */
+    public boolean affects(SeriesName stage) {
+      return series.stream().anyMatch(stage::hasSameOwner);
+    }
+
     /** Returns the cause in words that need no label before them. */
     public String heading() {
       return cause.equals(Kind.UNKNOWN.cause) ? "the logs do not show the cause" : cause;
@@ -164,6 +170,7 @@ public final class Summary {
     return new Row(
         number,
         all.spans(),
+        all.times().stream().flatMap(each -> each.series().stream()).distinct().toList(),
         all.describeTime(),
         all.describeLength(),
         Notes.list(names(longest), MAX_NAMES_IN_A_ROW),
@@ -232,6 +239,22 @@ public final class Summary {
   /** Returns the instances of each publisher and consumer that has several. */
   public List<List<Compared>> instances() {
     return instances;
+  }
+
+  /** Returns the instances of the publisher or consumer with this stage, if it has several. */
+  public List<Compared> instancesOf(SeriesName stage) {
+    return instances.stream()
+        .filter(group -> group.get(0).row.work().hasSameOwner(stage))
+        .findFirst()
+        .orElse(List.of());
+  }
+
+  /** Adds up the incidents of the publisher or consumer with this stage, also unlisted ones. */
+  public double incidentSeconds(SeriesName stage) {
+    return incidents.stream()
+        .filter(each -> each.series().stream().anyMatch(stage::hasSameOwner))
+        .mapToDouble(each -> each.span().seconds())
+        .sum();
   }
 
   /** Returns the advice for the incidents, and what else the reader should know. */

@@ -59,9 +59,13 @@ public final class Page {
     html.append(part);
   }
 
-  /** Adds figures in two columns, if the page is wide enough. */
   public void addCharts(List<String> figures) {
-    html.append("<div class=\"charts\">\n").append(String.join("", figures)).append("</div>\n");
+    html.append(inColumns(figures));
+  }
+
+  /** Puts figures in two columns, if the page is wide enough. */
+  public static String inColumns(List<String> figures) {
+    return "<div class=\"charts\">\n" + String.join("", figures) + "</div>\n";
   }
 
   public void write(Path file, String footer) throws IOException {

@@ -73,6 +73,11 @@ public record SeriesName(String source, String stage) implements Comparable<Seri
     return is(Stage.HANDLER) || is(Stage.CONFIRM);
   }
 
+  /** Returns the stage {@code handler} of this consumer, or {@code confirm} of this publisher. */
+  public SeriesName work() {
+    return with(isOfPublisher() ? Stage.CONFIRM : Stage.HANDLER);
+  }
+
   /** Returns the failed calls of this consumer, or the unconfirmed messages of this publisher. */
   public SeriesName failures() {
     return with(isOfPublisher() ? Subset.UNCONFIRMED_MESSAGES : Subset.FAILED_CALLS);
