@@ -1,7 +1,7 @@
 package io.floatvalve.cli;
 
-import static io.floatvalve.cli.GeneratedService.DAY;
 import static io.floatvalve.cli.DrawnIncident.inLane;
+import static io.floatvalve.cli.GeneratedService.DAY;
 import static io.floatvalve.cli.Logs.START;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
@@ -261,7 +261,8 @@ final class GeneratedRunsTest {
     assertThat(ListedIncident.in(output))
         .singleElement()
         .matches(it -> it.start() == START + 1_800);
-    assertThat(DrawnIncident.in(logs.page(), "widest")).containsExactly(inLane(1, 0, 22), inLane(2, 1, 1));
+    assertThat(DrawnIncident.in(logs.page(), "widest"))
+        .containsExactly(inLane(1, 0, 22), inLane(2, 1, 1));
   }
 
   private static boolean isIncident(double second) {

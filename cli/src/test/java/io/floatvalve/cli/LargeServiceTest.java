@@ -38,13 +38,19 @@ final class LargeServiceTest {
 
     String output = logs.output(service.writeTo(logs.folder().resolve("a.hlog")), "--csv=" + csv);
 
-    assertThat(ListedIncident.in(output)).extracting(ListedIncident::where).containsExactly("worker-70");
-    assertThat(output.lines()).filteredOn(line -> line.matches(" [\\d,]+ .*-\\d+: .*")).hasSize(1050);
+    assertThat(ListedIncident.in(output))
+        .extracting(ListedIncident::where)
+        .containsExactly("worker-70");
+    assertThat(output.lines())
+        .filteredOn(line -> line.matches(" [\\d,]+ .*-\\d+: .*"))
+        .hasSize(1050);
     assertThat(Files.readAllLines(csv)).filteredOn(line -> line.contains(",total,")).hasSize(1050);
     assertThat(logs.page()).contains("Only 20 have charts", "--tag").hasSizeLessThan(5_000_000);
     List<String> rows = rows();
     assertThat(rows).hasSize(300).allMatch(row -> row.contains("<figcaption>Stages"));
-    assertThat(rows.get(0)).startsWith("worker-70</b> <i class=\"badge\">1<").contains(CHART, "class=\"band\"");
+    assertThat(rows.get(0))
+        .startsWith("worker-70</b> <i class=\"badge\">1<")
+        .contains(CHART, "class=\"band\"");
     assertThat(rows.subList(1, 300))
         .filteredOn(row -> row.contains(CHART))
         .hasSize(19)
@@ -74,9 +80,27 @@ final class LargeServiceTest {
         logs.file("a.hlog", repeat(24, i -> shared.apply(i) + calls("uneven", i, 5))),
         logs.file("b.hlog", repeat(24, i -> calls("uneven", i, 40))));
 
-    assertThat(rows()).map(LargeServiceTest::nameOf).startsWith("long", "short", "uneven", "always-slow");
+    assertThat(rows())
+        .map(LargeServiceTest::nameOf)
+        .startsWith("long", "short", "uneven", "always-slow");
     assertThat(rows().get(2)).contains("an instance stands out", "<tr class=\"odd\">");
-    assertThat(DrawnIncident.in(rows().get(0).split("over time", 2)[1], "wide")).containsExactly(DrawnIncident.inLane(2, 0, 1));
+    assertThat(DrawnIncident.in(rows().get(0).split("over time", 2)[1], "wide"))
+        .containsExactly(DrawnIncident.inLane(2, 0, 1));
+  }
+
+  @Test
+  void row_hasTheNumbersOfItsFirstFiveIncidents() throws IOException {
+    IntFunction<String> troubled =
+        i ->
+            calls("a", i, i % 20 == 5 ? 400 : 5)
+                + (i % 20 == 15 ? line("a.failed_calls", START + 10.0 * i, 10, 5, 50) : "");
+
+    String output =
+        logs.output(
+            logs.file("a.hlog", repeat(10, n -> calls("q" + n, 0, 5)) + repeat(60, troubled)));
+
+    assertThat(output).startsWith("6 incidents");
+    assertThat(rows().get(0)).contains(">5</i> … <small>consumer: handler · 60 s in incidents");
   }
 
   @Test
@@ -99,14 +123,17 @@ final class LargeServiceTest {
         logs.file("b.hlog", calls("q0", 0, 20) + calls("gone", 0, 900)));
 
     assertThat(rows().get(0)).startsWith("q0<").contains("p99 +50 % from 20.0 ms");
-    assertThat(rows().get(11)).startsWith("gone</b> <small>consumer: handler · only in the baseline");
+    assertThat(rows().get(11))
+        .startsWith("gone</b> <small>consumer: handler · only in the baseline");
   }
 
   @Test
   void restart_isFoundForAConsumerAfterThousandsOfOtherTags() throws IOException {
     String others = repeat(4000, n -> "Tag=other" + n + "," + START + ",10,1,HIST\n");
     IntFunction<String> interval =
-        i -> calls("last", i, 5) + line("last.transit", START + 10.0 * i, 10, i == 15 ? 30_000 : 2, 100);
+        i ->
+            calls("last", i, 5)
+                + line("last.transit", START + 10.0 * i, 10, i == 15 ? 30_000 : 2, 100);
 
     String output =
         logs.output(

@@ -145,20 +145,23 @@ final class SeveralConsumersTest {
     assertThat(incidents)
         .extracting(ListedIncident::cause)
         .containsExactlyInAnyOrder(OUTAGE, FAILED, UNDECODABLE, SLOWER);
-    assertThat(DrawnIncident.in(logs.page(), "narrow")).containsExactly(inLane(1, 0, 1), inLane(2, 1, 1), inLane(3, 2, 1), inLane(4, 3, 1));
+    assertThat(DrawnIncident.in(logs.page(), "narrow"))
+        .containsExactly(inLane(1, 0, 1), inLane(2, 1, 1), inLane(3, 2, 1), inLane(4, 3, 1));
   }
 
   @Test
   void sameCauseOneAfterTheOther_staysApart_andBarsThatWouldTouchGetTwoLanes() throws IOException {
     assertThat(incidents(i -> calls("a", i, i == 30) + calls("b", i, i == 31))).hasSize(2);
-    assertThat(DrawnIncident.in(logs.page(), "narrow")).containsExactly(inLane(1, 0, 1), inLane(2, 1, 1));
+    assertThat(DrawnIncident.in(logs.page(), "narrow"))
+        .containsExactly(inLane(1, 0, 1), inLane(2, 1, 1));
   }
 
   @Test
   void incidentsAtDifferentTimes_shareALane() throws IOException {
     incidents(i -> calls("a", i, i / 6 == 2) + calls("b", i, i / 6 == 7));
 
-    assertThat(DrawnIncident.in(logs.page(), "narrow")).containsExactly(inLane(1, 0, 1), inLane(2, 0, 1));
+    assertThat(DrawnIncident.in(logs.page(), "narrow"))
+        .containsExactly(inLane(1, 0, 1), inLane(2, 0, 1));
   }
 
   @Test

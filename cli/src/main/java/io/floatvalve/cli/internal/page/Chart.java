@@ -194,7 +194,8 @@ public final class Chart {
     private Drawing(String kind, int width, int height) {
       right = width - 28;
       bottom = height - 38;
-      incidents.forEach((number, times) -> bands.add(number, times.stream().map(this::bar).toList()));
+      incidents.forEach(
+          (number, times) -> bands.add(number, times.stream().map(this::bar).toList()));
       // Further lanes extend the drawing upwards, so that the plot keeps its size.
       svg.append(
           Html.format(

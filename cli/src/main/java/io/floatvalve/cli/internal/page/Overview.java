@@ -9,6 +9,8 @@ import java.util.List;
 
 /** A table with one row for each publisher and consumer, from which its details unfold. */
 public final class Overview {
+  private static final int MAX_BADGES = 5;
+
   private final StringBuilder html =
       new StringBuilder(
           """
@@ -24,7 +26,10 @@ public final class Overview {
       List<String> remarks,
       String detailsHtml) {
     html.append(Html.format("<details><summary class=\"row\"><span><b>%s</b>", stage.source()));
-    incidents.forEach(each -> html.append(Html.format(" <i class=\"badge\">%d</i>", each.number())));
+    incidents.stream()
+        .limit(MAX_BADGES)
+        .forEach(each -> html.append(Html.format(" <i class=\"badge\">%d</i>", each.number())));
+    html.append(incidents.size() > MAX_BADGES ? " …" : "");
     html.append(
         Html.format(
             " <small>%s</small></span><span class=\"extra\">%,d</span><span class=\"extra\">%s</span><span>%s</span><span>%s</span></summary>\n",

@@ -64,7 +64,8 @@ final class LargeServicePage {
         own,
         remarks(owner, hasCharts),
         figures.table(owner.stages(), SeriesName::shortLabel)
-            + SummaryTables.instances(owner.instances().isEmpty() ? List.of() : List.of(owner.instances()))
+            + SummaryTables.instances(
+                owner.instances().isEmpty() ? List.of() : List.of(owner.instances()))
             + (hasCharts ? figures.charts(new Charts(run, baseline, own), owner.stages()) : ""));
   }
 
