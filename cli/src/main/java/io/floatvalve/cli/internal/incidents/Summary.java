@@ -25,7 +25,9 @@ public final class Summary {
    * some were affected.
    */
   public record Row(
+      int number,
       List<Span> times,
+      List<SeriesName> series,
       String when,
       String length,
       String names,
@@ -33,6 +35,11 @@ public final class Summary {
       String measured,
       String cause,
       List<String> findings) {
+    /** Returns whether the publisher or consumer with this stage was affected. */
+    public boolean affects(SeriesName stage) {
+      return series.stream().anyMatch(stage::hasSameOwner);
+    }
+
     /** Returns the cause in words that need no label before them. */
     public String heading() {
       return cause.equals(Kind.UNKNOWN.cause) ? "the logs do not show the cause" : cause;
@@ -151,17 +158,19 @@ public final class Summary {
   }
 
   public List<Row> rows() {
-    return listed.stream().map(this::rowOf).toList();
+    return IntStream.range(0, listed.size()).mapToObj(i -> rowOf(i + 1, listed.get(i))).toList();
   }
 
-  private Row rowOf(Recurrence all) {
+  private Row rowOf(int number, Recurrence all) {
     Incident longest = all.longest();
     String which =
         all.recurs()
             ? "the longest time, from " + longest.span().describeAsPartOf(run.span()) + ": "
             : "";
     return new Row(
+        number,
         all.spans(),
+        all.times().stream().flatMap(each -> each.series().stream()).distinct().toList(),
         all.describeTime(),
         all.describeLength(),
         Notes.list(names(longest), MAX_NAMES_IN_A_ROW),
@@ -232,6 +241,22 @@ public final class Summary {
     return instances;
   }
 
+  /** Returns the instances of the publisher or consumer with this stage, if it has several. */
+  public List<Compared> instancesOf(SeriesName stage) {
+    return instances.stream()
+        .filter(group -> group.get(0).row.work().hasSameOwner(stage))
+        .findFirst()
+        .orElse(List.of());
+  }
+
+  /** Adds up the incidents of the publisher or consumer with this stage, also unlisted ones. */
+  public double incidentSeconds(SeriesName stage) {
+    return incidents.stream()
+        .filter(each -> each.series().stream().anyMatch(stage::hasSameOwner))
+        .mapToDouble(each -> each.span().seconds())
+        .sum();
+  }
+
   /** Returns the advice for the incidents, and what else the reader should know. */
   public List<String> notes() {
     Stream<String> advice =
@@ -259,13 +284,12 @@ public final class Summary {
   /** Returns all this for a terminal, in which a row of the table would be too wide. */
   public List<String> lines() {
     List<String> lines = new ArrayList<>(List.of(verdict()));
-    int number = 0;
     for (Row row : rows()) {
       lines.add("");
       lines.add(
           "%d. %s, for %s: %s%s"
               .formatted(
-                  ++number,
+                  row.number,
                   row.when,
                   row.length,
                   row.names,
