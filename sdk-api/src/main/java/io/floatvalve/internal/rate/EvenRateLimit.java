@@ -37,7 +37,7 @@ public final class EvenRateLimit {
   }
 
   /** The whole topic, or one partition. */
-  private record Lane(RateLimiter turns, LastPeriod started) {}
+  private record Lane(RateLimiter turns, UnusedTurns unused) {}
 
   private final long count;
   private final Duration per;
@@ -69,7 +69,7 @@ public final class EvenRateLimit {
   }
 
   private Lane newLane(String name) {
-    return new Lane(RateLimiter.of(name, config), new LastPeriod(per, System.nanoTime()));
+    return new Lane(RateLimiter.of(name, config), new UnusedTurns(count, per, System.nanoTime()));
   }
 
   public static EvenRateLimit ofMessages(long perSecond) {
@@ -148,19 +148,8 @@ public final class EvenRateLimit {
     }
   }
 
-  /** Counts messages or bytes that start. See {@link LastPeriod} for {@code ofBatches}. */
-  void countStart(long amount, String partition, boolean ofBatches, long now) {
-    laneOf(partition).started.add(amount, ofBatches, now);
-  }
-
-  /** Returns how long it takes until the last period has space for these messages or bytes. */
-  long nanosUntilSpace(long amount, String partition, long now) {
-    return laneOf(partition).started.nanosUntilAtMost(count - amount, now);
-  }
-
-  /** Returns how early a message may start. The turns of that time fit into one period. */
-  long longestEarlyNanos() {
-    return Math.max(0, per.toNanos() - 2 * cycleNanos);
+  UnusedTurns unusedTurns(String partition) {
+    return laneOf(partition).unused;
   }
 
   /** Returns the seconds from the turn of such a message to that of the next. */

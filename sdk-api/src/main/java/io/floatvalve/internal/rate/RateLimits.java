@@ -24,7 +24,6 @@ public final class RateLimits {
   private final Reservation[] reservations;
   private final LimitMeter[] meters;
   private final boolean dependOnPartition;
-  private final boolean ofBatches;
   private @Nullable Reservation awaited; // what has delayed the last message that has asked
 
   /**
@@ -39,9 +38,11 @@ public final class RateLimits {
 
   /** {@code ofBatches} says that they belong to a consumer with a batch handler. */
   public RateLimits(List<RateLimit> limits, boolean ofBatches, long now) {
-    this.ofBatches = ofBatches;
     this.limits = limitersOf(limits);
-    this.reservations = this.limits.stream().map(Reservation::new).toArray(Reservation[]::new);
+    this.reservations =
+        this.limits.stream()
+            .map(each -> new Reservation(each, ofBatches))
+            .toArray(Reservation[]::new);
     this.meters =
         this.limits.stream().map(each -> new LimitMeter(each, now)).toArray(LimitMeter[]::new);
     this.dependOnPartition = this.limits.stream().anyMatch(EvenRateLimit::isByPartition);
@@ -105,15 +106,16 @@ public final class RateLimits {
   }
 
   /**
-   * The same for a message of a batch, which may start up to {@code earlyNanos} before its turn.
+   * The same for a message of a batch, which may take the {@link UnusedTurns} of {@code
+   * missedNanos}.
    */
   public long nanosUntilAdmitted(
-      Object message, int bytes, String partition, long earlyNanos, long now) {
+      Object message, int bytes, String partition, long missedNanos, long now) {
     sortLowestFirst(bytes);
     for (int i = 0; i < reservations.length; i++) {
       Reservation next = reservations[i];
-      boolean reserved = next.makeFor(message, bytes, partition, now);
-      long wait = reserved ? next.nanosLeft(earlyNanos, now) : TRY_AGAIN_NANOS;
+      boolean reserved = next.makeFor(message, bytes, partition, missedNanos, now);
+      long wait = reserved ? next.nanosLeft(now) : TRY_AGAIN_NANOS;
       if (wait > 0) {
         for (int earlier = 0; earlier < i; earlier++) {
           reservations[earlier].postponeTo(now + wait);
@@ -124,7 +126,7 @@ public final class RateLimits {
     }
     awaited = null;
     for (int i = 0; i < reservations.length; i++) {
-      reservations[i].use(ofBatches, now);
+      reservations[i].use(now);
       meters[i].add(bytes, partition, now);
     }
     return 0;
@@ -148,17 +150,9 @@ public final class RateLimits {
     }
   }
 
-  /** Returns whether the last message that has asked was not admitted. */
-  public boolean hasWaitingMessage() {
-    return awaited != null;
-  }
-
-  /**
-   * Returns how long the waiting message lacks only space in the last period. Returns 0 if that
-   * takes until {@code earlyNanos} after its batch was opened, or longer.
-   */
-  public long nanosUntilSpace(long openedNanos, long earlyNanos, long now) {
-    return awaited == null ? 0 : awaited.nanosUntilSpace(openedNanos, earlyNanos, now);
+  /** Returns how long the waiting message lacks only space in the last period, or 0. */
+  public long nanosUntilSpace(long now) {
+    return awaited != null && awaited.lacksSpace() ? Math.max(0, awaited.nanosLeft(now)) : 0;
   }
 
   /**

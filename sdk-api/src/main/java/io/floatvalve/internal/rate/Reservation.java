@@ -16,28 +16,51 @@ import org.jspecify.annotations.Nullable;
  */
 final class Reservation {
   private final EvenRateLimit limit;
+  private final boolean ofBatches;
   private final Map<String, Long> inOpenBatch = new HashMap<>(); // by partition
   private @Nullable Object message; // null if nothing is reserved
   private int bytes;
   private String partition = "";
   private long dueNanos;
   private boolean renewed;
+  private boolean lacksSpace; // so its turn was postponed
+  private boolean batchIsBurst;
 
-  Reservation(EvenRateLimit limit) {
+  Reservation(EvenRateLimit limit, boolean ofBatches) {
     this.limit = limit;
+    this.ofBatches = ofBatches;
   }
 
-  /** Reserves a turn unless there is one. Returns false if the caller must try again later. */
-  boolean makeFor(Object next, int nextBytes, String nextPartition, long now) {
+  /**
+   * Reserves a turn unless there is one. Returns false if the caller must try again later.
+   *
+   * @param missedNanos for how long its batch has missed turns: see {@link UnusedTurns}
+   */
+  boolean makeFor(Object next, int nextBytes, String nextPartition, long missedNanos, long now) {
     boolean fits = fits(next, nextPartition);
     if (!fits || (!renewed && limit.hasExpired(now - dueNanos))) {
-      long wait = limit.reserve(nextBytes, nextPartition);
-      if (wait < 0) {
-        return false;
+      UnusedTurns unused = limit.unusedTurns(nextPartition);
+      long amount = limit.amountOf(nextBytes);
+      long batch = ofBatches ? inOpenBatch.getOrDefault(lane(nextPartition), 0L) + amount : 0;
+      if (fits) {
+        unused.giveBack(amount);
       }
+      long wait = 0;
+      if (missedNanos > 0 && batch <= limit.count() && unused.take(amount, missedNanos, now)) {
+        batchIsBurst = true;
+      } else {
+        wait = limit.reserve(nextBytes, nextPartition);
+        if (wait < 0) {
+          return false;
+        }
+        unused.reserve(amount, now);
+      }
+      // This is asked only once, or others who keep the period full would stop the batches.
+      long untilSpace = ofBatches ? unused.nanosUntilSpace(batch, now) : 0;
+      lacksSpace = untilSpace > wait && batch <= limit.count();
       renewed = fits;
       partition = nextPartition;
-      dueNanos = now + wait;
+      dueNanos = now + Math.max(wait, untilSpace);
     }
     message = next;
     bytes = nextBytes;
@@ -55,32 +78,17 @@ final class Reservation {
     dueNanos = nanos - dueNanos > 0 ? nanos : dueNanos;
   }
 
-  /**
-   * Returns how long the message must wait. It may start {@code earlyNanos} before its turn, if the
-   * last period has space for it.
-   */
-  long nanosLeft(long earlyNanos, long now) {
-    long left = dueNanos - now;
-    long early = Math.min(earlyNanos, limit.longestEarlyNanos());
-    return left <= 0 || early == 0
-        ? left
-        : Math.max(left - early, Math.min(left, nanosUntilSpace(now)));
+  long nanosLeft(long now) {
+    return dueNanos - now;
   }
 
-  /** See {@link RateLimits#nanosUntilSpace}. */
-  long nanosUntilSpace(long openedNanos, long earlyNanos, long now) {
-    long early = Math.min(earlyNanos, limit.longestEarlyNanos());
-    long wait = nanosUntilSpace(now);
-    return dueNanos - now <= early && now + wait - openedNanos < early ? wait : 0;
+  /** Returns whether the message waits for space in the last period, and not for a turn. */
+  boolean lacksSpace() {
+    return lacksSpace;
   }
 
-  private long nanosUntilSpace(long now) {
-    long batch = inOpenBatch.getOrDefault(lane(), 0L) + limit.amountOf(bytes);
-    return limit.nanosUntilSpace(batch, partition, now);
-  }
-
-  private String lane() {
-    return limit.isByPartition() ? partition : "";
+  private String lane(String ofPartition) {
+    return limit.isByPartition() ? ofPartition : "";
   }
 
   boolean isLowerThan(Reservation other, int nextBytes) {
@@ -88,19 +96,21 @@ final class Reservation {
   }
 
   /** Must be called when the message starts, or joins a batch. */
-  void use(boolean ofBatches, long now) {
+  void use(long now) {
     message = null;
     limit.startsLate(now - dueNanos, partition);
     if (ofBatches) {
-      inOpenBatch.merge(lane(), (long) limit.amountOf(bytes), Long::sum);
+      inOpenBatch.merge(lane(partition), (long) limit.amountOf(bytes), Long::sum);
     } else {
-      limit.countStart(limit.amountOf(bytes), partition, false, now);
+      limit.unusedTurns(partition).countStart(limit.amountOf(bytes), false, now);
     }
   }
 
   void batchStarts(long now) {
-    inOpenBatch.forEach((lane, amount) -> limit.countStart(amount, lane, true, now));
+    inOpenBatch.forEach(
+        (lane, amount) -> limit.unusedTurns(lane).countStart(amount, batchIsBurst, now));
     inOpenBatch.clear();
+    batchIsBurst = false;
   }
 
   /** Returns whether the size of a message without a reservation would delay it for longer. */

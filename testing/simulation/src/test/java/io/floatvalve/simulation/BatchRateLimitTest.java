@@ -31,9 +31,21 @@ final class BatchRateLimitTest {
 
   @ParameterizedTest
   @CsvSource({
-    "one, 100, 0.1", "one, 100, 0.45", "one, 100, 0.5", "one, 100, 0.7", "one, 100, 1",
-    "one, 60, 0.8", "one, 13, 0.6", "one, 3, 0.9", "ordered, 100, 0.5", "keyed, 100, 0.5",
-    "bytes, 100, 0.5", "bytes, 60, 0.8", "partition, 100, 0.5", "distant, 100, 0.5"
+    "one, 100, 0.1",
+    "one, 100, 0.45",
+    "one, 100, 0.5",
+    "one, 100, 0.55",
+    "one, 100, 0.7",
+    "one, 100, 1",
+    "one, 60, 0.8",
+    "one, 13, 0.6",
+    "one, 3, 0.9",
+    "ordered, 100, 0.5",
+    "keyed, 100, 0.5",
+    "bytes, 100, 0.5",
+    "bytes, 60, 0.8",
+    "partition, 100, 0.5",
+    "distant, 100, 0.5"
   })
   void oneHandlerBehindABacklog_reachesTheLimit(String kind, int perSecond, double callSeconds) {
     store("q", 16 * perSecond);
@@ -117,6 +129,94 @@ final class BatchRateLimitTest {
 
     assertThat(time.broker.messages("other")).hasSizeLessThan(30);
     assertThat(startsBetween(10, 20)).isGreaterThan(350);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 3", "16, 3", "1, 20"})
+  void batchesOfABacklog_doNotDelayAPublisherThatSharesALimitForAMinute(int handlers, int call) {
+    store("q", 700);
+    Instance instance = time.broker.connect();
+    RateLimit limit = RateLimit.messages(300, Duration.ofMinutes(1));
+    start(instance.consumer("q").concurrency(handlers).rateLimit(limit), call);
+    var publisher = instance.publisher("other").rateLimit(limit).open();
+
+    for (int i = 0; i < 120; i++) {
+      double began = Time.now();
+      publisher.publish(new byte[SIZE]);
+      assertThat(Time.now() - began).isLessThan(0.7);
+      Time.sleep(began + 1 - Time.now());
+    }
+
+    assertThat(startsBetween(60, 120)).isGreaterThan(170);
+  }
+
+  @Test
+  void freeHandlersWhoseCallsGrowWithTheBatch_keepSmallBatches() {
+    store("q", 400);
+    time.broker
+        .connect()
+        .consumer("q")
+        .rateLimit(RateLimit.messagesPerSecond(10))
+        .handlerTimeout(Duration.ofSeconds(2))
+        .startBatch(
+            100,
+            Duration.ofMillis(500),
+            batch -> {
+              record(batch);
+              Time.sleep(0.25 * batch.size());
+            });
+
+    Time.sleep(45);
+
+    assertThat(largestBatch).isLessThan(8);
+    assertThat(starts).hasSize(400);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 16})
+  void callsThatBecomeQuickAgain_keepTheLimitInEachPeriod(int handlers) {
+    store("q", 700);
+    time.broker
+        .connect()
+        .consumer("q")
+        .concurrency(handlers)
+        .rateLimit(RateLimit.messages(45, Duration.ofSeconds(10)))
+        .startBatch(
+            100,
+            Duration.ofMillis(500),
+            batch -> {
+              record(batch);
+              Time.sleep(Time.now() % 50 < 25 ? 6 : 0.1);
+            });
+
+    Time.sleep(150);
+
+    assertThat(mostWithin(9.9)).isLessThanOrEqualTo(48);
+    assertThat(starts).hasSizeGreaterThan(450);
+  }
+
+  @Test
+  void waitingForATurn_isNoSlowHandler() {
+    store("q", 200);
+    Instance instance = time.broker.connect();
+    instance
+        .consumer("q")
+        .rateLimit(RateLimit.messages(60, Duration.ofMinutes(1)))
+        .startBatch(
+            50,
+            Duration.ofSeconds(40),
+            batch -> {
+              record(batch);
+              if (starts.size() == batch.size()) {
+                throw new ArithmeticException();
+              }
+            });
+
+    for (int i = 0; i < 60; i++) {
+      Time.sleep(2);
+      assertThat(instance.health().findings()).allMatch(each -> each.code().startsWith("rate-"));
+    }
+    assertThat(starts).hasSizeGreaterThan(80);
   }
 
   @ParameterizedTest

@@ -4,6 +4,7 @@ import io.floatvalve.internal.consume.limits.ConsumerRateLimits;
 import io.floatvalve.internal.consume.state.ConsumerContext;
 import io.floatvalve.internal.consume.state.ConsumerState;
 import io.floatvalve.internal.consume.state.InboundDelivery;
+import io.floatvalve.internal.consume.state.SplitBatch;
 import io.floatvalve.internal.consume.state.TimedCall;
 import io.floatvalve.internal.consume.statistics.ConsumerStatistics;
 
@@ -28,7 +29,7 @@ public final class SingleCallTurns {
    * Waits for the turn of a message, which does not count towards {@code handlerTimeout}. Returns
    * false if the consumer is paused or closed meanwhile, or loses its channel.
    */
-  boolean await(InboundDelivery d) {
+  boolean await(InboundDelivery d, SplitBatch batch) {
     if (rateLimits.isEmpty()) {
       return true;
     }
@@ -37,7 +38,7 @@ public final class SingleCallTurns {
       timed.suspend();
     }
     try {
-      return state.locked(() -> awaitInLine(d));
+      return state.locked(() -> awaitInLine(d, batch));
     } finally {
       if (timed != null) {
         timed.endPart();
@@ -46,7 +47,8 @@ public final class SingleCallTurns {
     }
   }
 
-  private boolean awaitInLine(InboundDelivery d) {
+  private boolean awaitInLine(InboundDelivery d, SplitBatch batch) {
+    batch.beginWait(System.nanoTime());
     rateLimits.enqueueSingleCall(d);
     try {
       while (!state.isStopped() && d.isUndecided()) {
@@ -62,6 +64,7 @@ public final class SingleCallTurns {
     } catch (InterruptedException e) {
       return false; // the status stays cleared, because the next call must not be interrupted
     } finally {
+      batch.endWait(System.nanoTime());
       rateLimits.removeSingleCall(d, System.nanoTime());
       state.wakeWaitingThreads();
     }
