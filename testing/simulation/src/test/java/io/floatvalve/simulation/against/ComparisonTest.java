@@ -21,9 +21,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ComparisonTest {
   @ParameterizedTest
   @CsvSource({
-    "WAIT_P95, 10, 16, SAME", "WAIT_P95, 10, 16.1, WORSE", "WAIT_P95, 16.1, 10, BETTER",
-    "WAIT_P95, 0.01, 0.9, SAME", "CONFIRM_P95, 0.01, 0.9, WORSE", "DEAD, 0, 1, WORSE",
-    "STUCK, 1, 0, BETTER", "REJECTED, 0, 1, WORSE", "REJECTED, 1, 0, LEFT_OUT"
+    "WAIT_P95, 10, 16, SAME",
+    "WAIT_P95, 10, 16.1, WORSE",
+    "WAIT_P95, 16.1, 10, BETTER",
+    "WAIT_P95, 0.01, 0.9, SAME",
+    "CONFIRM_P95, 0.01, 0.9, WORSE",
+    "DEAD, 0, 1, WORSE",
+    "LOST, 20, 21, WORSE",
+    "STUCK, 1, 0, BETTER",
+    "REJECTED, 0, 1, WORSE",
+    "REJECTED, 1, 0, LEFT_OUT"
   })
   void figure_differsOnlyBeyondItsMargin(
       Figure figure, double before, double now, Verdict verdict) {

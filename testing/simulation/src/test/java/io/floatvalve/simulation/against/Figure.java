@@ -42,7 +42,8 @@ enum Figure {
     this.margin = margin;
   }
 
+  /** In a figure without a margin, each message counts. */
   boolean isClearlyHigher(double value, double other) {
-    return value > FACTOR * other + margin;
+    return value > (margin == 0 ? other : FACTOR * other + margin);
   }
 }
