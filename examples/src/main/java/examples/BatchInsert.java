@@ -36,6 +36,7 @@ public final class BatchInsert {
           .concurrency(1)
           .backOffOn(Outages.database())
           .maxOutage(ofHours(2))
+          .deadLetter("order-rows.dead")
           .startBatch(100, ofMillis(50), batch -> insert(database, batch));
 
       inserted.await();

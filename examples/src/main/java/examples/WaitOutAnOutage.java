@@ -28,6 +28,7 @@ public final class WaitOutAnOutage {
           .concurrency(16)
           .backOffOn(Outages.network()) // the message waits, and uses no attempt,
           .maxOutage(Duration.ofHours(2)) // unless it still fails after two hours
+          .deadLetter("parcels.dead")
           .start(
               delivery -> {
                 callService();

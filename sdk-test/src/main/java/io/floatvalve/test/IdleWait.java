@@ -25,6 +25,7 @@ final class IdleWait {
   private final Publishers publishers;
   private long attempts = -1;
   private int roundsWithoutAttempt;
+  private long givenUp;
 
   IdleWait(MemoryBroker broker, Consumers consumers, Publishers publishers) {
     this.broker = broker;
@@ -38,7 +39,7 @@ final class IdleWait {
    */
   boolean await(Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
-    for (int checks = 1; !isOver(); checks = roundsWithoutAttempt > 0 ? 1 : checks + 1) {
+    for (int checks = 1; !isOver(); checks = mayHurry() ? 1 : checks + 1) {
       if (Thread.currentThread().isInterrupted()) {
         throw new IllegalStateException("interrupted while consumers were busy");
       }
@@ -49,6 +50,12 @@ final class IdleWait {
     }
     consumers.testControls().forEach(ConsumerTestControl::forgetSuccesses);
     return true;
+  }
+
+  private boolean mayHurry() {
+    long before = givenUp;
+    givenUp = consumers.testControls().stream().mapToLong(ConsumerTestControl::givenUp).sum();
+    return roundsWithoutAttempt > 0 || givenUp != before;
   }
 
   private boolean isOver() {

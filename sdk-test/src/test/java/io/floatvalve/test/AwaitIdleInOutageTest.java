@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,22 @@ final class AwaitIdleInOutageTest {
 
       assertThat(calls).hasValue(20);
       assertThat(messaging.messages("orders")).isEmpty();
+    }
+  }
+
+  @Test
+  void hundredsOfMessages_becomeDeadLettersAfterMaxOutageIsSkipped() {
+    try (InMemoryMessaging messaging = InMemoryMessaging.create()) {
+      var builder = messaging.consumer("orders", Codec.text()).maxOutage(Duration.ofHours(2));
+      start(builder.orderedBy(message -> text(message)));
+      down = true;
+      publish(messaging, IntStream.range(0, 200).mapToObj(i -> "a" + i).toArray(String[]::new));
+      messaging.awaitIdle();
+
+      messaging.skipMaxOutage();
+      messaging.awaitIdle();
+
+      assertThat(messaging.messages("dead")).hasSize(200);
     }
   }
 

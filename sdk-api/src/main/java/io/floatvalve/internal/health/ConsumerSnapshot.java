@@ -131,6 +131,9 @@ public record ConsumerSnapshot(
       CODEC
     }
 
+    /** The {@code outage} of a failure that matches {@code backOffOn}, but has counted. */
+    public static final String PAST_MAX_OUTAGE = "maxOutage";
+
     /** No attempt has failed since the last successful one. */
     public static final Failing NONE = new Failing(0, Duration.ZERO, Source.HANDLER, "", "");
   }

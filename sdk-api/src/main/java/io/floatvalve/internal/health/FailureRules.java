@@ -60,6 +60,9 @@ final class FailureRules {
   }
 
   private static String backOffAdvice(Failing failing) {
+    if (failing.outage().equals(Failing.PAST_MAX_OUTAGE)) {
+      return "The error matches backOffOn, but the maxOutage of these messages has ended";
+    }
     return failing.outage().isEmpty()
         ? "If it is an outage, backOffOn(...) waits for its end without using up maxAttempts"
         : "backOffOn(Outages."

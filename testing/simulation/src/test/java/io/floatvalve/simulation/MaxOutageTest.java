@@ -18,6 +18,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -154,6 +156,65 @@ final class MaxOutageTest {
         .singleElement()
         .asString()
         .contains(text);
+  }
+
+  @Test
+  void consumerWithoutDeadLetters_goesOnSoonAfterALongerOutage() {
+    service.fails = job -> Time.now() < 40;
+    publish(3, 1_000, 1);
+    var builder = time.broker.connect().consumer(QUEUE).ordered().maxOutage(Duration.ofSeconds(5));
+    service.start(builder.backOffOn(RejectedExecutionException.class), Handler.BLOCKING);
+
+    Time.sleep(48);
+
+    assertThat(service.jobs).allMatch(job -> job.handled && job.attempt == 1);
+  }
+
+  @Test
+  void findingAfterTheTime_doesNotAdviseBackOffOn() {
+    service.fails = job -> true;
+    start("all", Handler.BLOCKING, 5);
+
+    publish(50, 1, 1);
+
+    assertThat(instance.health().findings())
+        .filteredOn(each -> each.code().equals("handlers-failing"))
+        .singleElement()
+        .asString()
+        .contains("the maxOutage of these messages has ended");
+  }
+
+  @Test
+  void badMessageWhoseBatchesAskForAPause_doesNotBlockItsKeyForGood() {
+    IntConsumer store =
+        i -> time.broker.store(QUEUE, Message.builder(new byte[i]).key("k" + i % 10).build());
+    IntStream.range(0, 200).forEach(store);
+    time.broker
+        .connect()
+        .consumer(QUEUE)
+        .orderedBy(Message::key)
+        .deadLetter(DEAD_LETTERS)
+        .backOffOn(RejectedExecutionException.class)
+        .maxOutage(Duration.ofSeconds(10))
+        .maxAttempts(2)
+        .startBatch(
+            10,
+            Duration.ofMillis(100),
+            batch -> {
+              for (var each : batch) {
+                if (each.value().length == 3) {
+                  each.retryAfter(Duration.ofSeconds(1));
+                  throw new RejectedExecutionException();
+                }
+              }
+            });
+
+    for (int i = 200; i < 450; i++) {
+      store.accept(i);
+      Time.sleep(0.2);
+    }
+
+    assertThat(time.broker.messages(DEAD_LETTERS)).hasSize(1);
   }
 
   @Test

@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
  * BackOffRule}, which still decides how far the consumer slows down.
  *
  * <p>Only a call for the message alone begins its time, or uses an attempt. If a whole batch fails,
- * another message may be the cause. Guarded by the consumer's lock.
+ * another message may be the cause. A consumer that never gives a message up counts no such
+ * failure, because the growing retry delays would only make it wait beyond the outage. Guarded by
+ * the consumer's lock.
  */
 public final class MaxOutage {
   private final @Nullable Duration limit;
@@ -34,7 +36,7 @@ public final class MaxOutage {
       if (d.result() == Result.OUTAGE_FAILURE) {
         long first = d.beginOutage(now);
         latestFirstNanos = first;
-        if (nanosLeft(limit, first, now) <= 0) {
+        if (hasLastAttempt && nanosLeft(limit, first, now) <= 0) {
           d.countOutageFailure();
         }
       }
@@ -61,7 +63,13 @@ public final class MaxOutage {
     if (limit == null) {
       return "a failure counts towards maxAttempts only while other messages succeed";
     }
-    long left = nanosLeft(limit, firstNanos == null ? now : firstNanos, now);
+    if (!hasLastAttempt) {
+      return "maxOutage has no effect without deadLetter or discardFailed";
+    }
+    if (firstNanos == null) {
+      return "maxOutage begins when a call for one message alone fails, and not a whole batch";
+    }
+    long left = nanosLeft(limit, firstNanos, now);
     return "the maxOutage of %s %s, and its failures %s towards maxAttempts"
         .formatted(
             message,

@@ -35,6 +35,10 @@ final class FailureStreak {
       return new Failure(source, cause == null ? "" : cause.getClass().getName(), outage(cause));
     }
 
+    Failure pastMaxOutage() {
+      return new Failure(source, error, Failing.PAST_MAX_OUTAGE);
+    }
+
     private static String outage(@Nullable Throwable cause) {
       if (ExceptionRules.matches(List.of(Outages.database()), cause)) {
         return "database";
