@@ -138,7 +138,9 @@ final class RabbitBroker implements Broker {
       declarations.awaitStoredDeclarations();
       return declarations
           .probe()
-          .ask(consumeConnection.get(DeclarationSender.TIMEOUT), declarations.nameOnBroker(queue))
+          .ask(
+              consumeConnection.getFromAnyAddress(DeclarationSender.TIMEOUT),
+              declarations.nameOnBroker(queue))
           .getMessageCount();
     } catch (IOException | ShutdownSignalException | BrokerException e) {
       throw BrokerErrors.commandFailure("count the messages of queue '" + queue + "'", e);
@@ -155,7 +157,7 @@ final class RabbitBroker implements Broker {
     String what = "run the commands of withChannel";
     try {
       declarations.awaitStoredDeclarations();
-      Channel channel = commandConnection.get(DeclarationSender.TIMEOUT).newChannel();
+      Channel channel = commandConnection.getFromAnyAddress(DeclarationSender.TIMEOUT).newChannel();
       try {
         return commands.apply(channel);
       } finally {

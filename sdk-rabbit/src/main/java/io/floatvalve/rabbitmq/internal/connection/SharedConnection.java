@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,7 @@ public final class SharedConnection {
   private volatile @Nullable AmqpConnection lastOpened;
   // The socket of the running attempt to connect, or null.
   private @Nullable AbortableSocket socketOfAttempt; // guarded by lock
+  private long socketChangedNanos = System.nanoTime(); // guarded by lock
   private boolean closed; // guarded by lock
   private @Nullable String lastLoss; // guarded by lock
   private int lossesWithSameReason; // guarded by lock
@@ -79,6 +81,10 @@ public final class SharedConnection {
    * returns the connection.
    */
   public AmqpConnection get(Duration timeout) throws BrokerException {
+    return get(timeout, () -> 0);
+  }
+
+  private AmqpConnection get(Duration timeout, LongSupplier furtherNanos) {
     CompletableFuture<AmqpConnection> running;
     synchronized (lock) {
       if (closed) {
@@ -93,7 +99,7 @@ public final class SharedConnection {
       running = attempt;
     }
     try {
-      return running.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      return await(running, timeout, furtherNanos);
     } catch (TimeoutException e) {
       throw new BrokerException(
           Kind.UNREACHABLE,
@@ -109,6 +115,37 @@ public final class SharedConnection {
             failure.kind(), String.valueOf(failure.getMessage()), failure.getCause());
       }
       throw new BrokerException(Kind.INVALID, "connecting to " + address() + " failed", e);
+    }
+  }
+
+  /**
+   * Like {@link #get}, but waits until each address has had its turn, so that a silent node cannot
+   * use up the time of the others. The client's own timeouts end the attempt at one address. This
+   * timeout applies to each step between them, such as getting the password or resolving a name.
+   */
+  public AmqpConnection getFromAnyAddress(Duration timeout) throws BrokerException {
+    return get(timeout, () -> timeout.toNanos() - nanosWithoutSocket());
+  }
+
+  private long nanosWithoutSocket() {
+    synchronized (lock) {
+      return socketOfAttempt != null ? 0 : System.nanoTime() - socketChangedNanos;
+    }
+  }
+
+  private static AmqpConnection await(
+      CompletableFuture<AmqpConnection> running, Duration timeout, LongSupplier furtherNanos)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    long nanos = timeout.toNanos();
+    while (true) {
+      try {
+        return running.get(nanos, TimeUnit.NANOSECONDS);
+      } catch (TimeoutException e) {
+        nanos = furtherNanos.getAsLong();
+        if (nanos <= 0) {
+          throw e;
+        }
+      }
     }
   }
 
@@ -298,6 +335,7 @@ public final class SharedConnection {
         throw closedException();
       }
       socketOfAttempt = socket;
+      socketChangedNanos = System.nanoTime();
     }
   }
 

@@ -100,6 +100,13 @@ public final class DeclarationSender {
     }
   }
 
+  /** Connects if something must be sent, and gives each address its time for that. */
+  void awaitConnectionIfNeeded() {
+    if (!isAllSent()) {
+      var unused = connections.getFromAnyAddress(TIMEOUT);
+    }
+  }
+
   /** A rejected login is thrown to the callers that wait. The other calls stay stored. */
   private AmqpConnection connect() {
     try {
