@@ -9,6 +9,7 @@ import com.rabbitmq.client.NoOpMetricsCollector;
 import io.floatvalve.Delivery;
 import io.floatvalve.Event;
 import io.floatvalve.Health;
+import io.floatvalve.testkit.CapturedLog;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import io.floatvalve.testkit.RabbitNode;
@@ -143,7 +144,8 @@ final class ReplacedDefaultsTest {
         RabbitMessaging.builder()
             .uri(node.uri())
             .connectionFactory(factory -> factory.setMetricsCollector(fails));
-    try (ConsumerFixture fixture = new ConsumerFixture(node, builder)) {
+    try (CapturedLog log = CapturedLog.start();
+        ConsumerFixture fixture = new ConsumerFixture(node, builder)) {
       String queue = fixture.queue("quorum", Map.of("x-delivery-limit", 4));
 
       fixture.messaging.consumer(queue).prefetch(10).start(each -> {});
@@ -154,6 +156,17 @@ final class ReplacedDefaultsTest {
               () -> assertThat(fixture.messaging.explain()).contains("restart the consumer"));
       assertThat(fixture.messaging.health().status()).isEqualTo(Health.Status.DOWN);
       eventually().during(Duration.ofSeconds(2)).until(() -> fixture.ready(queue + suffix) == 20);
+      String collector = "MetricsCollector " + fails.getClass().getName();
+      assertThat(fixture.events)
+          .filteredOn(each -> each.text().contains("restart the consumer"))
+          .singleElement()
+          .extracting(Event::text)
+          .asString()
+          .contains("has stopped", collector)
+          .doesNotContain("keeps trying");
+      assertThat(log.text().lines().filter(line -> line.contains(collector)))
+          .anyMatch(line -> line.contains("ERROR"))
+          .noneMatch(line -> line.contains("bug"));
     }
   }
 

@@ -62,6 +62,11 @@ final class ListenerService implements AutoCloseable {
     return this;
   }
 
+  ListenerService withActuatorsMeters() {
+    configurations += "|Metrics|CompositeMeterRegistry|SimpleMetricsExport|RabbitMetrics";
+    return this;
+  }
+
   interface Customizer extends ContainerCustomizer<SimpleMessageListenerContainer> {}
 
   ListenerService customize(Customizer customizer) {

@@ -48,7 +48,7 @@ public record ConnectionSettings(
         sslContext,
         maxInboundBytes,
         connectionName,
-        patient.andThen(clientSettings));
+        patient.andThen(clientSettings).andThen(ConsumerMetrics::wrapCollectorOf));
   }
 
   /** Returns the endpoints to try, in order. Resolves each host only when its turn has come. */

@@ -2,7 +2,7 @@ package io.floatvalve.rabbitmq.internal.connection;
 
 /** A channel's default consumer that knows which consumer a failed delivery belongs to. */
 public interface DeliveryFailureListener {
-  /** The reason for such a failure, unless the heap was full. */
+  /** The beginning of the reason for such a failure, unless the heap was full. */
   String REASON = "a delivery has thrown an exception in RabbitMQ's client";
 
   /**
@@ -12,6 +12,9 @@ public interface DeliveryFailureListener {
   void deliveryFailed(String reason);
 
   static String reasonOf(Throwable failure) {
+    if (failure instanceof ConsumerMetrics.CollectorFailure) {
+      return REASON + ", from " + failure.getMessage();
+    }
     return failure instanceof OutOfMemoryError ? "a delivery has run out of memory" : REASON;
   }
 }

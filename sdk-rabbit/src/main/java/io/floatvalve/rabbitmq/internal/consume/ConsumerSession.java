@@ -118,18 +118,21 @@ public final class ConsumerSession implements ReceiveSession {
   }
 
   private void throwIfDeliveriesKeepFailing(String queue) {
-    if (hasDeliveryFailed() && failedDeliveries.get() + 1 >= MAX_FAILED_DELIVERIES) {
+    ChannelLoss last = lossByFailedDelivery();
+    if (last != null && failedDeliveries.get() + 1 >= MAX_FAILED_DELIVERIES) {
       throw new BrokerException(
           BrokerException.Kind.INVALID,
-          "%d deliveries from '%s' have thrown an exception in RabbitMQ's client, and further ones could use up the delivery limit. Look for the exception in the log, check the collectors of your ConnectionFactory, and restart the consumer"
-              .formatted(MAX_FAILED_DELIVERIES, queue),
+          "the consumer has stopped, because %d deliveries from '%s' have failed, and further ones could use up the delivery limit. The last time, %s. Look for the exception in the log, correct its cause, and restart the consumer"
+              .formatted(MAX_FAILED_DELIVERIES, queue, last.detail()),
           null);
     }
   }
 
-  private boolean hasDeliveryFailed() {
+  /** Returns null unless a failed delivery has ended the newest channel. */
+  private @Nullable ChannelLoss lossByFailedDelivery() {
     QueueSubscription newest = source;
-    return newest != null && newest.lifecycle().wasLostBy(ChannelLoss.Cause.FAILED_DELIVERY);
+    ChannelLoss loss = newest == null ? null : newest.lifecycle().loss();
+    return loss != null && loss.cause() == ChannelLoss.Cause.FAILED_DELIVERY ? loss : null;
   }
 
   /** Returns why these settings can never work, or null. */
@@ -156,7 +159,7 @@ public final class ConsumerSession implements ReceiveSession {
   private ReceiveChannel adopt(ReceiveChannel channel) {
     closeInBackground(kept.getAndSet(null)); // the new channel has not taken them
     boolean first = source == null;
-    if (hasDeliveryFailed()) {
+    if (lossByFailedDelivery() != null) {
       failedDeliveries.incrementAndGet();
     }
     RetrySubscription itsRetries = channel.retries();

@@ -3,6 +3,7 @@ package io.floatvalve.rabbitmq.internal.prefetch;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.Envelope;
+import io.floatvalve.rabbitmq.internal.connection.ConsumerMetrics;
 import io.floatvalve.rabbitmq.internal.connection.DeliveryFailureListener;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -11,7 +12,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * The default consumer of a channel. RabbitMQ's client does not know a tag that has subscribed
  * without waiting for the response, so this class finds its consumer. Thread-safe.
  */
-public final class UnregisteredTags extends DefaultConsumer implements DeliveryFailureListener {
+public final class UnregisteredTags extends DefaultConsumer
+    implements DeliveryFailureListener, ConsumerMetrics.UnknownTags {
   private final Map<String, ChannelConsumer> consumers = new ConcurrentHashMap<>();
   private final ChannelConsumer unknown;
   private final ChannelConsumer.Listener listener;
@@ -28,6 +30,11 @@ public final class UnregisteredTags extends DefaultConsumer implements DeliveryF
 
   void remove(ChannelConsumer consumer) {
     consumers.remove(consumer.tag());
+  }
+
+  @Override
+  public boolean contains(String tag) {
+    return consumers.containsKey(tag);
   }
 
   @Override

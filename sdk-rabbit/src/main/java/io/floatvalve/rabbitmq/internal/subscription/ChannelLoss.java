@@ -36,7 +36,7 @@ public record ChannelLoss(boolean connection, String detail, Cause cause) {
     if (detail.contains("PRECONDITION_FAILED") && detail.contains("timed out")) {
       return new ChannelLoss(connection, detail, Cause.CONSUMER_TIMEOUT);
     }
-    if (detail.equals(DeliveryFailureListener.REASON)) {
+    if (detail.startsWith(DeliveryFailureListener.REASON)) {
       return new ChannelLoss(connection, detail, Cause.FAILED_DELIVERY);
     }
     boolean tooMany = detail.contains("of consumers per channel");

@@ -94,6 +94,11 @@ public final class SubscriptionLifecycle {
     return known != null && known.cause() == cause;
   }
 
+  /** Returns null unless the channel was lost. */
+  public @Nullable ChannelLoss loss() {
+    return loss;
+  }
+
   /** Returns whether the broker had accepted a consumer on this channel before it was lost. */
   public boolean wasLostWhileConsuming() {
     return accepted && loss != null;

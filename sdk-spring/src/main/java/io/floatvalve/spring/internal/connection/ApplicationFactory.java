@@ -1,7 +1,6 @@
 package io.floatvalve.spring.internal.connection;
 
 import com.rabbitmq.client.Address;
-import com.rabbitmq.client.NoOpMetricsCollector;
 import com.rabbitmq.client.impl.CredentialsProvider;
 import io.floatvalve.MessagingException;
 import io.floatvalve.rabbitmq.RabbitMessaging;
@@ -59,6 +58,24 @@ public record ApplicationFactory(AbstractConnectionFactory spring) {
         .filter(each -> each.hasNode(boot::connectsTo) && hasCurrentLogin(boot, context))
         .map(each -> new CurrentLogin(each.spring.getRabbitConnectionFactory()))
         .ifPresent(login -> builder.credentials(login.getUsername(), login::getPassword));
+  }
+
+  /**
+   * Lets Spring Boot's {@code rabbitmq.*} meters count the connections of a builder that does not
+   * follow the factory, as far as they go to the factory's broker.
+   */
+  public static void shareMeters(ApplicationContext context, RabbitMessaging.Builder builder) {
+    primary(context).ifPresent(each -> builder.connectionFactory(each::shareMetersWith));
+  }
+
+  private void shareMetersWith(com.rabbitmq.client.ConnectionFactory own) {
+    if (hasNode(
+        (host, port, virtualHost) ->
+            host.equalsIgnoreCase(own.getHost())
+                && port == own.getPort()
+                && virtualHost.equals(own.getVirtualHost()))) {
+      own.setMetricsCollector(spring.getRabbitConnectionFactory().getMetricsCollector());
+    }
   }
 
   /** Spring Boot's factory reads the password of a bean with connection details only once. */
@@ -180,8 +197,6 @@ public record ApplicationFactory(AbstractConnectionFactory spring) {
     var client = spring.getRabbitConnectionFactory();
     var copy = client.clone();
     copy.setCredentialsProvider(new CurrentLogin(client));
-    copy.setMetricsCollector(
-        new NoOpMetricsCollector()); // its meters describe Spring's connections
     return RabbitMessaging.builder(copy).uri(nodes().map(this::uriOf).toArray(String[]::new));
   }
 
