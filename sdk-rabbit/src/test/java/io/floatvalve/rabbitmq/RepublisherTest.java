@@ -34,7 +34,7 @@ class RepublisherTest {
                 .connectionSettings(),
             "test",
             0);
-    copies = new Republisher(connection, (opened, queue) -> {});
+    copies = new Republisher(connection, null, (opened, queue) -> {});
   }
 
   @AfterEach

@@ -170,6 +170,11 @@ public final class BrokerErrors {
         && closing.text().contains("limit");
   }
 
+  /** Returns whether a login was denied or has no password, or no further connection is allowed. */
+  public static boolean isConnectionDenied(BrokerException failure) {
+    return failure.kind() == Kind.REFUSED || isLimitReached(closeReason(failure));
+  }
+
   /**
    * Returns whether a classic queue cannot be used because its node has stopped. The broker then
    * sends the same code as for a queue that does not exist.

@@ -4,7 +4,9 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
+import io.floatvalve.rabbitmq.internal.connection.AmqpLimits;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
@@ -21,6 +23,8 @@ import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Republishes consumed messages, as retries or dead letters, and reports whether the broker has
@@ -32,9 +36,12 @@ import org.jspecify.annotations.Nullable;
  * later, so sending one again would create a duplicate. Thread-safe.
  *
  * <p>The connection opens at the first failure, so that a healthy service needs one connection
- * less.
+ * less. The broker may deny it by then, as after a change of the password. The consumer's own
+ * connection is then borrowed, because dead letters would otherwise stop. The price is that of a
+ * plain client with one connection: an alarm blocks it, including its acknowledgements.
  */
 public final class Republisher {
+  private static final Logger LOG = LoggerFactory.getLogger(Republisher.class);
   private static final long IDLE_NANOS = 5_000_000_000L;
   private static final String CLOSED = "the consumer was closed";
   private static final RepublishFailure NACKED =
@@ -48,6 +55,9 @@ public final class Republisher {
    */
   private static final long MAX_NACKED_NANOS = 1_000_000_000;
 
+  /** How long the consumer's connection is used before the separate one is tried again. */
+  private static final long MAX_BORROWED_NANOS = 5_000_000_000L;
+
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
   /** Creates a retry queue or dead-letter queue again after somebody has deleted it. */
@@ -56,7 +66,9 @@ public final class Republisher {
   }
 
   private final SharedConnection connections;
+  private final @Nullable AmqpConnection consuming;
   private final QueueCreator queues;
+  private boolean borrows; // used by the sending thread
 
   // This lock guards all of the following fields.
   private final Object lock = new Object();
@@ -68,8 +80,14 @@ public final class Republisher {
   private boolean closed;
   private @Nullable ConfirmChannel confirmChannel;
 
-  /** Creates a sender that opens a channel when the first message is sent. */
-  public Republisher(SharedConnection connections, QueueCreator queues) {
+  /**
+   * Creates a sender that opens a channel when the first message is sent.
+   *
+   * @param consuming the connection to borrow; null for none
+   */
+  public Republisher(
+      SharedConnection connections, @Nullable AmqpConnection consuming, QueueCreator queues) {
+    this.consuming = consuming;
     this.connections = connections;
     this.queues = queues;
   }
@@ -212,7 +230,8 @@ public final class Republisher {
       }
       current.close();
     }
-    ConfirmChannel opened = new ConfirmChannel(connections.get(CONNECT_TIMEOUT));
+    AmqpConnection connection = connect();
+    ConfirmChannel opened = new ConfirmChannel(connection, borrows);
     synchronized (lock) {
       if (!closed) {
         confirmChannel = opened;
@@ -221,6 +240,30 @@ public final class Republisher {
     }
     opened.close();
     throw new IOException(CLOSED);
+  }
+
+  private AmqpConnection connect() {
+    try {
+      AmqpConnection own = connections.getFromAnyAddress(CONNECT_TIMEOUT);
+      borrows = false;
+      return own;
+    } catch (BrokerException e) {
+      if (!BrokerErrors.isConnectionDenied(e)
+          || consuming == null
+          || !consuming.isUsable()
+          || consuming.hasExpiredToken()) {
+        throw e;
+      }
+      if (!borrows) {
+        LOG.warn(
+            "Retries and dead letters use the connection of the consumers, because their own was"
+                + " denied. A memory or disk alarm can therefore stop the consumers. Correct the"
+                + " login, or allow more connections. Reason: {}",
+            e.getMessage());
+      }
+      borrows = true;
+      return consuming;
+    }
   }
 
   private void closeChannel() {
@@ -250,6 +293,8 @@ public final class Republisher {
   /** The channel for republishing, in confirm mode. */
   private final class ConfirmChannel {
     private final AmqpConnection connection;
+    private final boolean borrowed;
+    private final long openedNanos = System.nanoTime();
     private final Channel channel;
     private final WriteBuffer out;
     private final ConcurrentSkipListMap<Long, PendingMessage> unconfirmed =
@@ -258,7 +303,8 @@ public final class Republisher {
     private long sequence; // used by the sending thread
     private volatile long nackedNanos; // the time of the first nack; 0 for none
 
-    ConfirmChannel(AmqpConnection connection) throws IOException {
+    ConfirmChannel(AmqpConnection connection, boolean borrowed) throws IOException {
+      this.borrowed = borrowed;
       this.connection = connection;
       out = connection.socket().output();
       channel = connection.newChannel();
@@ -281,16 +327,23 @@ public final class Republisher {
     }
 
     /**
-     * Returns whether the channel should be replaced because of a nack. Returns false while a
-     * message is unconfirmed.
+     * Returns whether the channel should be replaced because of a nack, or to leave a borrowed
+     * connection. Returns false while a message is unconfirmed.
      */
     boolean isReplaceable() {
-      return nackedNanos != 0
-          && System.nanoTime() - nackedNanos > MAX_NACKED_NANOS
-          && unconfirmed.isEmpty();
+      boolean due =
+          (nackedNanos != 0 && System.nanoTime() - nackedNanos > MAX_NACKED_NANOS)
+              || (borrowed && System.nanoTime() - openedNanos > MAX_BORROWED_NANOS);
+      return due && unconfirmed.isEmpty();
     }
 
     void send(PendingMessage message) throws IOException {
+      // The consumer's connection allows larger frames than those that are safe to publish.
+      if (borrowed
+          && AmqpLimits.tableBytes(message.properties.getHeaders()) > PublishChannel.FRAME_MAX) {
+        message.fail(Kind.TOO_LARGE, "the headers exceed " + PublishChannel.FRAME_MAX + " bytes");
+        return;
+      }
       long number = ++sequence;
       ByteBuffer.wrap((byte[]) message.properties.getHeaders().get(StoredHeaders.SEND_ID))
           .putLong(number);
