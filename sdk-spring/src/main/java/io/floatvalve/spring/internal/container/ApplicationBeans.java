@@ -88,8 +88,8 @@ record ApplicationBeans(ApplicationContext context) {
   }
 
   /** Returns whether one of the queues depends on Spring's connection or consumers. */
-  boolean isAnyTemporary(Set<String> queues) {
-    return queueBeans()
+  boolean isAnyTemporary(Set<String> queues, Stream<Queue> besideBeans) {
+    return Stream.concat(besideBeans, queueBeans())
         .filter(each -> queues.contains(each.getActualName()))
         .anyMatch(each -> each.isExclusive() || each.isAutoDelete() || each.getName().isEmpty());
   }

@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.core.AcknowledgeMode;
 import org.springframework.amqp.core.BatchMessageListener;
+import org.springframework.amqp.core.Queue;
 import org.springframework.amqp.rabbit.listener.MessageAckListener;
 import org.springframework.amqp.rabbit.listener.SimpleMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.api.ChannelAwareBatchMessageListener;
@@ -59,12 +60,18 @@ abstract class CheckedContainer extends SimpleMessageListenerContainer {
       return "it receives the replies of a template";
     } else if (!settings.isEmpty()) {
       return "it sets " + String.join(" and ", settings);
-    } else if (beans.isAnyTemporary(getQueueNamesAsSet())) {
+    } else if (beans.isAnyTemporary(getQueueNamesAsSet(), givenQueues())) {
       return "it has an exclusive, auto-delete or server-named queue";
     } else if (getRoutingConnectionFactory() != null) {
       return "it has a RoutingConnectionFactory";
     }
     return beans.connectionObstacle(getConnectionFactory());
+  }
+
+  /** Returns what {@code setQueues} and {@code addQueues} got, which need not be beans. */
+  private Stream<Queue> givenQueues() {
+    boolean unique = getQueueNames().length == getQueueNamesAsSet().size();
+    return unique ? getQueueNamesToQueues().values().stream() : Stream.empty(); // it would throw
   }
 
   private List<String> unsupportedSettings() {

@@ -86,7 +86,7 @@ public final class ListenerContainer extends CheckedContainer {
   @Override
   public void setQueueNames(String... queues) {
     super.setQueueNames(queues);
-    applyChange();
+    applyRemoval();
   }
 
   @Override
@@ -98,13 +98,21 @@ public final class ListenerContainer extends CheckedContainer {
   @Override
   public boolean removeQueueNames(String... queues) {
     boolean removed = super.removeQueueNames(queues);
-    applyChange();
+    applyRemoval();
     return removed;
   }
 
   @Override
   public int getActiveConsumerCount() {
-    return switched == null ? super.getActiveConsumerCount() : Math.max(minConsumers, maxConsumers);
+    QueueConsumers running = switched;
+    if (running == null) {
+      return super.getActiveConsumerCount();
+    }
+    return running.isConnectedToAny(getQueueNamesAsSet()) ? concurrency() : 0;
+  }
+
+  private int concurrency() {
+    return Math.max(minConsumers, maxConsumers);
   }
 
   @Override
@@ -155,6 +163,15 @@ public final class ListenerContainer extends CheckedContainer {
     return super.initializeConsumers();
   }
 
+  /** The application may give the queue to another listener next, which must find it in order. */
+  private void applyRemoval() {
+    applyChange();
+    QueueConsumers running = switched;
+    if (running != null) {
+      running.awaitRemoved(Duration.ofMillis(getShutdownTimeout()));
+    }
+  }
+
   private void applyChange() {
     boolean needsSpring;
     switchLock.lock();
@@ -199,7 +216,7 @@ public final class ListenerContainer extends CheckedContainer {
       consumers.update(
           getQueueNamesAsSet(),
           new QueueConsumers.Settings(
-              getActiveConsumerCount(),
+              concurrency(),
               prefetch,
               executor,
               beans.singleActiveQueues(),
