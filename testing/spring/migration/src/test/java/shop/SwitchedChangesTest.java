@@ -143,9 +143,7 @@ final class SwitchedChangesTest extends SwitchFixture {
 
       service.container().setConcurrentConsumers(6);
 
-      eventually().during(Duration.ofMillis(500)).until(() -> calls.size() >= 8);
-      awaitStandstill(8);
-      assertThat(calls.size()).isEqualTo(8);
+      eventually().during(Duration.ofSeconds(1)).untilAsserted(() -> assertThat(calls).hasSize(8));
     } finally {
       end.countDown();
     }
