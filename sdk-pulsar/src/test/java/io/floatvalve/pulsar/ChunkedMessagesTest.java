@@ -9,12 +9,9 @@ import io.floatvalve.Codec;
 import io.floatvalve.internal.spi.ReceiveLink;
 import io.floatvalve.internal.spi.Received;
 import io.floatvalve.testkit.CapturedLog;
-import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.NeedsPulsar;
 import io.floatvalve.testkit.PulsarFrame;
 import io.floatvalve.testkit.PulsarNode;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -28,7 +25,6 @@ import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.impl.TypedMessageBuilderImpl;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Consumers receive messages that a publisher has split into two chunks. */
 @NeedsPulsar
@@ -38,7 +34,7 @@ final class ChunkedMessagesTest {
     sendChunk(producer, id, chunk, 2);
   }
 
-  private static void sendChunk(Producer<byte[]> producer, String id, int chunk, int totalBytes)
+  static void sendChunk(Producer<byte[]> producer, String id, int chunk, int totalBytes)
       throws Exception {
     var message = (TypedMessageBuilderImpl<byte[]>) producer.newMessage().value(new byte[1]);
     message
@@ -75,51 +71,6 @@ final class ChunkedMessagesTest {
       link.setPrefetch(4, 0);
 
       assertThat(fixture.receive(link, 135)).hasSize(135);
-    }
-  }
-
-  /** Together, the messages of the dead publishers are six times as large as the heap. */
-  @Test
-  void messagesThatStayIncomplete_doNotExhaustTheMemory(PulsarNode node, @TempDir Path folder)
-      throws Exception {
-    String topic = topic("abandoned");
-    node.rest().createTopic(topic);
-    node.rest().createSubscription(topic, "s");
-    try (var producer =
-        BrokerFixture.pulsarClient(node)
-            .newProducer()
-            .topic(topic)
-            .enableBatching(false)
-            .create()) {
-      for (int i = 0; i < 200; i++) {
-        sendChunk(producer, "m" + i, 0, 4 << 20);
-      }
-      producer.send(new byte[1]);
-    }
-    Path output = folder.resolve("output");
-
-    Process child =
-        ChildJvm.of(ChunkedMessagesTest.class, node.serviceUrl(), topic)
-            .options("-XX:TieredStopAtLevel=1", "-Xmx128m")
-            .startWritingTo(output);
-    try {
-      assertThat(child.waitFor(2, TimeUnit.MINUTES)).isTrue();
-    } finally {
-      child.destroyForcibly();
-    }
-
-    assertThat(Files.readString(output))
-        .contains("received: true")
-        .doesNotContain("OutOfMemoryError")
-        .containsOnlyOnce("take too much memory");
-    assertThat(BrokerFixture.backlog(node, topic)).isGreaterThanOrEqualTo(200);
-  }
-
-  /** Runs in a process with a small heap. The arguments are the broker's address and a topic. */
-  public static void main(String[] arguments) throws Exception {
-    try (PulsarMessaging messaging = BrokerFixture.builder(arguments[0]).build()) {
-      var consumer = BrokerFixture.from(messaging, arguments[1]).ordered().pull();
-      System.out.println("received: " + (consumer.poll(BrokerFixture.TIMEOUT) != null));
     }
   }
 

@@ -1,6 +1,8 @@
 package io.floatvalve.pulsar.internal.permits;
 
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -17,20 +19,13 @@ import org.slf4j.LoggerFactory;
  * absent key and discards the chunk. Before version 4.2.5, it then loses one permit for the whole
  * message, that of the last chunk.
  *
- * <p>The client reserves the whole size of a message at its first chunk, and a publisher that dies
- * leaves such a message incomplete. The client's own limit of ten is switched off, because it also
- * drops good messages. Instead, this class drops the oldest while more than ten take more memory
- * than three quarters of the heap's size, which is also the default limit of direct memory. It
- * waits that long because the dropped messages may be good ones whose chunks are still arriving. As
- * with the client's limit, they stay unacknowledged, and come again after a reconnect.
+ * <p>{@link ChunkMemory} decides when messages are dropped.
  */
 @SuppressWarnings("serial") // never serialised
 final class IncompleteMessages extends ConcurrentHashMap<String, Object> {
   /** Lets the other chunks of a message arrive, so that it counts only once. */
   private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  private static final int ALWAYS_KEPT = 10;
-  private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 4 * 3;
   private static final Logger LOG = LoggerFactory.getLogger(IncompleteMessages.class);
 
   /** The internal parts of the Pulsar consumer that assemble the messages. */
@@ -40,11 +35,17 @@ final class IncompleteMessages extends ConcurrentHashMap<String, Object> {
     /** Returns whether the application has set {@code maxPendingChunkedMessage}. */
     boolean hasOwnLimit() throws ReflectiveOperationException;
 
+    boolean isClosed();
+
     void dropOldest() throws ReflectiveOperationException;
   }
 
   private final String topic;
   private final Client client;
+  // These fields are guarded by ChunkMemory.LOCK.
+  private final Map<Object, Integer> sizes = new HashMap<>();
+  private long bytes;
+  private @Nullable Thread assembler; // it can change with a reconnect
   private final Set<Object> discarded = new HashSet<>(); // guarded by this
   private long discardedNanos; // guarded by this
   private volatile boolean seenChunks;
@@ -58,23 +59,41 @@ final class IncompleteMessages extends ConcurrentHashMap<String, Object> {
   /** The client calls this on its network thread for each first chunk. */
   @Override
   public Object computeIfAbsent(String uuid, Function<? super String, ?> create) {
-    try {
-      for (int left = size(); left >= ALWAYS_KEPT && exceedsMemory(); left--) {
-        client.dropOldest();
-        warnOnce();
+    Object message = super.computeIfAbsent(uuid, create);
+    synchronized (ChunkMemory.LOCK) {
+      try {
+        int size = client.reservedBytes(message);
+        bytes += sizes.putIfAbsent(uuid, size) == null ? size : 0;
+        ChunkMemory.reserved(this);
+      } catch (ReflectiveOperationException | RuntimeException e) {
+        LOG.debug("this version of Pulsar's client cannot drop an incomplete message", e);
       }
-    } catch (ReflectiveOperationException | RuntimeException e) {
-      LOG.debug("this version of Pulsar's client cannot drop an incomplete message", e);
     }
-    return super.computeIfAbsent(uuid, create);
+    return message;
   }
 
-  private boolean exceedsMemory() throws ReflectiveOperationException {
-    long bytes = 0;
-    for (Object message : values()) {
-      bytes += client.reservedBytes(message);
+  long bytes() {
+    return bytes;
+  }
+
+  /** Another thread could be writing a chunk into the buffer that a drop would free. */
+  boolean mayDropOnThisThread() {
+    Thread last = assembler;
+    return last != null && (last.equals(Thread.currentThread()) || !last.isAlive());
+  }
+
+  /** The client does not free the buffers of a consumer that it closes. */
+  void dropAllIfClosed() throws ReflectiveOperationException {
+    for (int left = client.isClosed() ? size() : 0; left > 0; left--) {
+      client.dropOldest();
     }
-    return bytes > MAX_BYTES && !client.hasOwnLimit();
+  }
+
+  void dropOldest() throws ReflectiveOperationException {
+    if (!client.hasOwnLimit()) {
+      client.dropOldest();
+      warnOnce();
+    }
   }
 
   private void warnOnce() {
@@ -87,20 +106,35 @@ final class IncompleteMessages extends ConcurrentHashMap<String, Object> {
     }
   }
 
+  /** The client calls this before it uses a message. */
   @Override
   public @Nullable Object get(Object uuid) {
     seenChunks = true;
+    synchronized (ChunkMemory.LOCK) {
+      assembler = Thread.currentThread();
+    }
     return super.get(uuid);
   }
 
   @Override
-  public synchronized @Nullable Object remove(Object uuid) {
+  public @Nullable Object remove(Object uuid) {
     Object removed = super.remove(uuid);
     if (removed == null) {
-      discarded.add(uuid);
-      discardedNanos = System.nanoTime();
+      recordDiscarded(uuid);
+    }
+    synchronized (ChunkMemory.LOCK) {
+      Integer size = sizes.remove(uuid);
+      bytes -= size == null ? 0 : size;
+      if (sizes.isEmpty()) {
+        ChunkMemory.released(this);
+      }
     }
     return removed;
+  }
+
+  private synchronized void recordDiscarded(Object uuid) {
+    discarded.add(uuid);
+    discardedNanos = System.nanoTime();
   }
 
   boolean hasSeenChunks() {
