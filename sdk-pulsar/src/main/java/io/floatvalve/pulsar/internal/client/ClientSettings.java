@@ -36,6 +36,14 @@ public final class ClientSettings {
   /** Half of the client's default, so that it can try a second address within one opening. */
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
+  /**
+   * Half of the client's default. It notices a silent connection after one to two intervals, and
+   * that should be within the default publish timeout. Only a complete frame counts as a sign of
+   * life, so this also cuts a slow connection sooner in the middle of a large message. That is why
+   * consumers and failed messages, which have no such timeout, keep the default.
+   */
+  private static final int PUBLISHER_KEEP_ALIVE_SECONDS = 15;
+
   private static final Logger LOG = LoggerFactory.getLogger(ClientSettings.class);
   private static final Set<String> RESERVED =
       Set.of("serviceUrl", "serviceUrlProvider", "statsInterval", "memoryLimit");
@@ -74,13 +82,11 @@ public final class ClientSettings {
    * Creates a Pulsar client. It has no memory limit, because publishers and consumers have limits
    * of their own.
    *
-   * <p>The keep-alive interval is the client's. Only a complete frame counts as a sign of life, so
-   * a shorter one would cut a slow connection in the middle of each large message.
-   *
    * @param statistics whether its consumers count the messages that they could not read
+   * @param publishers whether it is for the application's publishers
    * @param timer is used unless the application has set its own {@code sharedResources}
    */
-  public PulsarClient newClient(boolean statistics, SharedTimer timer)
+  public PulsarClient newClient(boolean statistics, boolean publishers, SharedTimer timer)
       throws PulsarClientException {
     ClientBuilder b =
         PulsarClient.builder()
@@ -91,6 +97,9 @@ public final class ClientSettings {
             .ioThreads(1) // not one for each core, because a Messaging has up to six clients
             .enableTlsHostnameVerification(true) // or any trusted certificate would be accepted
             .allowTlsInsecureConnection(false);
+    if (publishers) {
+      b.keepAliveInterval(PUBLISHER_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
+    }
     NativeSettings.Values applied = custom.applyTo(b, this::setToken);
     setStatistics(b, statistics);
     if (!sharesThreads()) {
