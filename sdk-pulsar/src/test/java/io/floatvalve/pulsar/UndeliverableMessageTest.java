@@ -189,6 +189,27 @@ final class UndeliverableMessageTest {
     }
   }
 
+  @Test
+  void consumer_thatLosesItsTopicAgainAndAgain_namesTheNetworkAndTheBrokerToo(PulsarNode node) {
+    node.rest().createTopic(topic);
+    try (PulsarMessaging messaging = BrokerFixture.messaging(node)) {
+      var unused = BrokerFixture.from(messaging, topic).ordered().pull();
+
+      eventually()
+          .pollInterval(Duration.ofMillis(500))
+          .until(
+              () -> {
+                var stats = node.rest().topicStats(topic);
+                if (stats.has("subscriptions", "s", "activeConsumerName")) {
+                  node.rest().unloadTopic(topic);
+                }
+                return messaging.explain().contains("again and again");
+              });
+
+      assertThat(messaging.explain()).contains("network may be unstable", "unloading");
+    }
+  }
+
   /** Each connection lives for 12 to 18 seconds, like one of a minute with the default. */
   @Tag("long")
   @Test

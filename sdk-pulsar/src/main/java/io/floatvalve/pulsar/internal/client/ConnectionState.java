@@ -26,9 +26,10 @@ public final class ConnectionState {
   private static final int LOSSES_PER_UNANSWERED_PROBE = 3;
 
   private static final String REPEATED_LOSS =
-      " again and again before a message arrived. A message may take longer to arrive than the"
-          + " client's keepAliveInterval allows, or be too large for the heap after decompression:"
-          + " look for an OutOfMemoryError in the log";
+      " again and again before a message arrived. The network may be unstable, or the broker may"
+          + " keep unloading the topic. Or a message takes longer to arrive than the client's"
+          + " keepAliveInterval allows, or is too large for the heap after decompression: look for"
+          + " an OutOfMemoryError in the log";
 
   private volatile boolean connected;
   private volatile boolean reconnected;
