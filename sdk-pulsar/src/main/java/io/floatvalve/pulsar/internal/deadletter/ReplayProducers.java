@@ -5,6 +5,7 @@ import io.floatvalve.internal.spi.DeadLetterReader.Route;
 import io.floatvalve.pulsar.internal.admin.Seek;
 import io.floatvalve.pulsar.internal.admin.SubscriptionKeeper;
 import io.floatvalve.pulsar.internal.client.ClientErrors;
+import io.floatvalve.pulsar.internal.client.KeyCheck;
 import io.floatvalve.pulsar.internal.client.TopicNames;
 import io.floatvalve.pulsar.internal.message.FailureProperties;
 import io.floatvalve.pulsar.internal.retry.CannotRepublishException;
@@ -84,7 +85,7 @@ final class ReplayProducers {
     return (chosen == null
             ? prepareRetryTopic(target, route)
             : checkChosen(chosen, target.subscription()))
-        .thenCompose(topic -> builder(target, schema).topic(topic).createAsync());
+        .thenCompose(topic -> KeyCheck.createProducer(builder(target, schema).topic(topic)));
   }
 
   private ProducerBuilder<byte[]> builder(Target target, @Nullable SchemaInfo schema) {
