@@ -269,7 +269,7 @@ public abstract class BrokerMessaging implements Messaging, MetricPreview {
   }
 
   private Health health(List<Explanation> parts) {
-    List<Health.Finding> findings = ownFindings();
+    List<Health.Finding> findings = new ArrayList<>(ownFindings());
     parts.forEach(part -> findings.addAll(part.healthFindings()));
     return new Health(status(findings), findings);
   }

@@ -9,6 +9,7 @@ import io.floatvalve.internal.util.TimeText;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -53,7 +54,7 @@ final class InterceptedPublish implements Function<Message, CompletableFuture<Pu
     if (returned instanceof PendingPublish || returned.isDone()) {
       return returned;
     }
-    CompletableFuture<PublishOutcome> result = new CompletableFuture<>();
+    CompletableFuture<PublishOutcome> result = new Result(engine);
     forward(returned, result, engine.timeoutNanos());
     return result;
   }
@@ -119,5 +120,42 @@ final class InterceptedPublish implements Function<Message, CompletableFuture<Pu
       return Math.max(1, left);
     }
     return pending.timeoutRestarts && !pending.decided() ? Math.max(1, left) : left;
+  }
+
+  /**
+   * Like the engine's own futures, this one lets later callbacks run while a callback waits for it.
+   * Otherwise the interceptor's step that completes it would wait behind that callback.
+   */
+  private static final class Result extends CompletableFuture<PublishOutcome> {
+    private final PublisherEngine engine;
+
+    Result(PublisherEngine engine) {
+      this.engine = engine;
+    }
+
+    @Override
+    public PublishOutcome get() throws InterruptedException, ExecutionException {
+      aboutToWait();
+      return super.get();
+    }
+
+    @Override
+    public PublishOutcome get(long timeout, TimeUnit unit)
+        throws InterruptedException, ExecutionException, TimeoutException {
+      aboutToWait();
+      return super.get(timeout, unit);
+    }
+
+    @Override
+    public PublishOutcome join() {
+      aboutToWait();
+      return super.join();
+    }
+
+    private void aboutToWait() {
+      if (!isDone()) {
+        engine.aboutToBlock();
+      }
+    }
   }
 }

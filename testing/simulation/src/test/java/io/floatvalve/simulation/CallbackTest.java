@@ -277,6 +277,23 @@ final class CallbackTest {
     return new WeakReference<>(message);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"publish", "publishAll", "join"})
+  void callbackThatWaitsForTheFutureOfAnInterceptor_doesNotWaitForTheTimer(String method) {
+    Publisher<byte[]> publisher = intercepted(CompletableFuture::copy);
+    Runnable publish =
+        switch (method) {
+          case "publish" -> () -> publisher.publish(new byte[1]);
+          case "publishAll" -> () -> publisher.publishAll(List.of(new byte[1]));
+          default -> () -> publisher.publishAsync(new byte[1]).join();
+        };
+    double start = Time.now();
+
+    publisher.publishAsync(new byte[1]).thenRun(publish).join();
+
+    assertThat(Time.now() - start).isLessThan(0.01);
+  }
+
   @Test
   void interceptorThatHangsAfterTheConfirm_failsThePublish() {
     Publisher<byte[]> publisher = intercepted(outcome -> new CompletableFuture<>());

@@ -52,6 +52,11 @@ final class RandomSetUpTest {
   }
 
   @Test
+  void twoThreadsThatUseTheLifeCycleAtOnce_keepThePromisesOfEachCall() {
+    LongStream.range(0, 100).forEach(seed -> new RandomPairs(seed).run());
+  }
+
+  @Test
   void window_isNoDisadvantage() {
     List<RandomTraffic> setUps = LongStream.range(0, 150).mapToObj(RandomTraffic::new).toList();
 

@@ -26,6 +26,7 @@ public final class Search {
             case "--window" -> new RandomTraffic(seed);
             case "--night" -> RandomNight.ofSeed(seed);
             case "--healthy" -> RandomService.ofSeed(seed);
+            case "--pairs" -> new RandomPairs(seed);
             default -> RandomSetUp.of(seed);
           };
       try {
