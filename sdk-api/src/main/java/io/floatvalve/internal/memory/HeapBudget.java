@@ -11,12 +11,15 @@ import java.util.function.IntUnaryOperator;
  * {@link PublisherMemory} and {@link ConsumerMemory} decide how much each of them gets.
  * Thread-safe.
  *
- * <p>The warning counts each limit once, although a consumer can hold two or three times its limit.
- * Counting that worst case would warn about a service with ten consumers, four publishers and
- * default settings, which normally fits into 128 MB.
+ * <p>The warning counts a consumer's limit twice, because handlers that hang before a backlog fill
+ * two buffers on either broker. It leaves out the third one on RabbitMQ, which fills only with
+ * waiting retries. Counting it would warn about a service with ten consumers, four publishers and
+ * default settings, which fits into 128 MB in an outage.
  */
 public final class HeapBudget {
   private static final AtomicLong PUBLISHED_IN_PROCESS = new AtomicLong();
+
+  private static final int BUFFERS_OF_A_CONSUMER = 2;
 
   /** Publishers share one, and consumers another, so that the application keeps half the heap. */
   static final Fraction QUARTER = new Fraction(1, 4);
@@ -56,7 +59,7 @@ public final class HeapBudget {
    */
   void warnIfTooSmall(Consumer<String> warn) {
     long shared = 0;
-    long sum = ConsumerMemory.sumOfLimits(consumers);
+    long sum = BUFFERS_OF_A_CONSUMER * ConsumerMemory.sumOfLimits(consumers);
     for (PublisherMemory each : publishers) {
       shared += each.limit.isDefault() ? each.limit.bytes() : 0;
       sum += each.limit.isDefault() ? 0 : each.limit.bytes();
@@ -65,9 +68,9 @@ public final class HeapBudget {
     if (sum > heap && !warned) {
       warned = true;
       warn.accept(
-          "The memory limits of the publishers and consumers add up to at least "
+          "The publishers and consumers can hold at least "
               + (sum >> 20)
-              + " MiB, but the heap has only "
+              + " MiB, because a consumer can hold twice its memoryLimit or more, but the heap has only "
               + (heap >> 20)
               + " MiB. If they all fill up in an outage, the process runs out of memory. Set a"
               + " lower memoryLimit for each of them");

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,23 +83,28 @@ final class ConcurrentCloseTest {
     assertThat(broker.messages("q")).isEmpty();
   }
 
-  @Test
-  void close_waitsForAHandlerThatPausesItsConsumer() {
+  /** The time decides which of the two waiting threads first sees that the other call has ended. */
+  @ParameterizedTest
+  @ValueSource(doubles = {2.01, 2.035})
+  void close_waitsForAHandlerThatPausesItsConsumer(double secondsOfTheOtherCall) {
     Instance instance = broker.connect();
-    List<Boolean> paused = new ArrayList<>();
+    AtomicInteger calls = new AtomicInteger();
     start(
         instance,
         "q",
         2,
         each -> {
-          Time.sleep(1);
-          paused.add(consumer.pause(MINUTE));
-          Time.sleep(1);
+          if (calls.incrementAndGet() == 1) {
+            Time.sleep(secondsOfTheOtherCall);
+          } else {
+            Time.sleep(0.125);
+            consumer.pause(MINUTE);
+            Time.sleep(1);
+          }
         });
 
     assertThat(instance.close(MINUTE)).isTrue();
 
-    assertThat(paused).containsExactly(true, true);
     assertThat(broker.messages("q")).isEmpty();
   }
 

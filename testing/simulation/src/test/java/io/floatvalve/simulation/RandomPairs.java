@@ -95,10 +95,15 @@ final class RandomPairs extends RandomSetUp {
     Thread traffic = Time.inBackground(this::sendTraffic);
     for (int i = oneOf(1, 2, 3); i > 0 && !closed; i--) {
       Time.sleep(random.nextDouble() / 2);
-      playPair(drawStep(), drawStep());
+      playPair(drawStep(anyCall()), drawStep(anyCall()));
     }
     Step last = new Step(Call.CLOSE, Caller.THREAD, consumers.get(0), LONG_TIMEOUT);
-    playPair(last, drawStep());
+    Step other = drawStep(oneOf(Call.CLOSE_CONSUMER, anyCall(), anyCall()));
+    if (random.nextBoolean()) {
+      playPair(last, other);
+    } else {
+      playPair(other, last);
+    }
     traffic.join();
 
     Time.sleep(5); // the process ends
@@ -122,8 +127,11 @@ final class RandomPairs extends RandomSetUp {
     }
   }
 
-  private Step drawStep() {
-    Call call = oneOf(Call.values());
+  private Call anyCall() {
+    return oneOf(Call.values());
+  }
+
+  private Step drawStep(Call call) {
     Caller caller = oneOf(Caller.THREAD, Caller.THREAD, Caller.HANDLER, Caller.CALLBACK);
     double timeout =
         switch (call) {
@@ -139,7 +147,15 @@ final class RandomPairs extends RandomSetUp {
   }
 
   private void playPair(Step one, Step two) throws InterruptedException {
-    Thread other = Time.inBackground(() -> play(two, one));
+    consumers.forEach(BusyConsumer::storeAMessage);
+    Time.sleep(0.1 * random.nextDouble());
+    double delay = oneOf(0.0, 0.005, 0.05, 0.3) * random.nextDouble();
+    Thread other =
+        Time.inBackground(
+            () -> {
+              Time.sleep(delay);
+              play(two, one);
+            });
     play(one, two);
     other.join();
     consumers.forEach(BusyConsumer::allowCalls);
@@ -147,7 +163,6 @@ final class RandomPairs extends RandomSetUp {
   }
 
   private void play(Step step, Step other) {
-    Time.sleep(oneOf(0.0, 0.0, 0.005, 0.3) * random.nextDouble());
     if (step.caller == Caller.HANDLER
         && !(step.awaitsCallbacks() && other.caller == Caller.CALLBACK)
         && anyConsumer().runInHandler(() -> call(step, other, Caller.HANDLER), step.closes())) {
@@ -220,10 +235,10 @@ final class RandomPairs extends RandomSetUp {
     consumers.forEach(BusyConsumer::expectClose);
     boolean complete = instance.close(Time.seconds(step.timeout));
     gaveUp |= !complete && step.isHurried();
-    // A second close returns at once if the first one waits for its caller.
+    // The close of a handler or callback returns at once if another thread is closing already.
     boolean mayFail =
         gaveUp
-            || caller != Caller.THREAD
+            || (caller != Caller.THREAD && other.closes())
             || Stream.of(step, other).anyMatch(each -> each.closes() && each.isHurried())
             || consumers.stream().anyMatch(BusyConsumer::pulls);
     require(complete || mayFail, "close() succeeds");

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
+import io.floatvalve.Messaging;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -99,6 +101,30 @@ interface ConsumerCloseContract {
           .containsExactlyElementsOf(
               inOrder.stream().filter(Set.copyOf(remaining)::contains).toList());
     }
+  }
+
+  @Test
+  default void closeBesideThatOfMessaging_waitsForHandlersToo(Fixture fixture) throws Exception {
+    fixture.publish("m", 8);
+    HandlerRecorder handlers = new HandlerRecorder();
+    CountDownLatch end = fixture.latch();
+    MessageConsumer consumer =
+        fixture.consumer().concurrency(8).start(handlers.record(delivery -> end.await()));
+    fixture.waitUntil(() -> handlers.running() == 8);
+    Messaging messaging = fixture.messaging();
+    var complete = new FutureTask<>(() -> messaging.close(Duration.ofMinutes(1)));
+    Thread hook = new Thread(complete);
+    hook.start();
+    fixture.waitUntil(() -> hook.getState() == Thread.State.TIMED_WAITING);
+
+    Thread framework = new Thread(consumer::close);
+    framework.start();
+    framework.join(500); // a close that does not wait returns within this time
+    end.countDown();
+
+    assertThat(outcome(complete)).isTrue();
+    framework.join();
+    fixture.awaitUnacknowledged(0);
   }
 
   @Test
