@@ -109,6 +109,30 @@ final class ConcurrentCloseTest {
   }
 
   @Test
+  void handlerThatCloses_waitsForOneThatPauses() {
+    AtomicInteger calls = new AtomicInteger();
+    start(
+        broker.connect(),
+        "q",
+        2,
+        each -> {
+          if (calls.incrementAndGet() == 1) {
+            Time.sleep(2);
+            each.ack();
+            consumer.close();
+          } else {
+            Time.sleep(1);
+            consumer.pause(MINUTE);
+            Time.sleep(1);
+          }
+        });
+
+    Time.sleep(5);
+
+    assertThat(broker.messages("q")).isEmpty();
+  }
+
+  @Test
   void handlersOfTwoConsumersThatPauseTheMessaging_doNotWaitForEachOther() {
     Instance instance = broker.connect();
     List<Boolean> paused = new ArrayList<>();
