@@ -45,7 +45,8 @@ final class BatchRateLimitTest {
     "bytes, 100, 0.5",
     "bytes, 60, 0.8",
     "partition, 100, 0.5",
-    "distant, 100, 0.5"
+    "distant, 100, 0.5",
+    "timeout, 100, 0.5"
   })
   void oneHandlerBehindABacklog_reachesTheLimit(String kind, int perSecond, double callSeconds) {
     store("q", 16 * perSecond);
@@ -57,6 +58,7 @@ final class BatchRateLimitTest {
       case "keyed" -> builder.orderedBy(Message::key);
       case "bytes" -> limit = RateLimit.bytesPerSecond((long) SIZE * perSecond);
       case "partition" -> limit = limit.perPartition();
+      case "timeout" -> builder.handlerTimeout(Duration.ofSeconds(2));
       case "distant" -> instance.network.setRoundTrip(0.05);
       default -> {}
     }
@@ -170,6 +172,31 @@ final class BatchRateLimitTest {
 
     assertThat(largestBatch).isLessThan(8);
     assertThat(starts).hasSize(400);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 300, 30", "4, 600, 10", "16, 3000, 10"})
+  void busyHandlersWhoseCallsGrowWithTheBatch_stayWithinTheirTimeout(
+      int handlers, int perMinute, int timeout) {
+    store("q", 3_000);
+    time.broker
+        .connect()
+        .consumer("q")
+        .concurrency(handlers)
+        .rateLimit(RateLimit.messages(perMinute, Duration.ofMinutes(1)))
+        .handlerTimeout(Duration.ofSeconds(timeout))
+        .startBatch(
+            100,
+            MAX_WAIT,
+            batch -> {
+              record(batch);
+              Time.sleep(0.5 * batch.size());
+            });
+
+    Time.sleep(90);
+
+    assertThat(0.5 * largestBatch).isLessThan(timeout);
+    assertThat(starts).hasSizeGreaterThan(160 * handlers);
   }
 
   @ParameterizedTest

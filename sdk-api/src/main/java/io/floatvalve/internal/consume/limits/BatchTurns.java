@@ -3,6 +3,8 @@ package io.floatvalve.internal.consume.limits;
 import io.floatvalve.internal.consume.state.ConsumerSettings;
 import io.floatvalve.internal.consume.state.InboundDelivery;
 import io.floatvalve.internal.rate.RateLimits;
+import java.time.Duration;
+import java.util.List;
 
 /**
  * Lets a batch take the turns of a rate limit that have passed unused while its first message
@@ -14,6 +16,10 @@ import io.floatvalve.internal.rate.RateLimits;
  * maxWait}, for as long as it has waited for the handler. With 60 a second and calls of 0.8 s,
  * batches of 48 and 12 would otherwise alternate. If the second one waits for 0.2 s, it gets 60.
  *
+ * <p>If a call takes longer with each further message, the batches of busy handlers would keep
+ * growing until they time out. So a batch takes only as many messages as fit into half of the
+ * {@code handlerTimeout}, at the pace of the last call.
+ *
  * <p>Guarded by the consumer's lock.
  */
 public final class BatchTurns {
@@ -22,6 +28,9 @@ public final class BatchTurns {
   private final PrefetchController prefetch;
   private final boolean takesBatches;
   private long lastCallNanos = System.nanoTime();
+  private final long halfTimeoutNanos; // 0 without a timeout
+  private long nanosPerMessage; // in the last call
+  private long size; // of the open batch
   private boolean lastWasFull;
   private boolean open;
   private long openedNanos;
@@ -33,6 +42,8 @@ public final class BatchTurns {
     this.rateLimits = rateLimits;
     this.limits = rateLimits.limits();
     this.prefetch = prefetch;
+    Duration timeout = settings.handlerTimeout();
+    this.halfTimeoutNanos = timeout == null ? 0 : timeout.toNanos() / 2;
     this.takesBatches = settings.batchSize() > 1 && !limits.isEmpty();
   }
 
@@ -42,13 +53,21 @@ public final class BatchTurns {
       open = true;
       openedNanos = now;
       heldNanos = 0;
+      size = 0;
       // The message after a full batch has waited in the channel, and is received only now.
       long waited =
           Math.min(now - lastCallNanos, lastWasFull ? Long.MAX_VALUE : now - d.receivedNanos());
       waitedNanos = Math.max(0, Math.min(waited, (long) prefetch.handlerNanos()));
     }
-    long missed = takesBatches ? waitedNanos + Math.min(waitedNanos, now - openedNanos) : 0;
-    return rateLimits.nanosUntilAdmitted(d, missed, now);
+    long missed = mayGrow() ? waitedNanos + Math.min(waitedNanos, now - openedNanos) : 0;
+    long wait = rateLimits.nanosUntilAdmitted(d, missed, now);
+    size += wait == 0 ? 1 : 0;
+    return wait;
+  }
+
+  private boolean mayGrow() {
+    return takesBatches
+        && (halfTimeoutNanos == 0 || (size + 1) * nanosPerMessage <= halfTimeoutNanos);
   }
 
   /** Returns how much longer the open batch should collect messages, although it is due. */
@@ -58,7 +77,13 @@ public final class BatchTurns {
     if (untilSpace > 0 && held < waitedNanos) {
       heldNanos = Math.max(heldNanos, held);
     }
-    return heldNanos == 0 ? 0 : openedNanos + heldNanos - now;
+    return heldNanos == 0 || !mayGrow() ? 0 : openedNanos + heldNanos - now;
+  }
+
+  void callEnded(List<InboundDelivery> call, long now) {
+    if (takesBatches) {
+      nanosPerMessage = call.get(0).nanosInHandler(now) / call.size();
+    }
   }
 
   /** Must be called when a handler gets the messages that were admitted. */

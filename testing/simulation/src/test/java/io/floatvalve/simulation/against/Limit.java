@@ -41,7 +41,7 @@ record Limit(Kind kind, double perSecond) {
       case NONE -> "";
       case SECOND -> ", limit " + (long) perSecond;
       case MINUTE -> ", limit " + (long) perPeriod() + " a minute";
-      case BYTES -> ", limit " + (long) perSecond * AVERAGE_SIZE + " bytes";
+      case BYTES -> ", limit " + (long) (perSecond * AVERAGE_SIZE) + " bytes";
     };
   }
 
