@@ -8,6 +8,7 @@ import static shop.PlainClient.numbers;
 import io.floatvalve.testkit.FaultProxy;
 import io.floatvalve.testkit.NeedsRabbit;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -61,6 +62,38 @@ final class SwitchedChangesTest extends SwitchFixture {
     permits.release(10_000);
 
     eventually().untilAsserted(() -> assertThat(Set.copyOf(calls).size()).isEqualTo(1_000));
+  }
+
+  @Test
+  void startThatNeedsSpringsConsumers_interruptsNoCall() throws Exception {
+    String temporary = queue + ".temporary";
+    client.channel.queueDeclare(temporary, true, false, true, Map.of());
+    List<String> queues = new ArrayList<>();
+    for (int i = 0; i < 8; i++) { // the listener starts its queues in the order of their hashes
+      queues.add(queue + "." + i);
+      client.channel.queueDeclare(queues.get(i), true, false, false, Map.of("x-expires", 600_000));
+      client.send(queues.get(i), List.of("" + i));
+    }
+    queues.add(temporary);
+    var end = new CountDownLatch(1);
+    var container =
+        service(true)
+            .customize(each -> each.setShutdownTimeout(100))
+            .start(
+                queue,
+                body -> {
+                  calls.add(body);
+                  end.await();
+                })
+            .container();
+    container.stop();
+    container.setQueueNames(queues.toArray(String[]::new));
+
+    container.start();
+    end.countDown();
+
+    eventually().untilAsserted(() -> assertThat(Set.copyOf(calls).size()).isEqualTo(8));
+    assertThat(calls).doesNotHaveDuplicates();
   }
 
   @Test
