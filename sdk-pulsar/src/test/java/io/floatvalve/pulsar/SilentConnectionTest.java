@@ -16,7 +16,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pulsar.client.api.ClientBuilder;
-import org.apache.pulsar.client.impl.PulsarClientImpl;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -26,11 +25,16 @@ final class SilentConnectionTest {
       throws Exception {
     var broker = new PulsarBroker(new ClientSettings("pulsar://127.0.0.1", null, settings));
     try { // a client connects only when it is used
-      var client = (PulsarClientImpl) broker.client(purpose);
-      return client.getConfiguration().getKeepAliveIntervalSeconds();
+      return (int)
+          get(get(broker.client(purpose), "getConfiguration"), "getKeepAliveIntervalSeconds");
     } finally {
       broker.close(BrokerFixture.CLOSE_TIMEOUT);
     }
+  }
+
+  /** The client's own classes have annotations that the compiler cannot find. */
+  private static Object get(Object owner, String getter) throws ReflectiveOperationException {
+    return owner.getClass().getMethod(getter).invoke(owner);
   }
 
   @Test
