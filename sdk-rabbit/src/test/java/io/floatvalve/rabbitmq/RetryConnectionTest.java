@@ -106,14 +106,25 @@ class RetryConnectionTest {
   }
 
   @Test
-  void changedPassword_letsRetriesUseTheConsumingConnection() throws Exception {
+  void changedPassword_letsRetriesWaitInTheProcess() throws Exception {
     failEachMessageOnce();
     changePassword();
 
     fixture.publish(queue, 0, 20);
 
     eventually().until(() -> succeeded.get() == 20);
-    assertThat(frames.methods("basic.publish")).hasSizeGreaterThanOrEqualTo(20);
+    awaitFinding("retries-in-process", queue + ".retry", "user '" + user + "'", "ACCESS_REFUSED");
+    assertThat(fixture.messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
+
+    password = "second-secret";
+    fixture.publish(queue, 20, 21);
+    eventually().until(() -> succeeded.get() == 21);
+    // The finding ends with the confirm of the retry, which can arrive after the retry itself.
+    eventually()
+        .untilAsserted(
+            () ->
+                assertThat(Readings.findings(fixture.messaging))
+                    .doesNotContain("retries-in-process"));
   }
 
   @Test
@@ -125,17 +136,6 @@ class RetryConnectionTest {
 
     eventually().until(() -> succeeded.get() == 20);
     awaitFinding("retries-in-process", queue + ".retry", ":" + proxy.port());
-    assertThat(fixture.messaging.health().status()).isEqualTo(Health.Status.DEGRADED);
-
-    proxy.accept();
-    fixture.publish(queue, 20, 21);
-    eventually().until(() -> succeeded.get() == 21);
-    // The finding ends with the confirm of the retry, which can arrive after the retry itself.
-    eventually()
-        .untilAsserted(
-            () ->
-                assertThat(Readings.findings(fixture.messaging))
-                    .doesNotContain("retries-in-process"));
   }
 
   @Test

@@ -118,7 +118,7 @@ final class FailureRules {
                 + " cannot be moved to the retry queue or the dead letters",
             List.of(failures + " attempts to move them failed within " + time(s.recent().length())),
             "look in the log for the broker's reason: the queue or topic may be missing, full, or"
-                + " not permitted"));
+                + " not permitted. On RabbitMQ, a memory or disk alarm blocks them too"));
   }
 
   static Optional<Finding> waitingForRetry(ConsumerSnapshot s) {

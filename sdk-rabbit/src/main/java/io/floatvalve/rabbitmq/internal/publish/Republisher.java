@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The connection opens at the first failure, so that a healthy service needs one connection
  * less. The broker may deny it by then, as after a change of the password. The consumer's own
- * connection is then borrowed, because dead letters would otherwise stop. The price is that of a
+ * connection is then borrowed for dead letters, which would otherwise stop. The price is that of a
  * plain client with one connection: an alarm blocks it, including its acknowledgements.
  */
 public final class Republisher {
@@ -256,7 +256,7 @@ public final class Republisher {
       }
       if (!borrows) {
         LOG.warn(
-            "Retries and dead letters use the connection of the consumers, because their own was"
+            "Dead letters use the connection of the consumers, because their own was"
                 + " denied. A memory or disk alarm can therefore stop the consumers. Correct the"
                 + " login, or allow more connections. Reason: {}",
             e.getMessage());
