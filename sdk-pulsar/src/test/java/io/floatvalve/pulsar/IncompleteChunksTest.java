@@ -1,6 +1,7 @@
 package io.floatvalve.pulsar;
 
 import static io.floatvalve.pulsar.BrokerFixture.TIMEOUT;
+import static io.floatvalve.testkit.Eventually.eventually;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -106,6 +107,22 @@ final class IncompleteChunksTest {
       var received = Pattern.compile("received (\\d+)").matcher(log).results().findAny();
       assertThat(Integer.parseInt(received.orElseThrow().group(1)) + countRest(client))
           .isEqualTo(messages);
+    }
+  }
+
+  /** After a reconnect, a publisher can send the last chunks of a message a second time. */
+  @Test
+  void oldChunk_withoutItsFirstOne_leavesTheBacklog() throws Exception {
+    Clock earlier = Clock.offset(Clock.systemUTC(), Duration.ofDays(-2));
+    try (var client = PulsarClient.builder().serviceUrl(node.serviceUrl()).clock(earlier).build();
+        var producer = subscribeAndOpen(client, topic);
+        var messaging = BrokerFixture.builder(node.serviceUrl()).build()) {
+      ChunkedMessagesTest.sendChunk(producer, "stray", 1, 100);
+      producer.send(END);
+
+      assertThat(readToTheEnd(BrokerFixture.from(messaging, topic).ordered().pull())).isZero();
+
+      eventually().until(() -> BrokerFixture.backlog(node, topic) == 0);
     }
   }
 

@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
  * dies leaves such a message incomplete. The client's own limit of ten for each partition is
  * switched off, because it also drops good messages. Instead, the partition that holds the most
  * drops its oldest, but only while it has more than ten, and all together take more than three
- * quarters of the heap's size or of a lower {@code MaxDirectMemorySize}. The limit is that high
- * because the dropped messages may be good ones whose chunks are still arriving. As with the
+ * quarters of {@code MaxDirectMemorySize}, which is the heap's size by default. The limit is that
+ * high because the dropped messages may be good ones whose chunks are still arriving. As with the
  * client's limit, they stay unacknowledged, and come again after a reconnect.
  *
  * <p>Only the network thread of a consumer may drop its messages. So the consumers of another
@@ -65,7 +65,7 @@ final class ChunkMemory {
     return HOLDERS.stream().mapToLong(IncompleteMessages::bytes).sum() > Limit.BYTES;
   }
 
-  /** Returns the lower of the heap's size and the limit that the JVM's options set. */
+  /** Returns the limit of direct memory that the JVM's options set. */
   static long available(long heapBytes, List<String> options) {
     double direct = 0; // the JVM's value for "as large as the heap"
     for (String each : options) {
@@ -75,7 +75,7 @@ final class ChunkMemory {
         direct = Long.parseLong(size.group(1)) * Math.pow(1024, unit);
       }
     }
-    return direct == 0 ? heapBytes : Math.min(heapBytes, (long) direct);
+    return direct == 0 ? heapBytes : (long) direct;
   }
 
   /** Only a service with many incomplete messages pays for loading the management classes. */
