@@ -17,7 +17,7 @@ import java.util.List;
  * batches of 48 and 12 would otherwise alternate. If the second one waits for 0.2 s, it gets 60.
  *
  * <p>If a call takes longer with each further message, the batches of busy handlers would keep
- * growing until they time out. So a batch takes only as many messages as fit into half of the
+ * growing until they time out. So a batch takes unused turns only while it fits into half of the
  * {@code handlerTimeout}, at the pace of the last call.
  *
  * <p>Guarded by the consumer's lock.
@@ -27,8 +27,8 @@ public final class BatchTurns {
   private final RateLimits limits;
   private final PrefetchController prefetch;
   private final boolean takesBatches;
-  private long lastCallNanos = System.nanoTime();
   private final long halfTimeoutNanos; // 0 without a timeout
+  private long lastCallNanos = System.nanoTime();
   private long nanosPerMessage; // in the last call
   private long size; // of the open batch
   private boolean lastWasFull;
