@@ -51,7 +51,7 @@ final class Programs {
     Path jars = jarsOf(version, folder);
     ChildJvm jvm =
         ChildJvm.of(program, arguments)
-            .options("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+            .options("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:MetaspaceSize=256m")
             .classPath(classes + File.pathSeparator + classPathWith(jars));
     execute(jvm.builder().command(), folder, 3);
     assertThat(Path.of(Files.readString(folder.resolve(BeforeUpgrade.JAR_FILE)))).hasParent(jars);
