@@ -1,7 +1,10 @@
 package io.floatvalve.outages;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import io.floatvalve.testkit.DatabaseNode;
 import io.floatvalve.testkit.DatabaseProduct;
+import java.io.File;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -27,8 +30,12 @@ final class ShopDatabase implements AutoCloseable {
   private final boolean postgres;
 
   ShopDatabase(DatabaseProduct product) throws IOException, SQLException {
-    node = DatabaseNode.start(product);
     postgres = product == DatabaseProduct.POSTGRESQL;
+    assumeTrue(
+        new File(postgres ? "/usr/lib/postgresql" : "/usr/sbin/mariadbd").exists(),
+        "the database is missing: run testing/bin/install-"
+            + (postgres ? "postgresql" : "mariadb"));
+    node = DatabaseNode.start(product);
     if (postgres) {
       administer("create user shop", "create database shop owner shop");
     } else {

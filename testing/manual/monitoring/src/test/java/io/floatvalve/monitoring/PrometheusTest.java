@@ -3,6 +3,7 @@ package io.floatvalve.monitoring;
 import static io.floatvalve.testkit.Eventually.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.RabbitNode;
@@ -35,6 +36,8 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @Tag("long")
 final class PrometheusTest {
+  private static final String PROGRAM =
+      System.getenv().getOrDefault("FLOATVALVE_PROMETHEUS", "prometheus");
   private static final String CONFIGURATION =
       """
       global: {scrape_interval: 2s, evaluation_interval: 1s}
@@ -61,6 +64,7 @@ final class PrometheusTest {
   @Test
   @Timeout(600)
   void eachQuery_hasData_andEachAlertFindsItsProblem() throws Exception {
+    assumeTrue(isInstalled(), "FLOATVALVE_PROMETHEUS must be the path of the program prometheus");
     try (RabbitNode node = RabbitNode.startManaged()) {
       int fastPort = freePort();
       int slowPort = freePort();
@@ -138,6 +142,14 @@ final class PrometheusTest {
     return JsonMapper.shared().readTree(response.body());
   }
 
+  private static boolean isInstalled() throws InterruptedException {
+    try {
+      return new ProcessBuilder(PROGRAM, "--version").start().waitFor() == 0;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   private void startPrometheus(int firstPort, int secondPort) throws IOException {
     Path file =
         Files.writeString(
@@ -146,7 +158,7 @@ final class PrometheusTest {
     address = "127.0.0.1:" + freePort();
     start(
         new ProcessBuilder(
-            System.getenv().getOrDefault("FLOATVALVE_PROMETHEUS", "prometheus"),
+            PROGRAM,
             "--config.file=" + file,
             "--storage.tsdb.path=" + folder.resolve("data"),
             "--web.listen-address=" + address));
