@@ -88,6 +88,8 @@ final class WebOutageTest {
         clock.scheduleAtFixedRate(
             () -> clients.execute(() -> order(service)), 0, 1_000_000 / 300, MICROSECONDS);
     awaitAccepted(1_500);
+    // A cold service falls behind, and an outage would then also hold up its backlog of requests.
+    eventually().atMost(Duration.ofMinutes(2)).until(() -> probeMillis(service) < 100);
     return service;
   }
 
@@ -121,9 +123,7 @@ final class WebOutageTest {
             });
     long slowestProbe = 0;
     while (!recovery.isDone()) {
-      long start = System.nanoTime();
-      assertThat(service.get("/actuator/health/liveness")).startsWith("200 ");
-      slowestProbe = Math.max(slowestProbe, millisSince(start));
+      slowestProbe = Math.max(slowestProbe, probeMillis(service));
       Thread.sleep(100);
     }
     long[] rejected =
@@ -139,6 +139,12 @@ final class WebOutageTest {
         "Result: %s: slowest liveness probe %d ms, %d times 503 (median %d ms), resumed after %d ms%n",
         fault, slowestProbe, rejected.length, rejected[rejected.length / 2], recovery.get());
     assertThat(slowestProbe).isLessThan(3_000);
+  }
+
+  private static long probeMillis(Service service) throws Exception {
+    long start = System.nanoTime();
+    assertThat(service.get("/actuator/health/liveness")).startsWith("200 ");
+    return millisSince(start);
   }
 
   private void assertAcceptedOrdersArrive(Service service) throws Exception {
