@@ -52,7 +52,7 @@ final class Instance {
     long begin = System.nanoTime();
     library = connect.call();
     for (int i = 0; i < row.idleConsumers; i++) {
-      library.startIdleConsumer(names.empty());
+      library.listen(names.empty(), number -> {});
     }
     for (int i = 0; i < row.idlePublishers; i++) {
       var unused = library.openSender(names.empty());

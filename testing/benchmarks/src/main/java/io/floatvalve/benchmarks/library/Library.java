@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -35,6 +36,11 @@ public interface Library extends Closeable {
     }
   }
 
+  interface Requester {
+    /** Sends a request, and waits for its reply. */
+    void request(byte[] payload) throws Exception;
+  }
+
   /** The code of the application. It throws to have the messages delivered again. */
   interface Handler {
     void handle(List<Integer> numbers) throws IOException, InterruptedException;
@@ -55,10 +61,14 @@ public interface Library extends Closeable {
    * Publishes {@code progress.total()} messages, each at its planned time, and waits for the
    * confirms.
    */
-  void publish(String queue, byte[] payload, Progress progress) throws Exception;
+  default void publish(String queue, byte[] payload, Progress progress) throws Exception {
+    throw new UnsupportedOperationException();
+  }
 
   /** Consumes {@code progress.total()} messages. */
-  void consume(String queue, Progress progress) throws Exception;
+  default void consume(String queue, Progress progress) throws Exception {
+    throw new UnsupportedOperationException();
+  }
 
   /** Returns how many messages a run consumes. A very slow client gets fewer than the others. */
   default int messagesToConsume(int usual) {
@@ -78,9 +88,16 @@ public interface Library extends Closeable {
     throw new UnsupportedOperationException();
   }
 
-  /** Starts a consumer with default settings on a queue that stays empty. */
-  default void startIdleConsumer(String queue) throws IOException {
-    startConsumer(queue, numbers -> {});
+  /**
+   * Starts the simplest consumer, whose handler runs on a thread of the library and never fails.
+   */
+  default void listen(String queue, IntConsumer handler) throws IOException {
+    throw new UnsupportedOperationException();
+  }
+
+  /** Also starts to answer the requests. */
+  default Requester openRequester(String queue) throws IOException {
+    throw new UnsupportedOperationException();
   }
 
   /** Pauses or resumes the consumer that was started last. */

@@ -7,13 +7,16 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.Message;
 import org.apache.pulsar.client.api.Producer;
 import org.apache.pulsar.client.api.ProducerBuilder;
 import org.apache.pulsar.client.api.PulsarClient;
+import org.apache.pulsar.client.api.PulsarClientException;
 import org.apache.pulsar.client.api.SubscriptionInitialPosition;
 import org.apache.pulsar.client.api.SubscriptionType;
 import org.apache.pulsar.client.api.TypedMessageBuilder;
@@ -86,13 +89,7 @@ public final class PlainPulsar implements Library {
     }
     Producer<byte[]> producer = builder.create();
     producers.add(producer);
-    return number -> {
-      TypedMessageBuilder<byte[]> message = producer.newMessage().value(usage.payload(number));
-      String key = usage.key(number);
-      return usage
-          .keepIfWanted((key == null ? message : message.key(key)).sendAsync())
-          .handle((id, e) -> e == null);
-    };
+    return new ProducerSender(producer, usage);
   }
 
   @Override
@@ -112,8 +109,18 @@ public final class PlainPulsar implements Library {
   }
 
   @Override
-  public void startIdleConsumer(String topic) throws IOException {
-    subscribe(topic, numbers -> {}, SubscriptionType.Shared);
+  public void listen(String topic, IntConsumer handler) throws IOException {
+    client
+        .newConsumer()
+        .topic(topic)
+        .subscriptionName(Broker.SUBSCRIPTION)
+        .subscriptionType(SubscriptionType.Shared)
+        .messageListener(
+            (consumer, message) -> {
+              handler.accept(Payloads.numberOf(message.getData()));
+              var unused = consumer.acknowledgeAsync(message);
+            })
+        .subscribe();
   }
 
   @Override
@@ -160,6 +167,30 @@ public final class PlainPulsar implements Library {
       if (workers != null) {
         workers.stop();
       }
+    }
+  }
+
+  private record ProducerSender(Producer<byte[]> producer, Usage usage) implements Sender {
+    @Override
+    public CompletableFuture<Boolean> sendAsync(int number) {
+      return usage.keepIfWanted(message(number).sendAsync()).handle((id, e) -> e == null);
+    }
+
+    /** Unlike {@code sendAsync}, this does not wait for further messages of a batch. */
+    @Override
+    public boolean send(int number) {
+      try {
+        message(number).send();
+        return true;
+      } catch (PulsarClientException e) {
+        return false;
+      }
+    }
+
+    private TypedMessageBuilder<byte[]> message(int number) {
+      TypedMessageBuilder<byte[]> message = producer.newMessage().value(usage.payload(number));
+      String key = usage.key(number);
+      return key == null ? message : message.key(key);
     }
   }
 }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * message. It acknowledges several messages together. As a service, it has automatic recovery and a
  * pool of threads for the handlers.
  */
-final class PlainRabbit implements Library {
+public final class PlainRabbit implements Library {
   private final Usage usage;
   private final Connection connection;
   private final PlainHandlers handlers;
@@ -114,6 +115,27 @@ final class PlainRabbit implements Library {
                 delivery.getBody(),
                 succeeded -> settle(channel, delivery.getEnvelope().getDeliveryTag(), succeeded)),
         tag -> {});
+  }
+
+  @Override
+  public void listen(String queue, IntConsumer handler) throws IOException {
+    listen(connection.createChannel(), queue, handler);
+  }
+
+  public static void listen(Channel channel, String queue, IntConsumer handler) throws IOException {
+    channel.basicQos(250);
+    channel.basicConsume(
+        queue,
+        (tag, delivery) -> {
+          handler.accept(Payloads.numberOf(delivery.getBody()));
+          channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+        },
+        tag -> {});
+  }
+
+  @Override
+  public Requester openRequester(String queue) throws IOException {
+    return new PlainRequester(connection, queue);
   }
 
   private static void settle(Channel channel, long tag, boolean succeeded) {

@@ -7,8 +7,7 @@ import io.floatvalve.Messaging;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.PublishOutcome.Kind;
 import io.floatvalve.Publisher;
-import io.floatvalve.pulsar.PulsarMessaging;
-import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.benchmarks.broker.Address;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
@@ -48,8 +47,7 @@ final class Loop {
   }
 
   private static Loop ofFloatvalve(String url, String destination) {
-    Messaging messaging =
-        url.startsWith("amqp") ? RabbitMessaging.create(url) : PulsarMessaging.create(url);
+    Messaging messaging = new Address(url, null).connect();
     Publisher<byte[]> publisher = messaging.publisher(destination).open();
     return new Loop(
         payload -> publisher.publishAsync(payload).thenApply(PublishOutcome::kind),

@@ -1,18 +1,18 @@
 package io.floatvalve.benchmarks.start;
 
-import com.rabbitmq.client.ShutdownSignalException;
 import io.floatvalve.benchmarks.CpuTime;
 import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.benchmarks.library.FloatvalveLibrary;
+import io.floatvalve.benchmarks.library.Library;
+import io.floatvalve.benchmarks.library.Usage;
 import io.floatvalve.testkit.FaultProxy;
-import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
@@ -25,24 +25,28 @@ record Trial(Broker broker, boolean floatvalve, String name) {
   private static final int TRAFFIC_SECONDS = 4;
   private static final int LIMIT_SECONDS = 60;
 
-  private Service connect(Address address) throws Exception {
-    return floatvalve
-        ? new Service.OfFloatvalve(address.connect())
-        : Service.withPlainClient(address);
+  private Library connect(Address address) throws Exception {
+    Usage usage = new Usage().throughExchanges().deadLettersForListeners(true);
+    if (floatvalve) {
+      return new FloatvalveLibrary(address.connect(), usage);
+    }
+    return address.isPulsar()
+        ? Library.plain(address, usage)
+        : DeclaringAmqpClient.connect(address.url());
   }
 
   /** Returns the time of one start in round trips, once the connections are open. */
   List<Double> start(boolean withPublisher) throws Exception {
     Broker.Detour detour = broker.openDetour();
-    try (Service service = connect(detour.address())) {
-      service.consume(name, payload -> {});
-      service.publisher(name);
+    try (Library service = connect(detour.address())) {
+      service.listen(name, number -> {});
+      service.openSender(name);
       detour.withRoundTrip(ROUND_TRIP);
       long begin = System.nanoTime();
       for (int i = 0; i < CONSUMERS; i++) {
-        service.consume(name + i, payload -> {});
+        service.listen(name + i, number -> {});
         if (withPublisher) {
-          service.publisher(name + i);
+          service.openSender(name + i);
         }
       }
       double millis = millisSince(begin);
@@ -56,19 +60,19 @@ record Trial(Broker broker, boolean floatvalve, String name) {
   /** Returns the seconds from a cut until each consumer has a new message from its publisher. */
   List<Double> reconnect() throws Exception {
     Broker.Detour detour = broker.openDetour();
-    byte[] payload = stamped(System.nanoTime());
-    Map<String, Service.Sender> missing = new ConcurrentHashMap<>();
-    try (Service service = connect(detour.address())) {
+    int fresh = ThreadLocalRandom.current().nextInt(); // Earlier rounds may have left messages.
+    Map<String, Library.Sender> missing = new ConcurrentHashMap<>();
+    try (Library service = connect(detour.address())) {
       for (int i = 0; i < CONSUMERS; i++) {
         String queue = name + i;
-        service.consume(
+        service.listen(
             queue,
             received -> {
-              if (Arrays.equals(received, payload)) {
+              if (received == fresh) {
                 missing.remove(queue);
               }
             });
-        missing.put(queue, service.publisher(queue));
+        missing.put(queue, service.openSender(queue));
       }
       Thread.sleep(500);
       detour.withRoundTrip(ROUND_TRIP).proxy().cut(FaultProxy.Cut.RESET);
@@ -78,7 +82,7 @@ record Trial(Broker broker, boolean floatvalve, String name) {
           throw new TimeoutException("no message has arrived in " + missing.keySet());
         }
         Thread.sleep(50);
-        missing.values().forEach(each -> trySend(each, payload));
+        missing.values().forEach(each -> send(each, fresh));
       }
       detour.withRoundTrip(Duration.ZERO);
       return List.of(millisSince(begin) / 1e3);
@@ -87,19 +91,16 @@ record Trial(Broker broker, boolean floatvalve, String name) {
     }
   }
 
-  private static void trySend(Service.Sender sender, byte[] payload) {
-    try {
-      sender.send(payload);
-    } catch (IOException | ShutdownSignalException e) {
-      // The plain client throws until it has reconnected.
-    }
+  /** Does not wait for the confirm. */
+  private static void send(Library.Sender sender, int number) {
+    var unused = sender.sendAsync(number);
   }
 
   /** Returns the seconds to connect, publish one message and close. */
   List<Double> shortJob() throws Exception {
     long begin = System.nanoTime();
-    try (Service service = connect(broker.address())) {
-      service.publisher(name).send(stamped(begin));
+    try (Library service = connect(broker.address())) {
+      send(service.openSender(name), micros(begin));
     }
     return List.of(millisSince(begin) / 1e3);
   }
@@ -108,25 +109,25 @@ record Trial(Broker broker, boolean floatvalve, String name) {
   List<Double> traffic(int perSecond) throws Exception {
     Recorder latencies = new Recorder(2);
     Semaphore handled = new Semaphore(0);
-    try (Service service = connect(broker.address())) {
-      service.consume(
+    try (Library service = connect(broker.address())) {
+      service.listen(
           name,
-          payload -> {
-            latencies.recordValue(System.nanoTime() - ByteBuffer.wrap(payload).getLong());
+          due -> {
+            latencies.recordValue(Integer.toUnsignedLong(micros(System.nanoTime()) - due));
             handled.release();
           });
-      Service.Sender sender = service.publisher(name);
+      Library.Sender sender = service.openSender(name);
       sendPaced(sender, perSecond, perSecond, handled);
       latencies.reset();
       CpuTime before = CpuTime.now();
       sendPaced(sender, perSecond, TRAFFIC_SECONDS * perSecond, handled);
       return List.of(
           (double) CpuTime.now().threadNanosSince(before) / (TRAFFIC_SECONDS * 1e7),
-          (double) latencies.getIntervalHistogram().getValueAtPercentile(50) / 1e6);
+          (double) latencies.getIntervalHistogram().getValueAtPercentile(50) / 1e3);
     }
   }
 
-  private static void sendPaced(Service.Sender sender, int perSecond, int count, Semaphore handled)
+  private static void sendPaced(Library.Sender sender, int perSecond, int count, Semaphore handled)
       throws Exception {
     long begin = System.nanoTime();
     for (int i = 0; i < count; i++) {
@@ -134,15 +135,16 @@ record Trial(Broker broker, boolean floatvalve, String name) {
       while (due - System.nanoTime() > 0) {
         LockSupport.parkNanos(due - System.nanoTime());
       }
-      sender.send(stamped(due));
+      send(sender, micros(due));
     }
     if (!handled.tryAcquire(count, LIMIT_SECONDS, TimeUnit.SECONDS)) {
       throw new TimeoutException("some messages were not handled");
     }
   }
 
-  private static byte[] stamped(long nanos) {
-    return ByteBuffer.allocate(100).putLong(nanos).array();
+  /** Returns a time as the number of a message. It overflows, which leaves differences right. */
+  private static int micros(long nanos) {
+    return (int) TimeUnit.NANOSECONDS.toMicros(nanos);
   }
 
   private static double millisSince(long nanos) {

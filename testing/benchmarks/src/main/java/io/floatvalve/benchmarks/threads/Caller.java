@@ -3,9 +3,13 @@ package io.floatvalve.benchmarks.threads;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.floatvalve.benchmarks.broker.Address;
+import io.floatvalve.benchmarks.library.FloatvalveLibrary;
+import io.floatvalve.benchmarks.library.Library;
+import io.floatvalve.benchmarks.library.Usage;
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
-import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -21,11 +25,17 @@ final class Caller {
 
   private Caller() {}
 
-  /** Takes the URL of the broker, whether to use the plain client, and the {@link Row.Use}. */
+  /**
+   * Takes the URL of the broker, a queue, whether to use the plain client, and the {@link Row.Use}.
+   */
   public static void main(String[] args) throws Exception {
-    Client client = connect(new Address(args[0], null), Boolean.parseBoolean(args[1]));
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> close(client)));
-    Client.Call call = prepare(client, Row.Use.valueOf(args[2]));
+    Address broker = new Address(args[0], null);
+    Library library =
+        Boolean.parseBoolean(args[2])
+            ? Library.plain(broker, new Usage().blockIfQueueFull(true))
+            : new FloatvalveLibrary(broker.connect(), new Usage());
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> close(library)));
+    Callable<Boolean> call = prepare(library, args[1], Row.Use.valueOf(args[3]));
     System.out.println("ready");
     var input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
@@ -34,30 +44,28 @@ final class Caller {
     Runtime.getRuntime().halt(0);
   }
 
-  private static Client connect(Address broker, boolean plain) throws Exception {
-    String queue = "threads-" + UUID.randomUUID();
-    if (!plain) {
-      return new FloatvalveClient(broker, queue);
-    }
-    return broker.isPulsar()
-        ? new PlainPulsarClient(broker.url(), queue)
-        : new PlainRabbitClient(broker.url(), queue);
-  }
-
-  private static Client.Call prepare(Client client, Row.Use use) throws Exception {
-    Runnable exit = () -> System.exit(0);
+  /** Returns a call that says whether it has succeeded. */
+  private static Callable<Boolean> prepare(Library library, String queue, Row.Use use)
+      throws IOException {
+    Library.Sender sender = library.openSender(queue);
     return switch (use) {
-      case PUBLISH -> client::publish;
-      case REQUEST -> client.openRequester();
-      case EXIT_IN_CALLBACK -> payload -> client.publishAsync(payload, exit);
+      case PUBLISH -> () -> sender.send(0);
+      case REQUEST -> {
+        Library.Requester requester = library.openRequester(queue);
+        yield () -> {
+          requester.request(new byte[PAYLOAD_BYTES]);
+          return true;
+        };
+      }
+      case EXIT_IN_CALLBACK -> () -> sender.sendAsync(0).thenRun(() -> System.exit(0)).isDone();
       case EXIT_IN_HANDLER -> {
-        client.consume(exit);
-        yield client::publish;
+        library.listen(queue, number -> System.exit(0));
+        yield () -> sender.send(0);
       }
     };
   }
 
-  private static int countFailures(Row row, Client.Call call) throws Exception {
+  private static int countFailures(Row row, Callable<Boolean> call) throws Exception {
     CountDownLatch started = new CountDownLatch(row.threads);
     AtomicInteger succeeded = new AtomicInteger();
     ExecutorService threads = row.isVirtual() ? virtualThreads() : Executors.newCachedThreadPool();
@@ -67,8 +75,7 @@ final class Caller {
               () -> {
                 started.countDown();
                 started.await(); // or the first callers would be done before the last ones exist
-                for (int n = 0; n < row.callsOfEach; n++) {
-                  call.run(new byte[PAYLOAD_BYTES]);
+                for (int n = 0; n < row.callsOfEach && call.call(); n++) {
                   succeeded.incrementAndGet();
                 }
                 return row;
@@ -85,9 +92,9 @@ final class Caller {
         Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
   }
 
-  private static void close(Client client) {
+  private static void close(Library library) {
     try {
-      client.close();
+      library.close();
     } catch (Exception e) {
       System.err.println("The client could not be closed: " + e);
     }

@@ -2,12 +2,16 @@ package io.floatvalve.benchmarks.threads;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.floatvalve.benchmarks.broker.Broker;
+import io.floatvalve.rabbitmq.RabbitMessaging;
+import io.floatvalve.rabbitmq.RabbitQueue;
 import io.floatvalve.testkit.ChildJvm;
 import io.floatvalve.testkit.ChildProcesses;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -22,9 +26,16 @@ final class CallerProcess implements AutoCloseable {
   private final List<Double> seconds = new ArrayList<>();
   private int failures;
 
-  CallerProcess(String classPath, String url, boolean plain, Row.Use use) throws IOException {
+  CallerProcess(String classPath, Broker broker, boolean plain, Row.Use use) throws Exception {
+    String queue = "threads-" + UUID.randomUUID();
+    if (broker.kind() == Broker.Kind.RABBIT) {
+      try (var messaging = RabbitMessaging.create(broker.address().url())) {
+        messaging.declare(RabbitQueue.classic(queue));
+      }
+    }
     process =
-        ChildJvm.of(Caller.class, url, Boolean.toString(plain), use.name())
+        ChildJvm.of(
+                Caller.class, broker.address().url(), queue, Boolean.toString(plain), use.name())
             .classPath(classPath)
             .options("-Xms512m", "-Xmx512m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off")
             // In a run of seconds, the work of the optimising compiler would decide the times.

@@ -58,7 +58,7 @@ public final class ThreadsCommand implements Callable<Integer> {
   }
 
   private void measure(Broker broker, Release release, Map<Row.Use, List<CallerProcess>> processes)
-      throws IOException {
+      throws Exception {
     // Slow exits only wait, so they overlap.
     Map<Row, List<CompletableFuture<String>>> exits = new EnumMap<>(Row.class);
     for (Row row : rows) {
@@ -67,11 +67,10 @@ public final class ThreadsCommand implements Callable<Integer> {
       }
       List<CallerProcess> libraries = processes.computeIfAbsent(row.use, use -> new ArrayList<>());
       if (libraries.isEmpty()) {
-        String url = broker.address().url();
         String current = System.getProperty("java.class.path");
-        libraries.add(new CallerProcess(current, url, true, row.use));
-        libraries.add(new CallerProcess(release.classPath(), url, false, row.use));
-        libraries.add(new CallerProcess(current, url, false, row.use));
+        libraries.add(new CallerProcess(current, broker, true, row.use));
+        libraries.add(new CallerProcess(release.classPath(), broker, false, row.use));
+        libraries.add(new CallerProcess(current, broker, false, row.use));
       }
       if (row.exits()) {
         for (CallerProcess each : libraries) {
