@@ -51,10 +51,35 @@ final class LargeServiceTest {
     assertThat(rows.get(0))
         .startsWith("worker-70</b> <i class=\"badge\">1<")
         .contains(CHART, "class=\"band\"");
-    assertThat(rows.subList(1, 300))
+    assertThat(rows.subList(0, 5)).allMatch(row -> row.contains(CHART));
+    assertThat(rows.subList(5, 300))
         .filteredOn(row -> row.contains(CHART))
-        .hasSize(19)
+        .hasSize(15)
         .allMatch(row -> nameOf(row).endsWith("9") && !row.contains("class=\"band\""));
+  }
+
+  @Test
+  void incidentBesideOneThatAffectsMany_hasAChart() throws IOException {
+    IntFunction<String> interval =
+        i ->
+            repeat(25, n -> calls("q" + n, i, i >= 10 && i < 20 ? 200 : 5))
+                + calls("late", i, i / 2 == 20 ? 300 : 5);
+
+    logs.output(logs.file("a.hlog", repeat(50, interval)));
+
+    assertThat(rows().get(25)).startsWith("late<").contains(CHART);
+  }
+
+  @Test
+  void comparison_beginsWithTheLargestIncrease() throws IOException {
+    String slow = repeat(25, n -> calls("q" + n, 0, 300));
+
+    logs.output(
+        logs.file("a.hlog", slow + calls("changed", 0, 40) + calls("quick", 0, 9)),
+        "--compare",
+        logs.file("b.hlog", slow + calls("changed", 0, 20) + calls("quick", 0, 1)));
+
+    assertThat(rows().get(0)).startsWith("changed<").contains(CHART);
   }
 
   @Test
@@ -122,7 +147,7 @@ final class LargeServiceTest {
         "--compare",
         logs.file("b.hlog", calls("q0", 0, 20) + calls("gone", 0, 900)));
 
-    assertThat(rows().get(0)).startsWith("q0<").contains("p99 +50 % from 20.0 ms");
+    assertThat(rows().get(10)).startsWith("q0<").contains("p99 +50 % from 20.0 ms");
     assertThat(rows().get(11))
         .startsWith("gone</b> <small>consumer: handler · only in the baseline");
   }

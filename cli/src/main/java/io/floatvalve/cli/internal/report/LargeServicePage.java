@@ -21,6 +21,9 @@ final class LargeServicePage {
   /** The charts of one consumer take about 70 kB. */
   private static final int MAX_CHARTED = 20;
 
+  /** Readers open these first, so they always have charts. */
+  private static final int FIRST_ROWS = 5;
+
   private final Recording run;
   private final Recording baseline;
   private final Summary summary;
@@ -36,23 +39,36 @@ final class LargeServicePage {
   }
 
   void addTo(Page page, Collection<List<SeriesName>> stagesOfOwners) {
-    List<Owner> owners = stagesOfOwners.stream().map(each -> Owner.of(each, run, summary)).toList();
-    List<Owner> charted =
-        owners.stream().sorted(Owner.TROUBLED_THEN_BUSIEST).limit(MAX_CHARTED).toList();
+    List<Owner> owners =
+        stagesOfOwners.stream()
+            .map(each -> Owner.of(each, run, baseline, summary))
+            .sorted(Owner.TROUBLED_THEN_SLOWEST)
+            .toList();
+    List<Owner> charted = charted(owners);
     page.heading(Html.count(owners.size()) + " publishers and consumers");
     page.paragraph(
         "soft",
-        "The troubled ones come first, then those with the highest p99. Open a row to see its stages."
+        "The troubled ones come first, then those "
+            + (baseline.names().isEmpty() ? "with the highest p99." : "whose p99 has grown most.")
+            + " Open a row to see its stages."
             + (charted.size() == owners.size()
                 ? ""
                 : " Only "
                     + MAX_CHARTED
-                    + " have charts: the most troubled, then the busiest. To chart others, select them with --tag NAME."));
+                    + " have charts: the first rows, the troubled ones and the busiest. To chart others, select them with --tag NAME."));
     Overview overview = new Overview();
-    owners.stream()
-        .sorted(Owner.TROUBLED_THEN_SLOWEST)
-        .forEach(owner -> addRow(overview, owner, charted.contains(owner)));
+    owners.forEach(owner -> addRow(overview, owner, charted.contains(owner)));
     page.addHtml(overview.toHtml());
+  }
+
+  /** Each incident gets one row with charts first, or one that affects many would take them all. */
+  private List<Owner> charted(List<Owner> rows) {
+    List<Owner> wanted = new ArrayList<>(rows.stream().limit(FIRST_ROWS).toList());
+    for (Summary.Row incident : incidents) {
+      rows.stream().filter(each -> incident.affects(each.shown())).limit(1).forEach(wanted::add);
+    }
+    rows.stream().sorted(Owner.TROUBLED_THEN_BUSIEST).forEach(wanted::add);
+    return wanted.stream().distinct().limit(MAX_CHARTED).toList();
   }
 
   private void addRow(Overview overview, Owner owner, boolean hasCharts) {

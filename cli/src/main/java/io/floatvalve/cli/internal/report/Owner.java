@@ -11,6 +11,7 @@ import java.util.List;
  * A publisher or consumer, with what decides its place on the page of a large service.
  *
  * @param shown the stage that stands for it, which also gives the number of messages and the p99
+ * @param p99 in milliseconds, less that of the baseline if it is there
  * @param incidentSeconds how long its incidents lasted, also those that are not listed
  */
 record Owner(
@@ -31,14 +32,16 @@ record Owner(
       BY_TROUBLE.thenComparingLong(Owner::messages).reversed();
 
   /** Some of the stages, or all, may be only in the baseline. */
-  static Owner of(List<SeriesName> stages, Recording run, Summary summary) {
+  static Owner of(List<SeriesName> stages, Recording run, Recording baseline, Summary summary) {
     List<SeriesName> ofRun = stages.stream().filter(run::has).toList();
     SeriesName shown = wholeStage(ofRun.isEmpty() ? stages : ofRun);
+    double p99 = run.has(shown) ? run.get(shown).millisAt(99) : 0;
+    double before = baseline.has(shown) ? baseline.get(shown).millisAt(99) : 0;
     return new Owner(
         stages,
         shown,
         run.has(shown) ? run.get(shown).count() : 0,
-        run.has(shown) ? run.get(shown).millisAt(99) : 0,
+        p99 - before,
         summary.incidentSeconds(shown),
         summary.instancesOf(shown));
   }
