@@ -28,6 +28,18 @@ record PublisherContext(
     PublisherThreads threads,
     Ticker.Entry ticks,
     Consumer<Event> events) {
+  @Override
+  public OutcomeCounter outcomes() {
+    assert lock.isHeld();
+    return outcomes;
+  }
+
+  @Override
+  public RateMonitor throttling() {
+    assert lock.isHeld();
+    return throttling;
+  }
+
   void report(Event.Type type, String text) {
     events.accept(Events.of(type, name, text));
   }

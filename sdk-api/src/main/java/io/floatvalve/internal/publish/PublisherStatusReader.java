@@ -12,7 +12,6 @@ import io.floatvalve.internal.health.PublisherStatus.InFlight;
 import io.floatvalve.internal.health.PublisherStatus.Outcomes;
 import io.floatvalve.internal.health.PublisherStatus.Queued;
 import io.floatvalve.internal.health.PublisherStatus.Window;
-import io.floatvalve.internal.health.RateMonitor;
 import io.floatvalve.internal.health.Throttle;
 import io.floatvalve.internal.rate.Peaks;
 import java.time.Duration;
@@ -33,7 +32,6 @@ final class PublisherStatusReader {
   private final PublisherLock lock;
   private final PublisherChannels channels;
   private final SendQueue queue;
-  private final RateMonitor throttling;
   private final PublisherHistory history;
   private final BrokerStatisticsReader statistics;
   private final SendQueueAdmission admission;
@@ -53,7 +51,6 @@ final class PublisherStatusReader {
     this.lock = context.lock();
     this.channels = context.channels();
     this.queue = context.queue();
-    this.throttling = context.throttling();
     this.history = history;
     this.statistics = statistics;
     this.admission = admission;
@@ -78,7 +75,7 @@ final class PublisherStatusReader {
             queue.size(),
             queue.bytes(),
             admission.waiters(),
-            throttling.isWaitingForRateLimit(now)),
+            context.throttling().isWaitingForRateLimit(now)),
         inFlight(channel, now),
         window(channel),
         new Outcomes(
@@ -136,13 +133,13 @@ final class PublisherStatusReader {
     lock.lock();
     try {
       status = status(now);
-      throttle = throttling.throttle(now);
+      throttle = context.throttling().throttle(now);
       boolean pausing =
           status.inFlight().messages() > 0 && channels.latest().window().backlog().isPausing(now);
       if (throttle.level() == Throttle.Level.NONE && pausing) {
         throttle = Throttle.PAUSE;
       }
-      peaks = throttling.peaks(now);
+      peaks = context.throttling().peaks(now);
       outage =
           status.state() == PublisherStatus.State.OPEN
               ? channels.latest().outage().finding()
