@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pulsar.client.api.CryptoKeyReader;
 import org.apache.pulsar.client.api.EncryptionKeyInfo;
 import org.apache.pulsar.client.api.ProducerAccessMode;
+import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.Schema;
 import org.apache.pulsar.client.api.SubscriptionType;
 import org.junit.jupiter.api.AfterEach;
@@ -138,10 +139,14 @@ final class FailedOpeningTest {
     ConnectionCountTest.awaitConnections(proxy, 1);
   }
 
-  /** The statistics of a topic do not show the producers that wait. */
   @Test
-  void publisher_thatWaitsForExclusiveAccess_hasOneProducerInLine() throws Exception {
-    rejectProducers(topic, "taken");
+  void secondStandby_takesOver_afterItsTopicWasUnloaded() throws Exception {
+    PulsarClient earlier = PulsarClient.builder().serviceUrl(node.serviceUrl()).build();
+    others.add(earlier);
+    var waiting =
+        earlier.newProducer().topic(topic).accessMode(ProducerAccessMode.WaitForExclusive);
+    waiting.clone().create();
+    var unusedFirstStandby = waiting.clone().createAsync();
     try (PulsarMessaging impatient =
         watch(
             ((MessagingBuilder) BrokerFixture.builder(proxy))
@@ -152,11 +157,12 @@ final class FailedOpeningTest {
               .publisher(topic)
               .configureProducer(each -> each.accessMode(ProducerAccessMode.WaitForExclusive))
               .open();
-      // An attempt sends a lookup every 50 ms, and ends after at most 48 of them.
-      eventually().until(() -> requests("PARTITIONED_METADATA") > 100);
-      assertThat(requests("PRODUCER")).isOne();
+      eventually().until(() -> requests("PARTITIONED_METADATA") > 10);
 
-      others.remove(0).close();
+      // The broker never answers the request of the second producer in line.
+      node.rest().unloadTopic(topic);
+      earlier.shutdown();
+
       publisher.publish(new byte[1]);
 
       assertThat(producers(topic)).isOne();

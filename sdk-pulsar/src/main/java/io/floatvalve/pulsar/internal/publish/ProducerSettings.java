@@ -4,9 +4,7 @@ import io.floatvalve.pulsar.internal.client.NativeSettings;
 import io.floatvalve.pulsar.internal.client.ProducerLimits;
 import io.floatvalve.pulsar.internal.message.EncodedSchema;
 import java.time.Duration;
-import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pulsar.client.api.BatcherBuilder;
@@ -42,8 +40,6 @@ public final class ProducerSettings {
   private final @Nullable Schema<?> schema;
   private final Duration timeout;
   private final NativeSettings<ProducerBuilder<?>> custom;
-  private final Queue<ProducerOpening> waiting = new ConcurrentLinkedQueue<>();
-  private volatile boolean waitsForAccess;
   private volatile boolean opened;
   private volatile boolean partitioned;
 
@@ -88,32 +84,6 @@ public final class ProducerSettings {
     partitioned = partitions > 0;
   }
 
-  /**
-   * Must be called when an attempt has failed. A producer that waits for exclusive access stays in
-   * line at the broker, so it is kept for the next attempt, which would otherwise add another one.
-   */
-  public void abandon(ProducerOpening opening) {
-    if (!waitsForAccess) {
-      opening.discard();
-      return;
-    }
-    waiting.add(opening);
-    var unused =
-        opening
-            .producer()
-            .whenComplete(
-                (producer, failure) -> {
-                  if (waiting.remove(opening)) {
-                    opening.discard();
-                  }
-                });
-  }
-
-  /** Returns the producer of an earlier attempt that still waits for exclusive access, or null. */
-  public @Nullable ProducerOpening takeWaiting() {
-    return waiting.poll();
-  }
-
   /** The broker would create a deleted topic without its partitions. */
   public boolean mayCreateTopic() {
     return !partitioned;
@@ -129,7 +99,6 @@ public final class ProducerSettings {
     NativeSettings.Values set =
         custom.applyTo(b, defaults -> defaults.batcherBuilder(BatcherBuilder.KEY_BASED));
     ProducerAccessMode access = set.get("accessMode", ProducerAccessMode.Shared);
-    waitsForAccess = access == ProducerAccessMode.WaitForExclusive;
     boolean exclusive = access != ProducerAccessMode.Shared;
     if (opened && access == ProducerAccessMode.ExclusiveWithFencing) {
       b.accessMode(ProducerAccessMode.Exclusive);
