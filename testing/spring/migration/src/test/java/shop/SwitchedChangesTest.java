@@ -183,6 +183,28 @@ final class SwitchedChangesTest extends SwitchFixture {
     eventually().until(() -> calls.containsAll(numbers(100)));
   }
 
+  @Test
+  void waitForTheCallsOfAReplacedConsumer_doesNotUseUpTheHandlerTimeout() throws Exception {
+    client.send(queue, numbers(5));
+    var container =
+        service(true)
+            .with(SIMPLE + "concurrency=4", SIMPLE + "prefetch=1", property("handler-timeout=3s"))
+            .start(
+                queue,
+                body -> {
+                  calls.add(body);
+                  Thread.sleep(2_000);
+                  calls.add("ended");
+                })
+            .container();
+    awaitCalls(4);
+
+    container.setConcurrentConsumers(2);
+
+    eventually().until(() -> calls.stream().filter("ended"::equals).count() == 5);
+    assertThat(calls).as("no call was interrupted and repeated").hasSize(10);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void activeConsumerCount_isZero_whileTheBrokerIsAway(boolean switched) throws Exception {

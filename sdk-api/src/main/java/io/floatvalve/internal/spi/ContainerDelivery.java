@@ -6,11 +6,18 @@ import org.jspecify.annotations.Nullable;
  * What Spring's listener container needs of a delivery, because it decides about failures itself.
  */
 public interface ContainerDelivery {
+  interface Wait {
+    void run() throws InterruptedException;
+  }
+
   /**
    * Leaves the message to the broker when the handler has returned. The consumer's own settings for
    * outages, attempts and dead letters take precedence.
    */
   void reject(Rejection how, @Nullable Throwable cause);
+
+  /** Runs a wait that precedes the listener's call. The {@code handlerTimeout} begins after it. */
+  void awaitBeforeCall(Wait wait) throws InterruptedException;
 
   /** Lets the latency log count the failure of this call as one of decoding. */
   void markUndecodable();

@@ -67,7 +67,7 @@ public final class TimedCall {
     restart(ofPart, Thread.currentThread());
   }
 
-  /** Stops the clock until {@link #endPart}, while the next part waits for a rate limit. */
+  /** Stops the clock until {@link #endPart}, while the next part waits for its turn. */
   public synchronized void suspend() {
     state = State.SUSPENDED;
   }
