@@ -64,7 +64,7 @@ public final class MaxOutage {
       return "a failure counts towards maxAttempts only while other messages succeed";
     }
     if (!hasLastAttempt) {
-      return "maxOutage has no effect without deadLetter or discardFailed";
+      return "maxOutage never ends without deadLetter or discardFailed";
     }
     if (firstNanos == null) {
       return "maxOutage begins when a call for one message alone fails, and not a whole batch";
