@@ -38,8 +38,9 @@ import org.springframework.util.function.SingletonSupplier;
  * Measures a listener on Spring's consumers and on Floatvalve's. See {@code
  * testing/spring/figures}.
  */
-record SwitchFigures(RabbitNode broker, PlainClient client) {
+record SwitchFigures(RabbitNode broker, PlainClient client, int prefetch) {
   private static final int ROUNDS = 5;
+  private static final int DEFAULT_PREFETCH = 250;
 
   enum Setup {
     SPRING,
@@ -59,7 +60,7 @@ record SwitchFigures(RabbitNode broker, PlainClient client) {
   public static void main(String[] names) throws Exception {
     try (var broker = RabbitNode.start();
         var client = new PlainClient(broker)) {
-      var figures = new SwitchFigures(broker, client);
+      var figures = new SwitchFigures(broker, client, DEFAULT_PREFETCH);
       System.out.println("RabbitMQ " + broker.version());
       for (String name : names) {
         switch (name) {
@@ -68,6 +69,8 @@ record SwitchFigures(RabbitNode broker, PlainClient client) {
           case "rate-quorum" -> figures.printRates("quorum", 1, 30_000, Sends.NOTHING);
           case "replies" -> figures.printRates("classic", 1, 20_000, Sends.REPLIES);
           case "forwards" -> figures.printRates("classic", 1, 20_000, Sends.FORWARDS);
+          case "forwards-1" ->
+              new SwitchFigures(broker, client, 1).printRates("classic", 1, 5_000, Sends.FORWARDS);
           case "fleet" -> {
             for (Setup each : EnumSet.range(Setup.SPRING, Setup.SWITCHED)) {
               figures.printFleet(each);
@@ -88,7 +91,7 @@ record SwitchFigures(RabbitNode broker, PlainClient client) {
     var service = new ListenerService(broker.port(), setup == Setup.SWITCHED);
     LoggingSystem.get(getClass().getClassLoader()).setLogLevel(null, LogLevel.OFF);
     return service
-        .with(SIMPLE + "prefetch=" + (setup == Setup.TUNED_SPRING ? 1 : 250))
+        .with(SIMPLE + "prefetch=" + (setup == Setup.TUNED_SPRING ? 1 : prefetch))
         .customize(
             container -> {
               container.setReceiveTimeout(50);
