@@ -170,6 +170,21 @@ final class MaxOutageTest {
     assertThat(service.jobs).allMatch(job -> job.handled && job.attempt == 1);
   }
 
+  /** Such messages pile up, and would take the place of good ones if they came every 30 s. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void consumerWithoutDeadLetters_retriesABadMessageLessAndLessOften(boolean hasMaxOutage) {
+    List<Double> calls = new ArrayList<>();
+    service.fails = job -> job.number == 0 && calls.add(Time.now());
+    var builder = time.broker.connect().consumer(QUEUE).backOffOn(RejectedExecutionException.class);
+    service.start(
+        hasMaxOutage ? builder.maxOutage(Duration.ofMinutes(1)) : builder, Handler.BLOCKING);
+
+    publish(1_000, 2, 10);
+
+    assertThat(calls).filteredOn(at -> at > 200).as("the last retry delay is 5 min").hasSize(1);
+  }
+
   @Test
   void findingAfterTheTime_doesNotAdviseBackOffOn() {
     service.fails = job -> true;

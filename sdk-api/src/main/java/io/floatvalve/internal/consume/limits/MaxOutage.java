@@ -15,9 +15,7 @@ import org.jspecify.annotations.Nullable;
  * BackOffRule}, which still decides how far the consumer slows down.
  *
  * <p>Only a call for the message alone begins its time, or uses an attempt. If a whole batch fails,
- * another message may be the cause. A consumer that never gives a message up counts no such
- * failure, because the growing retry delays would only make it wait beyond the outage. Guarded by
- * the consumer's lock.
+ * another message may be the cause. Guarded by the consumer's lock.
  */
 public final class MaxOutage {
   private final @Nullable Duration limit;
@@ -36,7 +34,7 @@ public final class MaxOutage {
       if (d.result() == Result.OUTAGE_FAILURE) {
         long first = d.beginOutage(now);
         latestFirstNanos = first;
-        if (hasLastAttempt && nanosLeft(limit, first, now) <= 0) {
+        if (nanosLeft(limit, first, now) <= 0) {
           d.countOutageFailure();
         }
       }
@@ -63,9 +61,6 @@ public final class MaxOutage {
     if (limit == null) {
       return "a failure counts towards maxAttempts only while other messages succeed";
     }
-    if (!hasLastAttempt) {
-      return "maxOutage never ends without deadLetter or discardFailed";
-    }
     if (firstNanos == null) {
       return "maxOutage begins when a call for one message alone fails, and not a whole batch";
     }
@@ -79,10 +74,10 @@ public final class MaxOutage {
 
   /** Says which settings limit the time for which one message blocks others. */
   public String advice() {
-    if (limit == null) {
-      return hasLastAttempt ? "set maxOutage" : "set maxOutage and deadLetter";
+    if (limit != null) {
+      return "shorten maxOutage";
     }
-    return hasLastAttempt ? "shorten maxOutage" : "set deadLetter";
+    return hasLastAttempt ? "set maxOutage" : "set deadLetter together with maxOutage";
   }
 
   boolean isSet() {
