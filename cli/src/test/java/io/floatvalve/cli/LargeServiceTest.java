@@ -147,7 +147,7 @@ final class LargeServiceTest {
         "--compare",
         logs.file("b.hlog", calls("q0", 0, 20) + calls("gone", 0, 900)));
 
-    assertThat(rows().get(10)).startsWith("q0<").contains("p99 +50 % from 20.0 ms");
+    assertThat(rows().get(0)).startsWith("q0<").contains("p99 +50 % from 20.0 ms");
     assertThat(rows().get(11))
         .startsWith("gone</b> <small>consumer: handler · only in the baseline");
   }

@@ -11,7 +11,7 @@ import java.util.List;
  * A publisher or consumer, with what decides its place on the page of a large service.
  *
  * @param shown the stage that stands for it, which also gives the number of messages and the p99
- * @param p99 in milliseconds, less that of the baseline if it is there
+ * @param p99 in milliseconds, or its growth if there is a baseline. One that is new has not grown
  * @param incidentSeconds how long its incidents lasted, also those that are not listed
  */
 record Owner(
@@ -36,12 +36,13 @@ record Owner(
     List<SeriesName> ofRun = stages.stream().filter(run::has).toList();
     SeriesName shown = wholeStage(ofRun.isEmpty() ? stages : ofRun);
     double p99 = run.has(shown) ? run.get(shown).millisAt(99) : 0;
+    boolean isNew = !baseline.names().isEmpty() && !baseline.has(shown);
     double before = baseline.has(shown) ? baseline.get(shown).millisAt(99) : 0;
     return new Owner(
         stages,
         shown,
         run.has(shown) ? run.get(shown).count() : 0,
-        p99 - before,
+        isNew ? 0 : p99 - before,
         summary.incidentSeconds(shown),
         summary.instancesOf(shown));
   }
