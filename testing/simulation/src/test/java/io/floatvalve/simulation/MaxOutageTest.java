@@ -186,6 +186,21 @@ final class MaxOutageTest {
   }
 
   @Test
+  void findingAboutBadMessagesOfDifferentKeys_namesTheSetting() {
+    service.fails = job -> job.number % 20 == 0;
+    start("key", Handler.BLOCKING, MAX_OUTAGE);
+
+    publish(200, 20, 200);
+    Time.sleep(20);
+
+    assertThat(instance.health().findings())
+        .filteredOn(each -> each.code().equals("waiting-for-retry"))
+        .singleElement()
+        .asString()
+        .contains("10 messages waiting for a retry", "maxOutage");
+  }
+
+  @Test
   void findingAfterTheTime_doesNotAdviseBackOffOn() {
     service.fails = job -> true;
     start("all", Handler.BLOCKING, 5);
