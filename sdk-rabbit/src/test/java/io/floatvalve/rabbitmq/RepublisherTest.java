@@ -109,4 +109,19 @@ class RepublisherTest {
     assertThat(send()).succeedsWithin(TIMEOUT);
     assertThat(server.channels()).isEqualTo(1);
   }
+
+  @Test
+  void failureToOpenAChannel_doesNotFailAMessageThatIsSentAfterIt() {
+    server.answerConfirmSelects(false);
+
+    CompletableFuture<Void> later =
+        send()
+            .exceptionallyCompose(
+                failure -> {
+                  server.answerConfirmSelects(true);
+                  return send();
+                });
+
+    assertThat(later).succeedsWithin(TIMEOUT);
+  }
 }

@@ -171,8 +171,11 @@ public final class Republisher {
       try {
         channel = openChannel();
       } catch (IOException | RuntimeException e) {
-        // Otherwise, each queued message would wait for a failed attempt of its own.
-        message.fail(Kind.LASTING, BrokerErrors.describe(e));
+        // Otherwise, each queued message would wait for a failed attempt of its own. They leave the
+        // queue together, so a message that is sent after the first report gets a new attempt.
+        synchronized (lock) {
+          queue.addFirst(message);
+        }
         failQueued(Kind.LASTING, BrokerErrors.describe(e));
         continue;
       }
