@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import org.apache.pulsar.client.api.ProducerAccessMode;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,12 +39,12 @@ final class UndeliverableMessageTest {
 
   private final String topic = BrokerFixture.topic("undeliverable");
 
-  private static void resetOnForbiddenContent(FaultProxy proxy) {
+  private static void onForbiddenContent(FaultProxy proxy, IntConsumer breakConnection) {
     proxy.tap(
         (connection, direction, bytes) -> {
           if (direction == Direction.TO_BROKER
               && ISO_8859_1.decode(bytes).toString().contains(FORBIDDEN)) {
-            proxy.cut(FaultProxy.Cut.RESET);
+            breakConnection.accept(connection);
           }
         });
   }
@@ -91,7 +92,8 @@ final class UndeliverableMessageTest {
     try (FaultProxy proxy = node.openProxy();
         PulsarMessaging messaging = BrokerFixture.messaging(proxy)) {
       // The delay lets each connection live long enough to be noticed.
-      resetOnForbiddenContent(proxy.delay(Direction.TO_BROKER, Duration.ofMillis(100)));
+      proxy.delay(Direction.TO_BROKER, Duration.ofMillis(100));
+      onForbiddenContent(proxy, connection -> proxy.cut(FaultProxy.Cut.RESET));
       Publisher<String> publisher =
           messaging
               .publisher(topic, Codec.text())
@@ -167,7 +169,8 @@ final class UndeliverableMessageTest {
       messaging.declareSubscription(topic, "s");
       messaging.declareSubscription(dead, "s");
       store(node, dead, FORBIDDEN.getBytes(ISO_8859_1), new byte[1], new byte[2]);
-      resetOnForbiddenContent(proxy);
+      // The reading connection stays, because Pulsar's client fails acknowledgements without one.
+      onForbiddenContent(proxy, proxy::reset);
 
       assertThatThrownBy(messaging.deadLetters(dead).subscription("s").defaultOrigin(topic)::replay)
           .hasMessageContaining("no confirm came in time");

@@ -223,6 +223,15 @@ public final class FaultProxy implements AutoCloseable {
     return count;
   }
 
+  /** Resets only the connection with this {@linkplain Tap number}, if it is still open. */
+  public void reset(int number) {
+    for (ProxiedConnection connection : List.copyOf(connections)) {
+      if (connection.number == number && connections.remove(connection)) {
+        connection.cut(Cut.RESET);
+      }
+    }
+  }
+
   /**
    * Resets all connections to clients, but keeps the connections to the broker open. So the broker
    * does not notice that its clients have disconnected. Clients can connect again.
