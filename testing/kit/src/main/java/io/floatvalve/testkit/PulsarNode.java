@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A private node has its own ports and folders. It listens on 127.0.0.1 only, and does not
  * affect other brokers. Its folders are in the directory of the system property {@code
  * floatvalve.scratch}, {@code target} by default. It ends with this JVM at the latest, even when
- * this JVM is killed. {@code BrokerMain} lists the settings that differ from Pulsar's defaults.
+ * this JVM is killed. {@code BrokerMain} lists the settings that differ from Pulsar's defaults, and
+ * {@link #sharedProcess} changes one more.
  *
  * <p>Environment variables configure an external broker for {@link #findOrStart} and {@link
  * #shared}. {@code FLOATVALVE_PULSAR} is its service URL, and {@code FLOATVALVE_PULSAR_ADMIN} is
@@ -61,6 +62,13 @@ public final class PulsarNode implements AutoCloseable {
   public static final String DEFAULT_DISPATCH =
       "dispatcherDispatchMessagesInSubscriptionThread=true";
 
+  /**
+   * The broker's compactor seeks, and by default subscribes again 100 ms later. If a busy broker
+   * has not answered the seek by then, the compaction can hang (docs/internals/pulsar.md).
+   */
+  private static final String LATE_COMPACTOR_RECONNECT =
+      "brokerClient_initialBackoffIntervalNanos=" + TimeUnit.SECONDS.toNanos(3);
+
   /** How many proxies can be open at the same time, unless the caller chooses another number. */
   private static final int PROXIES = 8;
 
@@ -74,8 +82,8 @@ public final class PulsarNode implements AutoCloseable {
   /** Set by the tests, so that other programs can use this class without Pulsar's client. */
   static volatile Consumer<FaultProxy> onNewProxy = proxy -> {};
 
-  private static final Reused SHARED = new Reused();
-  private static final Reused DISRUPTABLE = new Reused();
+  private static final Reused SHARED = new Reused(List.of(LATE_COMPACTOR_RECONNECT));
+  private static final Reused DISRUPTABLE = new Reused(List.of());
 
   static {
     Runtime.getRuntime()
@@ -299,6 +307,7 @@ public final class PulsarNode implements AutoCloseable {
   /**
    * Returns the private node that all tests of this JVM share, even if an external broker is
    * configured. The first call starts it. {@link #close} does not stop it: it ends with the JVM.
+   * Its compactor waits 3 seconds after its seek, so that a compaction does not hang.
    *
    * @throws IllegalStateException as {@link #start()} does
    */
@@ -500,11 +509,16 @@ public final class PulsarNode implements AutoCloseable {
 
   /** A node that is started when a test first needs it, and then serves all later tests. */
   private static final class Reused {
+    private final List<String> configuration;
     private @Nullable PulsarNode node;
+
+    Reused(List<String> configuration) {
+      this.configuration = configuration;
+    }
 
     synchronized PulsarNode get() {
       if (node == null) {
-        node = startWithProxies(SHARED_PROXIES, List.of(), List.of());
+        node = startWithProxies(SHARED_PROXIES, configuration, List.of());
         node.shared = true;
       } else if (!node.isRunning()) {
         node.restart();
