@@ -24,7 +24,7 @@ public record MessagingSettings(
     Duration closeTimeout,
     Timeouts timeouts) {
   public static final MessagingSettings DEFAULTS =
-      new MessagingSettings(List.of(), List.of(), Duration.ofSeconds(25), Timeouts.DEFAULTS);
+      new MessagingSettings(List.of(), List.of(), Timeouts.DEFAULTS.consumerClose(), Timeouts.DEFAULTS);
 
   public MessagingSettings plusInterceptor(Interceptor interceptor) {
     Objects.requireNonNull(interceptor, "interceptor");
@@ -37,7 +37,7 @@ public record MessagingSettings(
     return new MessagingSettings(interceptors, plus(listeners, listener), closeTimeout, timeouts);
   }
 
-  /** A timeout that the application has set also applies to closing a single consumer. */
+  /** The timeout also applies to closing a single consumer. */
   public MessagingSettings withCloseTimeout(Duration timeout) {
     if (Objects.requireNonNull(timeout, "closeTimeout").isNegative()) {
       throw new IllegalArgumentException(

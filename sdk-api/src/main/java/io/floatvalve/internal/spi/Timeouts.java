@@ -24,7 +24,7 @@ public record Timeouts(
   public static final Timeouts DEFAULTS =
       new Timeouts(
           Duration.ofSeconds(10),
-          Duration.ofSeconds(30),
+          Duration.ofSeconds(25),
           Duration.ofSeconds(30),
           Duration.ofSeconds(30),
           Duration.ofSeconds(30));

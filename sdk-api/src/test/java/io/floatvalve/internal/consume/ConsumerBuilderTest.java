@@ -267,7 +267,7 @@ final class ConsumerBuilderTest extends ConsumerFixture {
                 Duration.ofMillis(10),
                 deliveries -> {
                   await().until(() -> consumer.get() != null);
-                  consumer.get().close(); // waits up to 30 seconds for handlers
+                  consumer.get().close(); // waits up to 25 seconds for handlers
                   closed.countDown();
                 }));
 

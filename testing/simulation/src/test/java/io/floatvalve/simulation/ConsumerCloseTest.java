@@ -27,8 +27,8 @@ final class ConsumerCloseTest {
   }
 
   @Test
-  void withoutACloseTimeout_closeWaits30Seconds() {
-    assertThat(secondsToClose(MessagingSettings.DEFAULTS)).isCloseTo(30, within(1.5));
+  void withoutACloseTimeout_closeWaits25Seconds() {
+    assertThat(secondsToClose(MessagingSettings.DEFAULTS)).isCloseTo(25, within(1.5));
   }
 
   private double secondsToClose(MessagingSettings settings) {
