@@ -24,7 +24,8 @@ public record MessagingSettings(
     Duration closeTimeout,
     Timeouts timeouts) {
   public static final MessagingSettings DEFAULTS =
-      new MessagingSettings(List.of(), List.of(), Timeouts.DEFAULTS.consumerClose(), Timeouts.DEFAULTS);
+      new MessagingSettings(
+          List.of(), List.of(), Timeouts.DEFAULTS.consumerClose(), Timeouts.DEFAULTS);
 
   public MessagingSettings plusInterceptor(Interceptor interceptor) {
     Objects.requireNonNull(interceptor, "interceptor");
