@@ -18,6 +18,7 @@ import io.floatvalve.rabbitmq.internal.management.Management;
 import io.floatvalve.rabbitmq.internal.publish.Routing;
 import io.floatvalve.rabbitmq.internal.request.ReplyQueue;
 import io.floatvalve.rabbitmq.internal.topology.Binding;
+import io.floatvalve.rabbitmq.internal.topology.DeclarationListener;
 import io.floatvalve.rabbitmq.internal.topology.Declarations;
 import java.util.Map;
 import java.util.Objects;
@@ -101,9 +102,10 @@ final class DefaultRabbitMessaging extends BrokerMessaging implements RabbitMess
     report(Event.Type.CONNECTED, name, "connected to " + node, null);
   }
 
-  private final class DeclarationReporter implements Declarations.Listener {
+  private final class DeclarationReporter implements DeclarationListener {
     @Override
-    public void failed(Declarations.Problem problem, String source, BrokerException failure) {
+    public void failed(
+        DeclarationListener.Problem problem, String source, BrokerException failure) {
       resolved(source);
       String text = String.valueOf(failure.getMessage());
       switch (problem) {

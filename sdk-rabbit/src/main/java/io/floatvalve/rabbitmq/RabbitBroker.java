@@ -23,9 +23,9 @@ import io.floatvalve.rabbitmq.internal.publish.ConfirmHandler;
 import io.floatvalve.rabbitmq.internal.publish.PublishChannel;
 import io.floatvalve.rabbitmq.internal.publish.PublishChannelOpener;
 import io.floatvalve.rabbitmq.internal.publish.Routing;
-import io.floatvalve.rabbitmq.internal.topology.DeclarationSender;
 import io.floatvalve.rabbitmq.internal.topology.Declarations;
 import io.floatvalve.rabbitmq.internal.topology.TemporaryConnections;
+import io.floatvalve.rabbitmq.internal.topology.TimedRequests;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -139,7 +139,7 @@ final class RabbitBroker implements Broker {
       return declarations
           .probe()
           .ask(
-              consumeConnection.getFromAnyAddress(DeclarationSender.TIMEOUT),
+              consumeConnection.getFromAnyAddress(TimedRequests.TIMEOUT),
               declarations.nameOnBroker(queue))
           .getMessageCount();
     } catch (IOException | ShutdownSignalException | BrokerException e) {
@@ -157,7 +157,7 @@ final class RabbitBroker implements Broker {
     String what = "run the commands of withChannel";
     try {
       declarations.awaitStoredDeclarations();
-      Channel channel = commandConnection.getFromAnyAddress(DeclarationSender.TIMEOUT).newChannel();
+      Channel channel = commandConnection.getFromAnyAddress(TimedRequests.TIMEOUT).newChannel();
       try {
         return commands.apply(channel);
       } finally {

@@ -10,8 +10,8 @@ import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
 import io.floatvalve.rabbitmq.internal.message.MessageMapper;
-import io.floatvalve.rabbitmq.internal.topology.DeclarationSender;
 import io.floatvalve.rabbitmq.internal.topology.QueueDeclaration;
+import io.floatvalve.rabbitmq.internal.topology.TimedRequests;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -75,7 +75,7 @@ public final class ReplyQueue implements AmqpConnection.ConnectionListener {
     int failures = 0;
     while (!isClosed()) {
       try {
-        receiveUntilLost(connections.get().get(DeclarationSender.TIMEOUT));
+        receiveUntilLost(connections.get().get(TimedRequests.TIMEOUT));
         failures = 0;
       } catch (IOException | RuntimeException e) {
         report(

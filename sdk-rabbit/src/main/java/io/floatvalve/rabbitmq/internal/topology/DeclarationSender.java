@@ -1,5 +1,7 @@
 package io.floatvalve.rabbitmq.internal.topology;
 
+import static io.floatvalve.rabbitmq.internal.topology.TimedRequests.TIMEOUT;
+
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.spi.StartupWait;
@@ -7,7 +9,6 @@ import io.floatvalve.rabbitmq.internal.connection.AmqpConnection;
 import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
 import io.floatvalve.rabbitmq.internal.connection.SharedConnection;
 import io.floatvalve.rabbitmq.internal.connection.Threads;
-import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -27,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  * got no response. Thread-safe.
  */
 public final class DeclarationSender {
-  public static final Duration TIMEOUT = Duration.ofSeconds(10);
-
   /**
    * Marks a connection as used. Otherwise, a consumer that waits too long for a large topology
    * would close the connection, and the work would begin again.

@@ -23,7 +23,7 @@ final class QueueAvailabilityCheck {
   private final SharedConnection connections;
   private final Topology topology;
   private final QueueProbe probe;
-  private final Supplier<Declarations.Listener> listener;
+  private final Supplier<DeclarationListener> listener;
   private final Set<TopologyEntry.OfQueue> unchecked = ConcurrentHashMap.newKeySet();
   private final Set<TopologyEntry.OfQueue> reported = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean running = new AtomicBoolean();
@@ -32,7 +32,7 @@ final class QueueAvailabilityCheck {
       SharedConnection connections,
       Topology topology,
       QueueProbe probe,
-      Supplier<Declarations.Listener> listener) {
+      Supplier<DeclarationListener> listener) {
     this.connections = connections;
     this.topology = topology;
     this.probe = probe;
@@ -88,7 +88,7 @@ final class QueueAvailabilityCheck {
         listener
             .get()
             .failed(
-                Declarations.Problem.QUEUE_UNAVAILABLE,
+                DeclarationListener.Problem.QUEUE_UNAVAILABLE,
                 queue.subject.toString(),
                 BrokerErrors.commandFailure("use " + queue.subject, e));
       }

@@ -34,7 +34,7 @@ public final class TemporaryConnections {
       if (closed) {
         own.close(Duration.ZERO);
       }
-      return request.send(own.getFromAnyAddress(DeclarationSender.TIMEOUT));
+      return request.send(own.getFromAnyAddress(TimedRequests.TIMEOUT));
     } finally {
       own.close(CLOSE_TIMEOUT);
       open.remove(own);

@@ -30,6 +30,9 @@ import java.util.concurrent.TimeoutException;
  * @param <T> the type of the answers
  */
 public final class TimedRequests<T> {
+  /** How long to wait for a declaration, or for the connection on which a request is sent. */
+  public static final Duration TIMEOUT = Duration.ofSeconds(10);
+
   /** Commands that can be repeated. */
   public interface Request<T> {
     T send(AmqpConnection connection) throws IOException;

@@ -45,17 +45,13 @@ abstract sealed class TopologyEntry {
     return null;
   }
 
-  static Address exchange(String name) {
-    return Address.exchange(name, "");
-  }
-
   static final class OfExchange extends TopologyEntry {
     private static final Set<String> BUILT_IN = Set.of("direct", "fanout", "topic", "headers");
 
     private volatile ExchangeDeclaration declaration;
 
     OfExchange(ExchangeDeclaration declaration, boolean ifMissing) {
-      super(exchange(declaration.name()), "declare " + declaration, ifMissing);
+      super(ExchangeDeclaration.addressOf(declaration.name()), "declare " + declaration, ifMissing);
       this.declaration = declaration;
     }
 

@@ -37,17 +37,17 @@ final class TopologyRestorer {
   /** Each attempt costs a connection, and an error in the broker's log. */
   private static final long INVALID_PAUSE_NANOS = 10_000_000_000L;
 
-  private record Failure(BrokerException cause, long nanos, Declarations.Problem problem) {}
+  private record Failure(BrokerException cause, long nanos, DeclarationListener.Problem problem) {}
 
   private final Topology topology;
   private final RiskyDeclarations risky;
   private final QueueAvailabilityCheck watch;
-  private final Supplier<Declarations.Listener> listener;
+  private final Supplier<DeclarationListener> listener;
   private final TimedRequests<Boolean> requests =
       new TimedRequests<>(
-          DeclarationSender.TIMEOUT, "the broker answers other requests, but not this one");
+          TimedRequests.TIMEOUT, "the broker answers other requests, but not this one");
   private final Map<TopologyEntry, Failure> failed = new ConcurrentHashMap<>();
-  private final Map<TopologyEntry, Declarations.Problem> reported =
+  private final Map<TopologyEntry, DeclarationListener.Problem> reported =
       new HashMap<>(); // guarded by this
   // Held during I/O. Declarations can run side by side, but none may overtake a removal.
   private final ReadWriteLock order = new ReentrantReadWriteLock();
@@ -56,7 +56,7 @@ final class TopologyRestorer {
       Topology topology,
       RiskyDeclarations risky,
       QueueAvailabilityCheck watch,
-      Supplier<Declarations.Listener> listener) {
+      Supplier<DeclarationListener> listener) {
     this.topology = topology;
     this.risky = risky;
     this.watch = watch;
@@ -120,7 +120,8 @@ final class TopologyRestorer {
   void restore(List<TopologyEntry> entries, AmqpConnection connection) {
     for (TopologyEntry each : entries) {
       Failure last = failed.get(each);
-      if (last == null || (last.problem() != Declarations.Problem.UNANSWERED && isDue(last))) {
+      if (last == null
+          || (last.problem() != DeclarationListener.Problem.UNANSWERED && isDue(last))) {
         restore(each, connection);
       }
     }
@@ -221,12 +222,12 @@ final class TopologyRestorer {
     }
   }
 
-  private static Declarations.Problem problemOf(BrokerException failure) {
+  private static DeclarationListener.Problem problemOf(BrokerException failure) {
     if (failure.kind() != Kind.UNAVAILABLE) {
-      return Declarations.Problem.REFUSED;
+      return DeclarationListener.Problem.REFUSED;
     }
     return BrokerErrors.closeReason(failure) == null
-        ? Declarations.Problem.UNANSWERED
-        : Declarations.Problem.QUEUE_UNAVAILABLE;
+        ? DeclarationListener.Problem.UNANSWERED
+        : DeclarationListener.Problem.QUEUE_UNAVAILABLE;
   }
 }
