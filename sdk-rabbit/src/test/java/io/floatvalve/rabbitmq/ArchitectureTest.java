@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import io.floatvalve.testkit.PackageLayers;
+import io.floatvalve.testkit.architecture.ClassCycles;
 import java.io.IOException;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -62,6 +63,11 @@ class ArchitectureTest {
         "management",
         "message",
         "connection");
+  }
+
+  @Test
+  void topologyPackage_hasNoCycleOfMoreThanFourClasses() {
+    ClassCycles.check(MAIN, "io.floatvalve.rabbitmq.internal.topology");
   }
 
   @Test

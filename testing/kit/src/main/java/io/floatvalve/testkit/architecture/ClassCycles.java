@@ -1,4 +1,6 @@
-package io.floatvalve;
+package io.floatvalve.testkit.architecture;
+
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import java.util.ArrayDeque;
@@ -10,8 +12,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Finds the groups of source files in which each depends on all others, directly or not. */
-final class ClassCycles {
+/**
+ * Finds the groups of source files in which each depends on all others, directly or not.
+ *
+ * <p>The kit depends on {@code sdk-api}, so that module compiles this folder with its own tests.
+ * Use nothing else of the kit here.
+ */
+public final class ClassCycles {
+  private static final int MAX_CLASSES = 4;
+
   private final Map<String, Set<String>> uses = new HashMap<>();
 
   private ClassCycles(Collection<JavaClass> classes) {
@@ -22,10 +31,21 @@ final class ClassCycles {
     uses.values().forEach(targets -> targets.retainAll(uses.keySet()));
   }
 
+  /** Fails if the package and those below it have no class, or a cycle of more than four. */
+  public static void check(Collection<JavaClass> all, String packagePrefix) {
+    List<JavaClass> classes =
+        all.stream().filter(each -> each.getPackageName().startsWith(packagePrefix)).toList();
+
+    assertThat(classes).as("the classes in %s", packagePrefix).isNotEmpty();
+    assertThat(new ClassCycles(classes).cycles())
+        .filteredOn(cycle -> cycle.size() > MAX_CLASSES)
+        .as("cycles of more than %d classes in %s", MAX_CLASSES, packagePrefix)
+        .isEmpty();
+  }
+
   /** A class that is in no cycle is a group of its own. */
-  static List<Set<String>> among(Collection<JavaClass> classes) {
-    ClassCycles graph = new ClassCycles(classes);
-    return graph.uses.keySet().stream().map(graph::cycleOf).distinct().toList();
+  private List<Set<String>> cycles() {
+    return uses.keySet().stream().map(this::cycleOf).distinct().toList();
   }
 
   private Set<String> cycleOf(String file) {

@@ -1,0 +1,5 @@
+/** Checks of the code's structure that the tests of {@code sdk-api} need too. */
+@NullMarked
+package io.floatvalve.testkit.architecture;
+
+import org.jspecify.annotations.NullMarked;
