@@ -82,6 +82,9 @@ public interface Publisher<T> extends AutoCloseable {
    * thenRun}, {@code thenCompose} or {@code allOf}. See {@link Publisher} for how such callbacks
    * run. An exception in a callback only fails the future of that step.
    *
+   * <p>On the thread of a consumer's handler, the message is {@linkplain ConsumerBuilder#start part
+   * of that handler's work}, so the consumer checks the outcome for you.
+   *
    * <p>If the queue is full, or the broker has confirmed too slowly for some seconds, the call
    * blocks until there is space, or until the {@linkplain PublisherBuilder#timeout timeout} ends.
    * In a callback of a returned future, the call never blocks. It may fill the queue up to the

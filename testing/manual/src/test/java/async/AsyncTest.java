@@ -1,6 +1,5 @@
 package async;
 
-import static io.floatvalve.testkit.Eventually.eventually;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -18,7 +17,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -64,18 +62,24 @@ final class AsyncTest {
   }
 
   @Test
+  @SuppressWarnings("FutureReturnValueIgnored") // the consumer looks after the future
   void relay_losesNothing() throws Exception {
-    LongAdder relayed = new LongAdder();
-    messaging
-        .consumer(queue, Codec.text())
-        .startNonBlocking(
-            delivery ->
-                out.publishAsync(delivery.value())
-                    .thenApply(PublishOutcome::orThrow)
-                    .thenRun(relayed::increment));
+    messaging.consumer(queue, Codec.text()).start(delivery -> out.publishAsync(delivery.value()));
 
     full.assertThatNoneIsLost();
-    eventually().until(() -> relayed.sum() == FullQueue.MESSAGES.size());
+  }
+
+  @Test
+  void publishInALaterStep_losesNothing() throws Exception {
+    messaging
+        .consumer(queue, Codec.text())
+        .startNonBlocking(delivery -> priceAsync(delivery.value()).thenCompose(out::publishAsync));
+
+    full.assertThatNoneIsLost();
+  }
+
+  private static CompletableFuture<String> priceAsync(String order) {
+    return CompletableFuture.supplyAsync(() -> order);
   }
 
   @Test

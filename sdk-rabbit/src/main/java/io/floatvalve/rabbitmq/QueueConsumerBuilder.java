@@ -4,8 +4,10 @@ import io.floatvalve.Codec;
 import io.floatvalve.Interceptor;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Publisher;
+import io.floatvalve.PublisherBuilder;
 import io.floatvalve.internal.consume.AbstractConsumerBuilder;
 import io.floatvalve.internal.consume.Consumers;
+import io.floatvalve.internal.publish.AbstractPublisherBuilder;
 import io.floatvalve.internal.spi.Address;
 import io.floatvalve.rabbitmq.internal.publish.Addresses;
 import io.floatvalve.rabbitmq.internal.request.ReplyExchanges;
@@ -51,18 +53,19 @@ final class QueueConsumerBuilder<T> extends AbstractConsumerBuilder<T, RabbitCon
     Objects.requireNonNull(handler, "handler");
     return new Replier<>(
         this,
-        messaging
-            .broadcastPublisher("", "", Codec.bytes())
-            .name(repliesName)
-            .timeout(REPLY_TIMEOUT)
-            .open(),
+        openForReplies(messaging.broadcastPublisher("", "", Codec.bytes()).timeout(REPLY_TIMEOUT)),
         new ReplyExchanges(this::openReplyExchange),
         replyCodec,
         handler);
   }
 
   private Publisher<byte[]> openReplyExchange(String exchange) {
-    return messaging.exchangePublisher(exchange, "", Codec.bytes()).name(repliesName).open();
+    return openForReplies(messaging.exchangePublisher(exchange, "", Codec.bytes()));
+  }
+
+  private Publisher<byte[]> openForReplies(PublisherBuilder<byte[]> builder) {
+    ((AbstractPublisherBuilder<?, ?>) builder).excludeFromHandlers();
+    return builder.name(repliesName).open();
   }
 
   @Override

@@ -65,6 +65,7 @@ final class RequesterBuilder<T, R> implements Requester.Builder<T, R> {
     OpenRequests requests = new OpenRequests(address.toString(), maxOpenRequests, timeout);
     var builder = (AbstractPublisherBuilder<?, ?>) publisher;
     builder.useTimeoutAsDeadline();
+    builder.excludeFromHandlers();
     Set<RequesterShutdown> all = builder.owner().requesters();
     Publisher<T> opened = publisher.open();
     try {

@@ -143,6 +143,22 @@ final class PublisherPropertiesTest {
   }
 
   @Test
+  void bestEffort_blocksNoCaller() {
+    withoutConfirms(
+        "best-effort=true memory-limit=1MB",
+        publisher ->
+            assertThat(
+                    Stream.generate(() -> publisher.publishAsync(new byte[600_000]))
+                        .limit(3)
+                        .toList()
+                        .get(2)
+                        .getNow(null))
+                .isInstanceOfSatisfying(
+                    NotSent.class,
+                    each -> assertThat(each.reason()).isEqualTo(PublishOutcome.Reason.QUEUE_FULL)));
+  }
+
+  @Test
   void timeout_endsTheWaitForAConfirm() {
     withoutConfirms(
         "timeout=500ms",

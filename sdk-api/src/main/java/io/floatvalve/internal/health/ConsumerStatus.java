@@ -81,8 +81,8 @@ public record ConsumerStatus(
   /**
    * The handling of failed messages.
    *
-   * @param pending how many messages wait to be retried or dead-lettered, or for the confirm of a
-   *     reply
+   * @param pending how many messages wait to be retried or dead-lettered, or for the confirms of a
+   *     reply or of their handler's publishes
    * @param delayed how many of them wait in memory for their next attempt
    * @param localRetries how many retries so far used the original message, without republishing it
    * @param notRepublished how many attempts to publish a retry or a dead letter have failed

@@ -42,8 +42,10 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   private List<RateLimit> rateLimits = List.of();
   private int maxInFlight = 10_000;
   private MemoryLimit memoryLimit = MemoryLimit.shared(64L << 20);
-  private boolean blockIfQueueFull = true;
+  private @Nullable Boolean blockIfQueueFull;
   private boolean failFast;
+  private boolean bestEffort;
+  private boolean excludedFromHandlers;
 
   /**
    * Creates a builder with the default settings.
@@ -83,6 +85,13 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   /** Makes the default timeout a deadline too, for messages that are useless after it. */
   public final void useTimeoutAsDeadline() {
     timeoutIsDeadline = true;
+  }
+
+  /**
+   * Keeps handlers from waiting for these messages, because requests and replies have other rules.
+   */
+  public final void excludeFromHandlers() {
+    excludedFromHandlers = true;
   }
 
   /** Returns whether this setting has not been set, so that a configured default may apply. */
@@ -154,10 +163,21 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
   }
 
   @Override
+  public B bestEffort(boolean bestEffort) {
+    this.bestEffort = bestEffort;
+    return chose(Setting.BEST_EFFORT);
+  }
+
+  @Override
   public Publisher<T> open() {
     publishers.applyOverrides(name, this);
     Interceptor bound = new BrokerEndpoint(publishers.broker(), address, null).bind(interceptor);
-    return new CodecPublisher<>(address.name(), publishers.open(settings()), codec, bound);
+    return new CodecPublisher<>(
+        address.name(),
+        publishers.open(settings()),
+        codec,
+        bound,
+        !bestEffort && !excludedFromHandlers);
   }
 
   /** The application may choose a timeout at which messages fail, but must not get one unasked. */
@@ -181,7 +201,7 @@ public abstract class AbstractPublisherBuilder<T, B extends PublisherBuilder<T>>
         rateLimits,
         maxInFlight,
         memoryLimit,
-        blockIfQueueFull,
+        Objects.requireNonNullElse(blockIfQueueFull, !bestEffort),
         failFast,
         maxMessageBytes(),
         nativeSettings());

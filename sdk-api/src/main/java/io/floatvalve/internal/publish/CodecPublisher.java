@@ -13,6 +13,7 @@ import io.floatvalve.PublishOutcome.Unknown;
 import io.floatvalve.Publisher;
 import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.latency.LatencyView;
+import io.floatvalve.internal.util.HandlerPublishes;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -45,6 +46,7 @@ final class CodecPublisher<T> implements Publisher<T> {
   private final PublisherEngine engine;
   private final Codec<T> codec;
   private final @Nullable Interceptor interceptor;
+  private final boolean partOfHandlers;
   private final Function<Message, CompletableFuture<PublishOutcome>> send;
   private final Function<Message, CompletableFuture<PublishOutcome>> sendAwaited;
 
@@ -52,11 +54,13 @@ final class CodecPublisher<T> implements Publisher<T> {
       String destination,
       PublisherEngine engine,
       Codec<T> codec,
-      @Nullable Interceptor interceptor) {
+      @Nullable Interceptor interceptor,
+      boolean partOfHandlers) {
     this.destination = destination;
     this.engine = engine;
     this.codec = codec;
     this.interceptor = interceptor;
+    this.partOfHandlers = partOfHandlers;
     this.send = engine::publish;
     this.sendAwaited = engine::publishAwaited;
   }
@@ -180,12 +184,21 @@ final class CodecPublisher<T> implements Publisher<T> {
 
   @Override
   public CompletableFuture<PublishOutcome> publishAsync(Message message) {
-    return intercept(message, send);
+    return addToHandler(message, intercept(message, send));
   }
 
   @Override
   public CompletableFuture<PublishOutcome> publishAsync(Message message, long intendedNanoTime) {
-    return intercept(message, sent -> engine.publish(sent, intendedNanoTime));
+    return addToHandler(
+        message, intercept(message, sent -> engine.publish(sent, intendedNanoTime)));
+  }
+
+  private CompletableFuture<PublishOutcome> addToHandler(
+      Message message, CompletableFuture<PublishOutcome> outcome) {
+    if (partOfHandlers) {
+      HandlerPublishes.add(engine.toString(), message.payload().length, outcome);
+    }
+    return outcome;
   }
 
   private CompletableFuture<PublishOutcome> intercept(

@@ -20,13 +20,17 @@ public interface ReplyingDelivery {
      *     never be delivered
      */
     CompletableFuture<@Nullable String> send();
+
+    /** Is called instead of {@link #send} if a message that the handler has published fails. */
+    default void drop() {}
   }
 
   /**
-   * Sends a reply. After its handler has returned, the delivery waits in memory for the confirm,
-   * and for further attempts. It occupies no handler meanwhile, and passes neither the interceptors
-   * nor the handler again. If the delivery is already settled, this call waits for the confirm. So
-   * does a later call that settles the delivery, and it has no effect if the reply fails.
+   * Sends a reply, as soon as all that the handler has published is confirmed. After its handler
+   * has returned, the delivery waits in memory for the confirm, and for further attempts. It
+   * occupies no handler meanwhile, and passes neither the interceptors nor the handler again. If
+   * the delivery is already settled, this call waits for the confirm. So does a later call that
+   * settles the delivery, and it has no effect if the reply fails.
    *
    * @return false if further attempts are needed, but the delivery was already settled
    */

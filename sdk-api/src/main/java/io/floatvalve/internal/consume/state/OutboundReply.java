@@ -35,6 +35,10 @@ public final class OutboundReply {
     result = reply.send();
   }
 
+  void drop() {
+    reply.drop();
+  }
+
   boolean isSent() {
     return result != null;
   }

@@ -67,9 +67,16 @@ public final class TimedCall {
     restart(ofPart, Thread.currentThread());
   }
 
-  /** Stops the clock until {@link #endPart}, while the next part waits for its turn. */
+  /** Stops the clock while the call waits for its turn, or for confirms. */
   public synchronized void suspend() {
     state = State.SUSPENDED;
+  }
+
+  /** Starts the clock again after {@link #suspend}, for the rest of the same part. */
+  public synchronized void resume() {
+    if (state == State.SUSPENDED) {
+      restart(part, thread);
+    }
   }
 
   public synchronized void endPart() {

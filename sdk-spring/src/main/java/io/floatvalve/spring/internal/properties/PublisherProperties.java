@@ -19,9 +19,12 @@ import org.springframework.util.unit.DataSize;
  *     10000.
  * @param memoryLimit Limit for the size of all messages without an outcome. The default is 64MB, or
  *     less in a small heap.
- * @param blockIfQueueFull Whether a caller waits while the send queue is full. The default is true.
+ * @param blockIfQueueFull Whether a caller waits while the send queue is full. The default is true,
+ *     or false with best-effort.
  * @param failFast Whether messages fail at once after the broker has answered nothing for a whole
  *     timeout. The default is false.
+ * @param bestEffort Whether messages may be lost, so that an asynchronous publish neither delays
+ *     nor fails a listener. The default is false.
  * @param rateLimit Limits for the rate at which messages are sent. By default, there are none.
  * @param typeId Value of the header __TypeId__, by which spring-rabbit chooses a class. It has no
  *     default.
@@ -33,6 +36,7 @@ public record PublisherProperties(
     @Nullable DataSize memoryLimit,
     @Nullable Boolean blockIfQueueFull,
     @Nullable Boolean failFast,
+    @Nullable Boolean bestEffort,
     @Nullable RateProperties rateLimit,
     @Nullable String typeId) {
 
@@ -44,6 +48,7 @@ public record PublisherProperties(
     filter.set(Setting.MEMORY_LIMIT, memoryLimit, size -> builder.memoryLimit(size.toBytes()));
     filter.set(Setting.BLOCK_IF_QUEUE_FULL, blockIfQueueFull, builder::blockIfQueueFull);
     filter.set(Setting.FAIL_FAST, failFast, builder::failFast);
+    filter.set(Setting.BEST_EFFORT, bestEffort, builder::bestEffort);
     filter.set(Setting.RATE_LIMIT, rateLimit, rate -> builder.rateLimit(rate.limits()));
   }
 }

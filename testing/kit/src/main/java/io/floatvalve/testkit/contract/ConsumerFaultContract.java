@@ -7,6 +7,7 @@ public abstract class ConsumerFaultContract extends Contract
     implements ConsumerRecoveryContract,
         LostAcknowledgementContract,
         ConsumerCloseFaultContract,
+        RelayFaultContract,
         LatencyContract,
         DistanceContract,
         FleetFaultContract {

@@ -1,0 +1,305 @@
+package io.floatvalve.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.floatvalve.ConsumerBuilder;
+import io.floatvalve.Delivery;
+import io.floatvalve.Event;
+import io.floatvalve.Health;
+import io.floatvalve.Interceptor;
+import io.floatvalve.Message;
+import io.floatvalve.MessageConsumer;
+import io.floatvalve.Messaging;
+import io.floatvalve.PublishException;
+import io.floatvalve.Publisher;
+import io.floatvalve.PublisherBuilder;
+import io.floatvalve.internal.MessagingSettings;
+import io.floatvalve.simulation.broker.Instance;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Handlers pass their messages on, to an output that has a connection of its own. */
+@SuppressWarnings("FutureReturnValueIgnored") // the consumer looks after these futures
+final class RelayTest {
+  @RegisterExtension final SimulatedTime time = new SimulatedTime();
+
+  private final List<Event> events = new CopyOnWriteArrayList<>();
+  private final AtomicInteger calls = new AtomicInteger();
+  private MessagingSettings settings = MessagingSettings.DEFAULTS.plusListener(events::add);
+  private Instance input;
+  private Instance output;
+
+  enum Form {
+    PLAIN,
+    BACKING_OFF,
+    BATCH,
+    NON_BLOCKING,
+    ORDERED
+  }
+
+  private ConsumerBuilder<byte[]> consumerOf(int messages) {
+    for (int i = 0; i < messages; i++) {
+      time.broker.store("in", Message.of(new byte[1]));
+    }
+    input = time.broker.connect(settings);
+    return input.consumer("in");
+  }
+
+  private PublisherBuilder<byte[]> output() {
+    output = time.broker.connect();
+    return output.publisher("out");
+  }
+
+  private MessageConsumer relay(Form form, ConsumerBuilder<byte[]> in, Publisher<byte[]> out) {
+    return switch (form) {
+      case PLAIN -> in.start(each -> pass(each, out));
+      case BACKING_OFF -> relay(Form.PLAIN, in.backOffOn(PublishException.class), out);
+      case ORDERED -> relay(Form.PLAIN, in.concurrency(1).ordered(), out);
+      case BATCH ->
+          in.startBatch(5, Duration.ofMillis(10), all -> all.forEach(each -> pass(each, out)));
+      case NON_BLOCKING ->
+          in.startNonBlocking(
+              each -> {
+                pass(each, out);
+                return CompletableFuture.completedFuture(null);
+              });
+    };
+  }
+
+  private void pass(Delivery<byte[]> delivery, Publisher<byte[]> out) {
+    calls.incrementAndGet();
+    out.publishAsync(delivery.value());
+  }
+
+  private int stored(String queue) {
+    return time.broker.messages(queue).size();
+  }
+
+  private List<Event> events(Event.Type type) {
+    return events.stream().filter(each -> each.type() == type).toList();
+  }
+
+  private static List<String> findings(Messaging messaging) {
+    return messaging.health().findings().stream().map(Health.Finding::code).toList();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "ORDERED", mode = EnumSource.Mode.EXCLUDE)
+  void lateConfirms_occupyNoHandler_andDelayTheAcknowledgement(Form form) {
+    time.broker.delayConfirms(1);
+    relay(form, consumerOf(100).concurrency(1), output().open());
+
+    Time.sleep(0.9);
+    assertThat(calls).hasValue(100);
+    assertThat(stored("in")).isEqualTo(100);
+    assertThat(Time.within(10, () -> stored("in") == 0)).isTrue();
+    assertThat(stored("out")).isEqualTo(100);
+  }
+
+  @Test
+  void nextMessageOfAnOrderedConsumer_waitsForTheConfirm() {
+    time.broker.delayConfirms(1);
+    relay(Form.ORDERED, consumerOf(100), output().open());
+
+    Time.sleep(2.5);
+
+    assertThat(calls).hasValue(3);
+    assertThat(stored("in")).isEqualTo(98);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void silentOutput_stopsTheConsumerAtItsCeiling_andIsTheOnlyFinding(Form form) {
+    Publisher<byte[]> out = output().open();
+    output.network.stall(20);
+    relay(form, consumerOf(2_000).handlerTimeout(Duration.ofSeconds(1)), out);
+
+    for (int second = 3; second < 20; second += 4) {
+      Time.sleep(second - Time.now());
+      assertThat(findings(input)).containsExactly("publishes-waiting");
+    }
+    assertThat(input.health().findings().get(0).problem()).contains("publisher 'out'");
+    assertThat(calls.get()).isBetween(1, 256 + 16 * 5);
+    assertThat(stored("in")).isEqualTo(2_000);
+
+    assertThat(Time.within(60, () -> stored("in") == 0)).isTrue();
+    assertThat(calls).hasValue(2_000);
+    assertThat(events(Event.Type.HANDLER_FAILED)).isEmpty();
+    assertThat(findings(input)).isEmpty();
+  }
+
+  @Test
+  void distantOutput_causesNoFinding_andTheCeilingGrows() {
+    time.broker.delayConfirms(0.5);
+    relay(Form.PLAIN, consumerOf(20_000), output().open());
+
+    while (stored("in") > 0 && Time.now() < 35) {
+      assertThat(findings(input)).isEmpty();
+      Time.sleep(0.5);
+    }
+
+    assertThat(stored("in"))
+        .as("left after 35 s, in which a ceiling of 256 lets 17,920 pass")
+        .isZero();
+  }
+
+  @Test
+  void outputThatIsTheBottleneck_isTheOnlyFinding() {
+    time.broker.setSpeed(100);
+    relay(Form.PLAIN, consumerOf(10_000), output().open());
+
+    for (int second = 5; second < 80; second += 5) {
+      Time.sleep(second - Time.now());
+      assertThat(findings(input)).containsExactly("publishes-waiting");
+    }
+
+    assertThat(Time.within(30, () -> stored("in") == 0)).isTrue();
+    assertThat(calls).hasValue(10_000);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void close_waitsForTheConfirms_soNothingComesTwice(Form form) {
+    time.broker.delayConfirms(2);
+    MessageConsumer relay = relay(form, consumerOf(1_000), output().open());
+    Time.sleep(0.5);
+
+    relay.close();
+
+    assertThat(stored("out")).isPositive().isEqualTo(calls.get());
+    assertThat(stored("in")).isEqualTo(1_000 - calls.get());
+  }
+
+  @Test
+  void close_withoutConfirms_acknowledgesNothing() {
+    Publisher<byte[]> out = output().open();
+    output.network.stall(100);
+    MessageConsumer relay = relay(Form.PLAIN, consumerOf(10), out);
+    Time.sleep(0.5);
+
+    relay.close();
+
+    Time.sleep(60);
+    assertThat(stored("in")).isEqualTo(10);
+  }
+
+  @Test
+  void pause_waitsForTheConfirms() {
+    time.broker.delayConfirms(2);
+    MessageConsumer relay = relay(Form.PLAIN, consumerOf(10), output().open());
+    Time.sleep(0.5);
+
+    assertThat(relay.pause(Duration.ofSeconds(1))).isFalse();
+    assertThat(relay.pause(Duration.ofSeconds(1))).isTrue();
+  }
+
+  @Test
+  void redelivery_waitsForThePublishesOfItsEarlierCall() {
+    Publisher<byte[]> out = output().open();
+    output.network.stall(20);
+    relay(Form.PLAIN, consumerOf(1), out);
+    Time.sleep(1);
+
+    input.network.cut(1);
+
+    Time.sleep(15);
+    assertThat(calls).hasValue(1);
+    assertThat(Time.within(30, () -> stored("in") == 0)).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "BATCH", "NON_BLOCKING"})
+  void nackedPublish_isAnOutageFailure_ifBackOffOnMatches(Form form) {
+    time.broker.setFull(true);
+    var in = consumerOf(500).backOffOn(PublishException.class).maxAttempts(1).deadLetter("dead");
+    relay(form, in.maxOutage(Duration.ofHours(1)), output().open());
+    Time.sleep(30);
+    int before = calls.get();
+    Time.sleep(60);
+
+    assertThat(findings(input)).contains("backing-off");
+    assertThat(calls.get() - before).as("calls in a minute").isLessThan(30);
+    time.broker.setFull(false);
+    assertThat(Time.within(60, () -> stored("out") == 500)).isTrue();
+    assertThat(stored("dead")).isZero();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "BACKING_OFF", mode = EnumSource.Mode.EXCLUDE)
+  void nackedPublish_isNotRetried_ifNoRetryOnMatches(Form form) {
+    time.broker.setFull(true);
+    var in = consumerOf(10).noRetryOn(PublishException.class).deadLetter("dead");
+
+    relay(form, in, output().open());
+
+    assertThat(Time.within(0.9, () -> events(Event.Type.DEAD_LETTERED).size() == 10)).isTrue();
+    assertThat(events(Event.Type.DEAD_LETTERED))
+        .allMatch(each -> each.cause() instanceof PublishException)
+        .allMatch(each -> each.text().contains("bestEffort(true)"));
+  }
+
+  @Test
+  void bestEffortPublisher_neitherDelaysNorFailsAHandler() {
+    Publisher<byte[]> out = output().bestEffort(true).open();
+    output.network.stall(100);
+
+    relay(Form.PLAIN, consumerOf(3_000), out);
+
+    assertThat(Time.within(5, () -> stored("in") == 0)).isTrue();
+    assertThat(calls).hasValue(3_000);
+  }
+
+  @Test
+  void oneFailureAmongManyPublishes_failsTheAttempt_afterAllOutcomes() {
+    Publisher<byte[]> closed = output().name("closed").open();
+    closed.close();
+    Publisher<byte[]> out = output().open();
+    time.broker.delayConfirms(0.5);
+    consumerOf(1)
+        .start(
+            delivery -> {
+              for (int i = 0; i < 100; i++) {
+                (i == 50 ? closed : out).publishAsync(delivery.value());
+              }
+            });
+
+    assertThat(Time.within(0.4, () -> !events(Event.Type.HANDLER_FAILED).isEmpty())).isFalse();
+    assertThat(Time.within(10, () -> !events(Event.Type.HANDLER_FAILED).isEmpty())).isTrue();
+    assertThat(events(Event.Type.HANDLER_FAILED).get(0).text())
+        .contains("publisher 'closed'", "bestEffort(true)");
+  }
+
+  @Test
+  void interceptor_seesTheFailure_andCannotLoseItByIgnoringTheStage() {
+    List<Throwable> seen = new CopyOnWriteArrayList<>();
+    settings =
+        settings.plusInterceptor(
+            new Interceptor() {
+              @Override
+              public CompletionStage<?> handle(
+                  String source, Delivery<?> delivery, Callable<CompletionStage<?>> next)
+                  throws Exception {
+                next.call().whenComplete((value, failure) -> seen.add(failure));
+                return CompletableFuture.completedFuture(null);
+              }
+            });
+    time.broker.setFull(true);
+    time.broker.delayConfirms(0.1);
+    relay(Form.PLAIN, consumerOf(1), output().open());
+    Time.sleep(0.5);
+
+    time.broker.setFull(false);
+
+    assertThat(Time.within(10, () -> stored("out") == 1)).isTrue();
+    assertThat(seen.get(0)).isInstanceOf(PublishException.class);
+  }
+}
