@@ -11,6 +11,7 @@ import io.floatvalve.spring.internal.listener.Listener;
 import io.floatvalve.spring.internal.listener.ListenerRegistry;
 import io.floatvalve.spring.internal.migration.ListenerPropertyWarnings;
 import io.floatvalve.spring.internal.migration.SpringRabbitBeanWarnings;
+import io.floatvalve.spring.internal.properties.FloatvalveProperties;
 import io.floatvalve.spring.internal.properties.LatencyLogStarter;
 import io.floatvalve.spring.internal.properties.SettingOverrides;
 import io.floatvalve.spring.internal.topology.SpringRabbitDeclarables;
@@ -22,6 +23,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.amqp.rabbit.core.RabbitAdmin;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -43,8 +45,9 @@ final class ListenerConfiguration {
   private static final String TOPOLOGY_BEANS = "floatvalveTopologyBeans";
 
   @Bean
-  static SettingOverrides floatvalveSettingOverrides(Environment environment) {
-    return new SettingOverrides(environment);
+  static SettingOverrides floatvalveSettingOverrides(
+      Environment environment, ObjectProvider<FloatvalveProperties> properties) {
+    return new SettingOverrides(environment, properties);
   }
 
   @Bean

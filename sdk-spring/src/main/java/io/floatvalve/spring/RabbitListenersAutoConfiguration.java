@@ -1,7 +1,7 @@
 package io.floatvalve.spring;
 
 import io.floatvalve.spring.internal.connection.BootBeans;
-import io.floatvalve.spring.internal.properties.SettingOverrides;
+import io.floatvalve.spring.internal.properties.FloatvalveProperties;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.rabbit.config.ContainerCustomizer;
@@ -24,7 +24,7 @@ import org.springframework.context.annotation.Bean;
       "org.springframework.boot.rabbitmq.autoconfigure.RabbitAutoConfiguration"
     })
 @ConditionalOnClass(SimpleRabbitListenerContainerFactory.class)
-@ConditionalOnProperty(name = SettingOverrides.RABBIT_LISTENERS, havingValue = "true")
+@ConditionalOnProperty(name = FloatvalveProperties.RABBIT_LISTENERS, havingValue = "true")
 final class RabbitListenersAutoConfiguration {
   /**
    * Returns null if the application has excluded Spring Boot's configuration, as tests often do.

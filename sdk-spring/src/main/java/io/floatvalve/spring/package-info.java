@@ -1,6 +1,5 @@
 /**
  * Configures Floatvalve in applications with Spring Boot. {@link
- * io.floatvalve.spring.FloatvalveProperties} describes the connection, and {@link
  * io.floatvalve.spring.FloatvalveListener} marks handlers.
  */
 @NullMarked

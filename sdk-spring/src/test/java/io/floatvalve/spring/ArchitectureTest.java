@@ -26,8 +26,8 @@ final class ArchitectureTest {
           "topology",
           "listener",
           "argument",
-          "properties",
-          "connection");
+          "connection",
+          "properties");
 
   @Test
   void eachInternalPackage_isListed() throws IOException {

@@ -11,6 +11,7 @@ import io.floatvalve.opentelemetry.TracingInterceptor;
 import io.floatvalve.pulsar.PulsarMessaging;
 import io.floatvalve.rabbitmq.RabbitMessaging;
 import io.floatvalve.spring.internal.connection.BrokerSettings;
+import io.floatvalve.spring.internal.properties.FloatvalveProperties;
 import io.floatvalve.testkit.ChildJvm;
 import io.opentelemetry.api.OpenTelemetry;
 import java.io.File;
@@ -19,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -226,11 +228,22 @@ final class FloatvalveAutoConfigurationTest {
     String metadata =
         new ClassPathResource("META-INF/spring-configuration-metadata.json")
             .getContentAsString(StandardCharsets.UTF_8);
-    for (RecordComponent each : FloatvalveProperties.class.getRecordComponents()) {
-      String name = each.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
-      assertThat(metadata)
-          .containsPattern(
-              "\"name\": \"floatvalve." + name + "\",\\s+\"type\": \"" + each.getType().getName());
+    assertListed(metadata, "floatvalve", FloatvalveProperties.class);
+  }
+
+  private static void assertListed(String metadata, String prefix, Class<?> properties) {
+    var switchesAsText =
+        Set.of("floatvalve.rabbit-listeners", "floatvalve.metrics.latency-buckets");
+    for (RecordComponent each : properties.getRecordComponents()) {
+      String name =
+          prefix + "." + each.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
+      Class<?> type = switchesAsText.contains(name) ? Boolean.class : each.getType();
+      if (type.isRecord()) {
+        assertListed(metadata, name, type);
+      } else {
+        assertThat(metadata)
+            .containsPattern("\"name\": \"" + name + "\",\\s+\"type\": \"" + type.getName());
+      }
     }
   }
 }

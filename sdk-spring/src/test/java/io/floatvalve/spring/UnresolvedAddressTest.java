@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.floatvalve.Messaging;
 import io.floatvalve.test.InMemoryMessaging;
 import org.assertj.core.util.Throwables;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,5 +36,20 @@ final class UnresolvedAddressTest {
                 assertThat(Throwables.getStackTrace(context.getStartupFailure()))
                     .contains(shown + " without a value")
                     .doesNotContain("s3cret"));
+  }
+
+  @Test
+  void virtualHostWithoutAValue_failsOnlyWhereItIsNeeded() {
+    var service =
+        application("amqp://127.0.0.1:1").withPropertyValues("floatvalve.virtual-host=${NO_VHOST}");
+
+    service.run(
+        context ->
+            assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("Could not resolve placeholder 'NO_VHOST'"));
+    service
+        .withBean(InMemoryMessaging.class, InMemoryMessaging::create)
+        .run(context -> assertThat(context).hasSingleBean(Messaging.class));
   }
 }

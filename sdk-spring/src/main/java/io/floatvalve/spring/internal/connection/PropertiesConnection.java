@@ -2,7 +2,7 @@ package io.floatvalve.spring.internal.connection;
 
 import io.floatvalve.MessagingException;
 import io.floatvalve.spring.FloatvalveConnectionDetails;
-import io.floatvalve.spring.FloatvalveProperties;
+import io.floatvalve.spring.internal.properties.FloatvalveProperties;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.ssl.SslBundle;
@@ -10,9 +10,7 @@ import org.springframework.boot.ssl.SslBundles;
 
 /** Reads the address and the credentials from the properties {@code floatvalve.*}. */
 public record PropertiesConnection(
-    FloatvalveProperties properties,
-    @Nullable String virtualHost,
-    ObjectProvider<SslBundles> bundles)
+    FloatvalveProperties properties, ObjectProvider<SslBundles> bundles)
     implements FloatvalveConnectionDetails {
   @Override
   public String uri() {
@@ -39,6 +37,11 @@ public record PropertiesConnection(
   @Override
   public @Nullable String token() {
     return properties.token();
+  }
+
+  @Override
+  public @Nullable String virtualHost() {
+    return properties.virtualHost();
   }
 
   @Override

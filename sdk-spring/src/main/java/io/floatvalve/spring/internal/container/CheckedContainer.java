@@ -1,6 +1,6 @@
 package io.floatvalve.spring.internal.container;
 
-import io.floatvalve.spring.internal.properties.SettingOverrides;
+import io.floatvalve.spring.internal.properties.FloatvalveProperties;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -50,7 +50,7 @@ abstract class CheckedContainer extends SimpleMessageListenerContainer {
     Object listener = getMessageListener();
     List<String> settings = unsupportedSettings();
     if (beans.overrides().rabbitListenersAre(false)) {
-      return SettingOverrides.RABBIT_LISTENERS + " is false";
+      return FloatvalveProperties.RABBIT_LISTENERS + " is false";
     } else if (isAsyncReplies()) {
       return "it returns its result asynchronously";
     } else if (listener instanceof BatchMessageListener

@@ -10,6 +10,7 @@ import io.floatvalve.internal.spi.Setting;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,6 +19,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.core.env.Environment;
 import org.springframework.core.task.VirtualThreadTaskExecutor;
@@ -28,18 +30,19 @@ import org.springframework.core.task.VirtualThreadTaskExecutor;
  * precedence over the code, and the code over the defaults.
  */
 public final class SettingOverrides implements BeanPostProcessor {
-  public static final String RABBIT_LISTENERS = "floatvalve.rabbit-listeners";
-
   private static final Logger LOG = LoggerFactory.getLogger(SettingOverrides.class);
   private static final String STRICT = "floatvalve.fail-on-unused-properties";
 
   private final Environment environment;
+  private final ObjectProvider<FloatvalveProperties> properties;
   private final NamedProperties<ConsumerProperties> consumers;
   private final NamedProperties<PublisherProperties> publishers;
   private final Set<String> listeners = ConcurrentHashMap.newKeySet();
 
-  public SettingOverrides(Environment environment) {
+  public SettingOverrides(
+      Environment environment, ObjectProvider<FloatvalveProperties> properties) {
     this.environment = environment;
+    this.properties = properties;
     consumers = new NamedProperties<>(environment, "consumer", ConsumerProperties.class);
     publishers = new NamedProperties<>(environment, "publisher", PublisherProperties.class);
   }
@@ -125,12 +128,16 @@ public final class SettingOverrides implements BeanPostProcessor {
     LOG.warn("{}", problem);
   }
 
-  /** Returns whether the property {@value #RABBIT_LISTENERS} is set to this value. */
+  /**
+   * Returns whether the property {@value FloatvalveProperties#RABBIT_LISTENERS} is set to this
+   * value.
+   */
   public boolean rabbitListenersAre(boolean on) {
-    String value = environment.getProperty(RABBIT_LISTENERS, "");
+    String value = properties.getObject().rabbitListeners();
     if (!value.matches("(?i)true|false|")) {
       throw new MessagingException(
-          "The property %s must be true or false, was '%s'.".formatted(RABBIT_LISTENERS, value),
+          "The property %s must be true or false, was '%s'."
+              .formatted(FloatvalveProperties.RABBIT_LISTENERS, value),
           null);
     }
     return value.equalsIgnoreCase(String.valueOf(on));
@@ -138,6 +145,7 @@ public final class SettingOverrides implements BeanPostProcessor {
 
   /** The way back to Spring's consumers must not fail because of the properties that it leaves. */
   private boolean isStrict() {
-    return environment.getProperty(STRICT, Boolean.class, !rabbitListenersAre(false));
+    return Objects.requireNonNullElse(
+        properties.getObject().failOnUnusedProperties(), !rabbitListenersAre(false));
   }
 }

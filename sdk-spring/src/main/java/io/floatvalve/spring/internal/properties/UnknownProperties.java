@@ -1,6 +1,5 @@
 package io.floatvalve.spring.internal.properties;
 
-import io.floatvalve.spring.FloatvalveProperties;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -23,16 +22,9 @@ public final class UnknownProperties {
 
   /** Returns the properties that concern no single consumer or publisher. */
   public static Stream<String> general() {
-    return Stream.of(
-            PropertyNames.of("floatvalve", FloatvalveProperties.class),
-            PropertyNames.of("floatvalve.latency-log", LatencyLogStarter.Settings.class),
-            Stream.of(
-                "floatvalve.virtual-host",
-                SettingOverrides.RABBIT_LISTENERS,
-                "floatvalve.shuffle-addresses",
-                "floatvalve.fail-on-unused-properties",
-                "floatvalve.metrics.latency-buckets"))
-        .flatMap(each -> each);
+    return Stream.concat(
+        PropertyNames.of("floatvalve", FloatvalveProperties.class),
+        PropertyNames.of("floatvalve.latency-log", LatencyLogStarter.Settings.class));
   }
 
   /** Returns a warning for each one, except below {@code consumers} and {@code publishers}. */

@@ -1,5 +1,6 @@
 /**
- * Applies the properties of consumers, publishers and the latency log, and reports unknown ones.
+ * Binds the properties {@code floatvalve.*}, applies those of consumers, publishers and the latency
+ * log, and reports unknown ones.
  */
 @NullMarked
 package io.floatvalve.spring.internal.properties;
