@@ -73,10 +73,9 @@ final class DeadLetterText {
     return reason + " (from " + origin + ")";
   }
 
-  /** Also accepts the patterns that version 0.4.0 has printed, which contain the rows. */
   static boolean hasReason(DeadLetter letter, String text) {
     return letter.reason().contains(text)
-        || Stream.of(reason(letter), pattern(letter), shown(withoutNumbers(letter.reason())))
+        || Stream.of(reason(letter), pattern(letter))
             .anyMatch(
                 shown ->
                     (letter.reason().isEmpty() ? shown.equals(text) : shown.contains(text))

@@ -123,21 +123,6 @@ final class DeadLetterTextTest {
   }
 
   @Test
-  void patternsOfTheLastRelease_selectNoMoreAndNoLess() {
-    List<DeadLetter> all =
-        failed(
-            "Duplicate entry '7' for key 'k'",
-            "Duplicate entry 'Ada' for key 'k'",
-            "ERROR: null\n  Detail: Failing row contains (1, Ada).",
-            "ERROR: null\n  Detail: Failing row contains (2, Bob).");
-
-    assertThat(selected(all, "Duplicate entry '#' for key 'k' (from orders)"))
-        .containsExactly(all.get(0));
-    assertThat(selected(all, "ERROR: null\\n  Detail: Failing row contains (#, Ada)."))
-        .containsExactly(all.get(2));
-  }
-
-  @Test
   void causesInLaterLines_stayApart() {
     assertThat(
             groups(
