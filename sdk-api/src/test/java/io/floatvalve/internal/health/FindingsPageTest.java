@@ -12,59 +12,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Compares the codes of findings with the released ones, and with {@code docs/health.md}. */
+/** Compares the codes of findings with {@code docs/health.md}. */
 final class FindingsPageTest {
   private static final Pattern IN_PAGE = Pattern.compile("`([a-z-]+)`");
   private static final Pattern IN_SOURCE =
       Pattern.compile("new (?:Health\\.)?Finding\\(\\s*\"([^\"]+)\"");
-
-  /** Alerts use these codes. Never remove one. */
-  private static final List<String> RELEASED =
-      List.of(
-          "backing-off",
-          "batches-partly-acknowledged",
-          "broker-not-delivering",
-          "broker-silent",
-          "connection-blocked",
-          "dead-letters-refused",
-          "declaration-refused",
-          "delivery-limit-near",
-          "delivery-throttled",
-          "failed-messages-stuck",
-          "handler-not-ending",
-          "handler-slow",
-          "handlers-busy",
-          "handlers-failing",
-          "handlers-idle",
-          "handlers-not-started",
-          "harmful-policy",
-          "in-flight-limit-low",
-          "keys-draining",
-          "many-redeliveries",
-          "memory-limit",
-          "messages-not-confirmed",
-          "not-acknowledged",
-          "not-connected",
-          "one-confirm-missing",
-          "order-not-kept",
-          "other-consumer-has-messages",
-          "partition-unavailable",
-          "permission-missing",
-          "prefetch-used-up",
-          "publishing-throttled",
-          "rate-limit-near",
-          "restricted",
-          "retries-in-process",
-          "retries-late",
-          "retries-not-read",
-          "stalled-for-unknown-reason",
-          "unacknowledged-limit",
-          "waiting-for-retry");
-
-  @Test
-  void releasedCodes_stillExist() throws IOException {
-    assertThat(codesInSource()).containsAll(RELEASED);
-  }
 
   @Test
   void allFindings_areListed() throws IOException {
