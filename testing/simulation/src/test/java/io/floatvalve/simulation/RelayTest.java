@@ -213,6 +213,7 @@ final class RelayTest {
 
     Time.sleep(15);
     assertThat(calls).hasValue(1);
+    assertThat(stored("in")).isOne();
     assertThat(Time.within(30, () -> stored("in") == 0)).isTrue();
   }
 
