@@ -5,18 +5,16 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.spring.FloatvalveConnectionDetails;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
  * The settings for the builders of {@code RabbitMessaging} and {@code PulsarMessaging}.
  *
- * @param closeTimeout empty unless the application has set it
  * @param interceptors in the order in which they are called
  * @param events called with each event of Floatvalve
  */
 public record BrokerSettings(
     FloatvalveConnectionDetails connection,
-    Optional<Duration> closeTimeout,
+    Duration closeTimeout,
     List<Interceptor> interceptors,
     Consumer<Event> events) {}
