@@ -139,7 +139,6 @@ public final class HandlerPublishes {
   }
 
   /** Must be called by the thread of the handler. */
-  @SuppressWarnings("GuardedBy") // only that thread writes the field
   public boolean isEmpty() {
     return shares == null;
   }

@@ -57,7 +57,7 @@ final class PublishWait {
         outcomes.thenAccept(
             failure -> {
               end(failure == null);
-              Stages.complete(stage, null, failure == null ? null : failure.exception());
+              Stages.complete(stage, failure == null ? null : failure.exception());
             });
     return stage;
   }

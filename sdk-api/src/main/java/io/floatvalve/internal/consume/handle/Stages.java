@@ -25,15 +25,22 @@ final class Stages {
               CompletionStage<?> second =
                   failure == null ? next.apply(value) : DeliveryHandler.DONE;
               return second == DeliveryHandler.DONE
-                  ? complete(both, value, failure)
-                  : second.handle((last, problem) -> complete(both, value, problem));
+                  ? end(both, value, failure)
+                  : second.handle((last, problem) -> end(both, value, problem));
             });
     return both;
   }
 
   /** Completes a future, exceptionally if there is a failure. */
-  static <V extends @Nullable Object> boolean complete(
-      CompletableFuture<V> future, V value, @Nullable Throwable failure) {
+  static void complete(CompletableFuture<@Nullable Void> future, @Nullable Throwable failure) {
+    boolean unused =
+        failure == null ? future.complete(null) : future.completeExceptionally(failure);
+  }
+
+  private static boolean end(
+      CompletableFuture<@Nullable Object> future,
+      @Nullable Object value,
+      @Nullable Throwable failure) {
     return failure == null ? future.complete(value) : future.completeExceptionally(failure);
   }
 }

@@ -58,7 +58,7 @@ public final class ClassCycles {
     Set<String> reached = new TreeSet<>(Set.of(file));
     var open = new ArrayDeque<>(reached);
     while (!open.isEmpty()) {
-      uses.get(open.remove()).stream().filter(reached::add).forEach(open::add);
+      uses.getOrDefault(open.remove(), Set.of()).stream().filter(reached::add).forEach(open::add);
     }
     return reached;
   }

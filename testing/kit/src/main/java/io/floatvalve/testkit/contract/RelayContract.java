@@ -81,8 +81,8 @@ interface RelayContract {
         builder.startNonBlocking(
             delivery ->
                 stage.apply(
-                    CompletableFuture.supplyAsync(() -> out.publishAsync(result.apply(delivery)))
-                        .thenCompose(published -> published)));
+                    CompletableFuture.completedFuture(result.apply(delivery))
+                        .thenComposeAsync(out::publishAsync)));
   }
 
   /** The first message can never be published, the next four only at their second attempt. */

@@ -29,7 +29,7 @@ enum RelayForm {
     return this == BATCH || this == KEYED_BATCH;
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // which is what the contracts are about
+  @SuppressWarnings({"FutureReturnValueIgnored", "ReturnValueIgnored"}) // on purpose
   MessageConsumer start(
       ConsumerBuilder<String> builder,
       Publisher<byte[]> out,
