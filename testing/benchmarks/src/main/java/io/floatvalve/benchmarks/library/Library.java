@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -52,6 +53,9 @@ public interface Library extends Closeable {
   /** The limit on unconfirmed or unacknowledged messages at top speed, if a library needs one. */
   int WINDOW = 1_000;
 
+  /** As many as Floatvalve has handlers by default. */
+  int RELAY_CONSUMERS = Consuming.UNORDERED.handlers;
+
   /** Returns the client of the broker's makers. */
   static Library plain(Address address, Usage usage) throws Exception {
     return address.isPulsar() ? new PlainPulsar(address, usage) : new PlainRabbit(address, usage);
@@ -92,6 +96,19 @@ public interface Library extends Closeable {
    * Starts the simplest consumer, whose handler runs on a thread of the library and never fails.
    */
   default void listen(String queue, IntConsumer handler) throws IOException {
+    throw new UnsupportedOperationException();
+  }
+
+  /**
+   * Starts to publish each message of one queue to another, and counts the confirms. Except in
+   * Floatvalve, {@link #RELAY_CONSUMERS} consumers wait for each confirm before they acknowledge.
+   */
+  default void relay(String from, String to, AtomicInteger confirmed) throws Exception {
+    throw new UnsupportedOperationException();
+  }
+
+  /** Like {@link #relay}, but one consumer never waits, and acknowledges as the confirms arrive. */
+  default void relayPipelined(String from, String to, AtomicInteger confirmed) throws Exception {
     throw new UnsupportedOperationException();
   }
 

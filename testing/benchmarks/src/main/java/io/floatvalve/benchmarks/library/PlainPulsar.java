@@ -4,12 +4,13 @@ import io.floatvalve.benchmarks.Progress;
 import io.floatvalve.benchmarks.broker.Address;
 import io.floatvalve.benchmarks.broker.Broker;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.apache.pulsar.client.api.Consumer;
 import org.apache.pulsar.client.api.Message;
@@ -20,16 +21,17 @@ import org.apache.pulsar.client.api.PulsarClientException;
 import org.apache.pulsar.client.api.SubscriptionInitialPosition;
 import org.apache.pulsar.client.api.SubscriptionType;
 import org.apache.pulsar.client.api.TypedMessageBuilder;
-import org.jspecify.annotations.Nullable;
 
 /** Pulsar's client. A listener passes messages to a pool of threads, unless there are workers. */
 public final class PlainPulsar implements Library {
+  private static final int PIPELINED_RECEIVE_QUEUE = 5_000;
+
   private final Usage usage;
   private final PulsarClient client;
   private final PlainHandlers handlers;
   private final Semaphore space;
   private final List<Producer<byte[]>> producers = new ArrayList<>();
-  private @Nullable PulsarWorkers workers;
+  private final List<PulsarWorkers> workers = new ArrayList<>();
 
   public PlainPulsar(Address address, Usage usage) throws IOException {
     this.usage = usage;
@@ -95,7 +97,7 @@ public final class PlainPulsar implements Library {
   @Override
   public void startConsumer(String topic, Handler handler) throws IOException {
     if (usage.workers > 0) {
-      workers = new PulsarWorkers(client, topic, usage, handler);
+      workers.add(new PulsarWorkers(client, topic, usage, handler));
       return;
     }
     subscribe(
@@ -124,8 +126,52 @@ public final class PlainPulsar implements Library {
   }
 
   @Override
+  public void relay(String from, String to, AtomicInteger confirmed) throws IOException {
+    Sender out = openSender(to);
+    Duration wait = Duration.ofMillis(100);
+    Usage oneThread = new Usage().consuming(Consuming.UNORDERED, 1, wait).workers(1, wait);
+    Handler handler =
+        numbers -> {
+          if (!out.send(numbers.get(0))) {
+            throw new IOException("The message was not confirmed");
+          }
+          confirmed.incrementAndGet();
+        };
+    for (int i = 0; i < RELAY_CONSUMERS; i++) {
+      workers.add(new PulsarWorkers(client, from, oneThread, handler));
+    }
+  }
+
+  /** The client's memory limit blocks the listener if the confirms fall behind. */
+  @Override
+  public void relayPipelined(String from, String to, AtomicInteger confirmed) throws IOException {
+    Producer<byte[]> out = client.newProducer().topic(to).blockIfQueueFull(true).create();
+    client
+        .newConsumer()
+        .topic(from)
+        .subscriptionName(Broker.SUBSCRIPTION)
+        .subscriptionType(SubscriptionType.Shared)
+        .receiverQueueSize(PIPELINED_RECEIVE_QUEUE)
+        .messageListener(
+            (consumer, message) -> {
+              var unused =
+                  out.sendAsync(message.getData())
+                      .whenComplete(
+                          (id, failure) -> {
+                            if (failure == null) {
+                              confirmed.incrementAndGet();
+                              var unusedToo = consumer.acknowledgeAsync(message);
+                            } else {
+                              consumer.negativeAcknowledge(message);
+                            }
+                          });
+            })
+        .subscribe();
+  }
+
+  @Override
   public void setPaused(boolean paused) {
-    Objects.requireNonNull(workers).setPaused(paused);
+    workers.get(workers.size() - 1).setPaused(paused);
   }
 
   private void subscribe(String topic, Handler handler, SubscriptionType type) throws IOException {
@@ -164,9 +210,7 @@ public final class PlainPulsar implements Library {
     }
     space.release(1 << 24); // The client waits for its listeners.
     try (client) {
-      if (workers != null) {
-        workers.stop();
-      }
+      workers.forEach(PulsarWorkers::stop);
     }
   }
 

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,15 +28,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PlainRabbit implements Library {
   private final Usage usage;
+  private final ConnectionFactory factory = new ConnectionFactory();
   private final Connection connection;
   private final PlainHandlers handlers;
   private final List<ConfirmingChannel> senders = new ArrayList<>();
+  private @Nullable RabbitRelays relays;
 
   PlainRabbit(Address address, Usage usage) throws Exception {
     this.usage = usage;
     handlers =
         new PlainHandlers(usage, usage.workers > 0 ? usage.workers : usage.consuming.handlers);
-    ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(address.url());
     connection = factory.newConnection();
   }
@@ -134,6 +136,20 @@ public final class PlainRabbit implements Library {
   }
 
   @Override
+  public void relay(String from, String to, AtomicInteger confirmed) throws Exception {
+    relays = new RabbitRelays(factory.clone());
+    for (int i = 0; i < RELAY_CONSUMERS; i++) {
+      relays.startWaiting(from, to, confirmed);
+    }
+  }
+
+  @Override
+  public void relayPipelined(String from, String to, AtomicInteger confirmed) throws Exception {
+    relays = new RabbitRelays(factory.clone());
+    relays.startPipelined(from, to, confirmed);
+  }
+
+  @Override
   public Requester openRequester(String queue) throws IOException {
     return new PlainRequester(connection, queue);
   }
@@ -154,6 +170,9 @@ public final class PlainRabbit implements Library {
   public void close() {
     handlers.close();
     senders.forEach(each -> each.flush(CLOSE_SECONDS));
+    if (relays != null) {
+      relays.close();
+    }
     connection.abort();
   }
 

@@ -6,6 +6,7 @@ import io.floatvalve.benchmarks.broker.Broker;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pulsar.client.api.PulsarClient;
 import org.apache.pulsar.client.api.PulsarClientException;
 import org.apache.pulsar.client.api.Schema;
@@ -15,6 +16,7 @@ import org.springframework.pulsar.core.DefaultPulsarConsumerFactory;
 import org.springframework.pulsar.core.DefaultTopicResolver;
 import org.springframework.pulsar.core.ProducerBuilderCustomizer;
 import org.springframework.pulsar.core.PulsarTemplate;
+import org.springframework.pulsar.listener.ConcurrentPulsarMessageListenerContainer;
 import org.springframework.pulsar.listener.DefaultPulsarMessageListenerContainer;
 import org.springframework.pulsar.listener.PulsarContainerProperties;
 import org.springframework.pulsar.listener.PulsarRecordMessageListener;
@@ -25,6 +27,7 @@ import org.springframework.pulsar.listener.PulsarRecordMessageListener;
 public final class SpringPulsar implements Library {
   private final PulsarClient client;
   private final boolean tuned;
+  private Runnable stopRelay = () -> {};
 
   public SpringPulsar(Address address, boolean tuned) throws PulsarClientException {
     this.tuned = tuned;
@@ -67,6 +70,39 @@ public final class SpringPulsar implements Library {
 
   @Override
   public void consume(String topic, Progress progress) throws Exception {
+    PulsarContainerProperties settings =
+        settings(topic, (consumer, message) -> progress.countMessage(0));
+    var container =
+        new DefaultPulsarMessageListenerContainer<byte[]>(
+            new DefaultPulsarConsumerFactory<byte[]>(client, List.of()), settings);
+    container.start();
+    progress.awaitAllMessages();
+    container.stop();
+  }
+
+  @Override
+  public void relay(String from, String to, AtomicInteger confirmed) {
+    var producers = producers(client, producer -> {});
+    PulsarTemplate<byte[]> template = new PulsarTemplate<>(producers);
+    PulsarRecordMessageListener<byte[]> listener =
+        (consumer, message) -> {
+          template.send(to, message.getValue(), Schema.BYTES);
+          confirmed.incrementAndGet();
+        };
+    var container =
+        new ConcurrentPulsarMessageListenerContainer<byte[]>(
+            new DefaultPulsarConsumerFactory<byte[]>(client, List.of()), settings(from, listener));
+    container.setConcurrency(RELAY_CONSUMERS);
+    container.start();
+    stopRelay =
+        () -> {
+          container.stop();
+          producers.destroy();
+        };
+  }
+
+  private PulsarContainerProperties settings(
+      String topic, PulsarRecordMessageListener<byte[]> listener) {
     PulsarContainerProperties settings = new PulsarContainerProperties();
     settings.setTopics(Set.of(topic));
     settings.setSubscriptionName(Broker.SUBSCRIPTION);
@@ -75,14 +111,8 @@ public final class SpringPulsar implements Library {
     if (tuned) {
       settings.setMaxNumMessages(WINDOW / 4);
     }
-    PulsarRecordMessageListener<byte[]> listener = (consumer, message) -> progress.countMessage(0);
     settings.setMessageListener(listener);
-    var container =
-        new DefaultPulsarMessageListenerContainer<byte[]>(
-            new DefaultPulsarConsumerFactory<byte[]>(client, List.of()), settings);
-    container.start();
-    progress.awaitAllMessages();
-    container.stop();
+    return settings;
   }
 
   /** By default, the container waits 100 ms for more messages than its receive queue holds. */
@@ -93,6 +123,7 @@ public final class SpringPulsar implements Library {
 
   @Override
   public void close() {
+    stopRelay.run();
     client.closeAsync().join();
   }
 }

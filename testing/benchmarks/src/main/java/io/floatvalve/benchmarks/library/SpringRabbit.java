@@ -7,6 +7,7 @@ import java.net.URI;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.springframework.amqp.core.BatchMessageListener;
 import org.springframework.amqp.core.Message;
@@ -112,6 +113,27 @@ public final class SpringRabbit implements Library {
       container.setReceiveTimeout(usage.batchWait.toMillis());
       container.setMessageListener((BatchMessageListener) all -> call(handler, all));
     }
+    container.afterPropertiesSet();
+    container.start();
+  }
+
+  @Override
+  public void relay(String from, String to, AtomicInteger confirmed) {
+    template.setUsePublisherConnection(true);
+    SimpleMessageListenerContainer container = new SimpleMessageListenerContainer(connections);
+    latest = container;
+    container.setQueueNames(from);
+    container.setConcurrentConsumers(RELAY_CONSUMERS);
+    container.setForceStop(true); // Otherwise, closing waits for all prefetched messages.
+    container.setMessageListener(
+        message -> {
+          CorrelationData sent = new CorrelationData();
+          template.convertAndSend("", to, message.getBody(), sent);
+          if (!sent.getFuture().join().ack() || sent.getReturned() != null) {
+            throw new IllegalStateException("The message was not confirmed");
+          }
+          confirmed.incrementAndGet();
+        });
     container.afterPropertiesSet();
     container.start();
   }
