@@ -41,6 +41,7 @@ import picocli.CommandLine.Option;
       FlowCommand.class,
       FleetCommand.class,
       DistanceCommand.class,
+      RelayCommand.class,
       QuotaCommand.class,
       StartCommand.class,
       ThreadsCommand.class,

@@ -89,12 +89,14 @@ final class Report {
 
   String bulkTables() {
     StringBuilder tables = new StringBuilder();
-    bulk.forEach(
-        (title, comparison) -> {
-          tables.append("\n### ").append(title).append("\n\n");
-          writeTable(tables, comparison);
-        });
+    bulk.forEach((title, comparison) -> tables.append(titledTable(title, comparison)));
     return tables.toString();
+  }
+
+  static String titledTable(String title, Comparison<?> comparison) {
+    StringBuilder table = new StringBuilder("\n### " + title + "\n\n");
+    writeTable(table, comparison);
+    return table.toString();
   }
 
   private static void writeTable(StringBuilder page, Comparison<?> comparison) {
