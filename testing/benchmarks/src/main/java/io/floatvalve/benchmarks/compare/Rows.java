@@ -106,6 +106,7 @@ final class Rows {
             .consume(Consuming.BATCHES, 1_000)
             .batchesOf(50)
             .trouble(Trouble.RESTART),
+        new Row(broker, "service/relay", 8_000).consume(Consuming.UNORDERED, 0).forward().busy(),
         new Row(broker, "service/light-traffic", 60).steady(20).consume(Consuming.UNORDERED, 5),
         new Row(broker, "service/broker-outage", 1_000)
             .bytes(10 * KB)
