@@ -138,6 +138,17 @@ final class RelayTest {
   }
 
   @Test
+  void longAlarm_isNotBlamedOnTheMemoryLimit() {
+    time.broker.delayConfirms(100);
+    relay(Form.PLAIN, consumerOf(5_000), output().open());
+
+    for (int second = 5; second < 100; second += 10) {
+      Time.sleep(second - Time.now());
+      assertThat(findings(input)).isNotEmpty().doesNotContain("handlers-idle");
+    }
+  }
+
+  @Test
   void distantOutput_causesNoFinding_andTheCeilingGrows() {
     time.broker.delayConfirms(0.5);
     relay(Form.PLAIN, consumerOf(20_000), output().open());
