@@ -48,9 +48,6 @@ public final class BeforeUpgrade {
             folder.resolve(DUE_FILE), failTwice(consumer, Duration.parse(args[4])).toString());
         orders.awaitResults("dead_lettered", Orders.COUNT);
         orders.awaitResults("retried", 2 * Orders.COUNT);
-        // If the release closes at once, it can leave the earlier copy of a retry beside the new
-        // one.
-        Thread.sleep(3_000);
       }
       Orders.ids("queued").forEach(id -> publisher.publish(Orders.message(id)));
     }

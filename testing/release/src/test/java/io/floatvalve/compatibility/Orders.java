@@ -2,6 +2,7 @@ package io.floatvalve.compatibility;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.floatvalve.Codec;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
@@ -25,9 +26,15 @@ record Orders(Messaging messaging, String source) implements AutoCloseable {
   /** How many messages each group has. */
   static final int COUNT = 5;
 
+  /** The ID of the message that {@link #decodingConsumer} cannot decode. */
+  static final String UNDECODABLE = "undecodable";
+
+  static final String DECODING_ERROR = "not an order";
+
   enum Storage {
     DEFAULT_QUEUE,
     CLASSIC_QUEUE,
+    SINGLE_ACTIVE_QUEUE,
     TOPIC
   }
 
@@ -36,22 +43,51 @@ record Orders(Messaging messaging, String source) implements AutoCloseable {
         storage == Storage.TOPIC ? PulsarMessaging.create(uri) : RabbitMessaging.create(uri);
     if (storage == Storage.CLASSIC_QUEUE) {
       ((RabbitMessaging) messaging).declare(RabbitQueue.classic(source));
+    } else if (storage == Storage.SINGLE_ACTIVE_QUEUE) {
+      ((RabbitMessaging) messaging)
+          .declare(RabbitQueue.quorum(source).withoutDeliveryLimit().singleActiveConsumer());
     } else {
       messaging.declare(source);
     }
     return new Orders(messaging, source);
   }
 
+  String deadLetters() {
+    return source + ".dead";
+  }
+
   PullConsumer<byte[]> consume() {
-    return consumer(source).deadLetter(source + ".dead").pull();
+    return consumer(source).deadLetter(deadLetters()).pull();
   }
 
   PullConsumer<byte[]> consumeDeadLetters() {
-    return consumer(source + ".dead").pull();
+    return consumer(deadLetters()).pull();
   }
 
   ConsumerBuilder<byte[]> consumer(String name) {
-    ConsumerBuilder<byte[]> builder = messaging.consumer(name);
+    return subscribed(messaging.consumer(name));
+  }
+
+  ConsumerBuilder<byte[]> decodingConsumer() {
+    Codec<byte[]> codec =
+        new Codec<>() {
+          @Override
+          public Message encode(byte[] value) {
+            return Message.builder(value).build();
+          }
+
+          @Override
+          public byte[] decode(Message message) {
+            if (UNDECODABLE.equals(message.messageId())) {
+              throw new IllegalArgumentException(DECODING_ERROR);
+            }
+            return message.payload();
+          }
+        };
+    return subscribed(messaging.consumer(source, codec));
+  }
+
+  private ConsumerBuilder<byte[]> subscribed(ConsumerBuilder<byte[]> builder) {
     return messaging instanceof PulsarMessaging ? builder.subscription("billing") : builder;
   }
 
@@ -60,7 +96,7 @@ record Orders(Messaging messaging, String source) implements AutoCloseable {
         consumer.poll(Duration.ofMinutes(1)), "an expected message did not arrive in a minute");
   }
 
-  /** In 0.2.0, a pull consumer does not wait for its retries and dead letters when it closes. */
+  /** Waits until a consumer has counted this result, and so has stored its retry or dead letter. */
   void awaitResults(String result, int count) throws InterruptedException {
     Instant deadline = Instant.now().plusSeconds(60);
     while (messaging.metrics().stream()

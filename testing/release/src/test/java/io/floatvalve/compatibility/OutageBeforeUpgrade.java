@@ -10,8 +10,8 @@ import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A program that runs with the jars of a version that writes format 4. It leaves a retry that waits
- * after an outage failure, and has used no attempt.
+ * A program that runs with the jars of any version. It leaves a retry that waits after an outage
+ * failure, and has used no attempt.
  */
 public final class OutageBeforeUpgrade {
   static final String ID = "outage";

@@ -6,6 +6,7 @@ import io.floatvalve.testkit.ChildJvm;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,55 +16,68 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the programs of this package with the jars of a release, or with the current code. They are
- * compiled against a release, as a user's are. Missing jars are built with {@code
- * testing/release/build-releases}.
+ * Runs the programs of this package with the jars of the last release, or with the current code.
+ * They are compiled against that release, as a user's are.
  */
 final class Programs {
-  static final String CURRENT = "current";
-
-  private static final Path RELEASED_JARS =
-      Path.of(System.getenv("HOME"), ".cache/floatvalve/released");
-
-  private final String compiledAgainst;
-  private final Path classes;
-  private final List<Class<?>> sources =
-      new ArrayList<>(List.of(Orders.class, BeforeUpgrade.class));
-  private boolean compiled;
-
-  Programs(String compiledAgainst, Class<?>... programs) {
-    this.compiledAgainst = compiledAgainst;
-    classes = Path.of("target/released-programs", compiledAgainst);
-    sources.addAll(List.of(programs));
+  enum Version {
+    LAST_RELEASE,
+    CURRENT
   }
 
-  void run(String version, Class<?> program, Path folder, String... arguments) throws Exception {
-    compileOnce(folder);
-    if (version.equals(CURRENT)) {
-      new ProgramLoader()
-          .loadClass(program.getName())
-          .getMethod("main", String[].class)
-          .invoke(null, (Object) arguments);
+  private static final Path CLASSES = Path.of("target/released-programs");
+
+  private final List<Class<?>> sources;
+  private @Nullable Path releasedJars;
+
+  Programs(Class<?>... sources) {
+    this.sources = List.of(sources);
+  }
+
+  void run(Version version, Class<?> program, Path folder, String... arguments) throws Exception {
+    Path jars = prepareOnce(folder);
+    if (version == Version.LAST_RELEASE) {
+      runWith(jars, CLASSES, program, folder, List.of(arguments));
       return;
     }
-    Path jars = jarsOf(version, folder);
+    new ProgramLoader()
+        .loadClass(program.getName())
+        .getMethod("main", String[].class)
+        .invoke(null, (Object) arguments);
+  }
+
+  /** Runs a program in a JVM of its own, and checks that it has really used these jars. */
+  static void runWith(
+      Path jars, Path classes, Class<?> program, Path folder, List<String> arguments)
+      throws Exception {
     ChildJvm jvm =
-        ChildJvm.of(program, arguments)
+        ChildJvm.of(program)
+            .arguments(arguments)
             .options("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:MetaspaceSize=256m")
             .classPath(classes + File.pathSeparator + classPathWith(jars));
-    execute(jvm.builder().command(), folder, 3);
+    execute(jvm.builder().redirectOutput(Redirect.DISCARD), folder);
     assertThat(Path.of(Files.readString(folder.resolve(BeforeUpgrade.JAR_FILE)))).hasParent(jars);
   }
 
-  private synchronized void compileOnce(Path folder) throws Exception {
-    if (compiled) {
-      return;
+  /** Builds the last release if its jars are missing, and returns their folder. */
+  private synchronized Path prepareOnce(Path folder) throws Exception {
+    if (releasedJars == null) {
+      Path printed = folder.resolve("jars");
+      execute(
+          new ProcessBuilder("./build-releases", "last").redirectOutput(printed.toFile()), folder);
+      Path jars = Path.of(Files.readString(printed).strip()).toRealPath();
+      compileAgainst(jars);
+      releasedJars = jars;
     }
+    return releasedJars;
+  }
+
+  private void compileAgainst(Path jars) throws IOException {
     List<String> arguments = new ArrayList<>(List.of("-proc:none", "-encoding", "UTF-8"));
-    arguments.addAll(
-        List.of("-d", classes.toString(), "-cp", classPathWith(jarsOf(compiledAgainst, folder))));
+    arguments.addAll(List.of("-d", CLASSES.toString(), "-cp", classPathWith(jars)));
     sources.forEach(
         each -> arguments.add("src/test/java/" + each.getName().replace('.', '/') + ".java"));
     ByteArrayOutputStream errors = new ByteArrayOutputStream();
@@ -71,7 +85,6 @@ final class Programs {
         ToolProvider.getSystemJavaCompiler()
             .run(null, errors, errors, arguments.toArray(String[]::new));
     assertThat(exitCode).as("the programs use only the released API: %s", errors).isZero();
-    compiled = true;
   }
 
   /** Returns the jars of a release and the libraries of the tests, without the current modules. */
@@ -86,31 +99,19 @@ final class Programs {
     }
   }
 
-  private static Path jarsOf(String release, Path folder) throws Exception {
-    Path jars = RELEASED_JARS.resolve(release);
-    if (!Files.isDirectory(jars)) {
-      execute(List.of("./build-releases"), folder, 9);
-    }
-    return jars.toRealPath();
-  }
-
-  private static void execute(List<String> command, Path folder, int minutes) throws Exception {
-    Path output = folder.resolve("output");
-    Process process =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
+  static void execute(ProcessBuilder command, Path folder) throws Exception {
+    Path errors = folder.resolve("errors");
+    Process process = command.redirectError(errors.toFile()).start();
     try {
-      boolean succeeded = process.waitFor(minutes, TimeUnit.MINUTES) && process.exitValue() == 0;
-      assertThat(succeeded).as("the program ran: %s", Files.readString(output)).isTrue();
+      boolean succeeded = process.waitFor(9, TimeUnit.MINUTES) && process.exitValue() == 0;
+      assertThat(succeeded).as("the program ran: %s", Files.readString(errors)).isTrue();
     } finally {
       process.destroyForcibly();
     }
   }
 
   /** Links the programs that were compiled against the release with the code of this JVM. */
-  private final class ProgramLoader extends ClassLoader {
+  private static final class ProgramLoader extends ClassLoader {
     ProgramLoader() {
       super(Programs.class.getClassLoader());
     }
@@ -122,7 +123,7 @@ final class Programs {
         return super.loadClass(name, resolve);
       }
       try {
-        byte[] bytes = Files.readAllBytes(classes.resolve(name.replace('.', '/') + ".class"));
+        byte[] bytes = Files.readAllBytes(CLASSES.resolve(name.replace('.', '/') + ".class"));
         return defineClass(name, bytes, 0, bytes.length);
       } catch (IOException e) {
         throw new ClassNotFoundException(name, e);

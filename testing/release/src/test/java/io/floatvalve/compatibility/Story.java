@@ -1,0 +1,60 @@
+package io.floatvalve.compatibility;
+
+import static io.floatvalve.compatibility.Orders.Storage.CLASSIC_QUEUE;
+import static io.floatvalve.compatibility.Orders.Storage.DEFAULT_QUEUE;
+import static io.floatvalve.compatibility.Orders.Storage.SINGLE_ACTIVE_QUEUE;
+import static io.floatvalve.compatibility.Orders.Storage.TOPIC;
+
+import io.floatvalve.compatibility.Orders.Storage;
+import java.util.List;
+
+/** What a release leaves on the broker for a recording. {@link StoryWriter} has the steps. */
+enum Story {
+  /** A retry, two dead letters, a new message and, from format 3, a replayed dead letter. */
+  ORDERS(2, DEFAULT_QUEUE, CLASSIC_QUEUE, TOPIC),
+
+  /** If the retry queue could expire, format 3 moved its retries to the source when it closed. */
+  RETRY_IN_SOURCE(3, DEFAULT_QUEUE, CLASSIC_QUEUE),
+
+  /** A new message in a queue that was declared with options. */
+  DECLARATION(6, SINGLE_ACTIVE_QUEUE),
+
+  /** A retry that waits after an outage failure, and has used no attempt. */
+  OUTAGE(4, DEFAULT_QUEUE, CLASSIC_QUEUE, TOPIC),
+
+  /** The retry of a message that keeps failing while others succeed. */
+  KEEPS_FAILING(9, DEFAULT_QUEUE, TOPIC),
+
+  /** Messages that an instance has handed over in an outage, without a call. */
+  HANDED_OVER(10, DEFAULT_QUEUE),
+
+  /** Like {@link #OUTAGE}, with the time at which {@code maxOutage} has begun. */
+  MAX_OUTAGE(11, DEFAULT_QUEUE, TOPIC),
+
+  /** A retry of {@link #MAX_OUTAGE} fails again in format 10, which copies unknown properties. */
+  RETRIED_IN_ROLLBACK(10, TOPIC),
+
+  /** Like {@link #RETRIED_IN_ROLLBACK}, but it first becomes a dead letter, and is replayed. */
+  REPLAYED_IN_ROLLBACK(10, TOPIC);
+
+  private final int firstFormat;
+
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
+  private final List<Storage> storages;
+
+  Story(int firstFormat, Storage... storages) {
+    this.firstFormat = firstFormat;
+    this.storages = List.of(storages);
+  }
+
+  /** Returns where a format records this story. The list is empty if it does not have the story. */
+  List<Storage> storagesIn(int format) {
+    boolean onlyInFirst = this == RETRY_IN_SOURCE || isRollback();
+    return format == firstFormat || (format > firstFormat && !onlyInFirst) ? storages : List.of();
+  }
+
+  /** Returns whether the story begins with the recording of {@link #MAX_OUTAGE} in format 11. */
+  boolean isRollback() {
+    return this == RETRIED_IN_ROLLBACK || this == REPLAYED_IN_ROLLBACK;
+  }
+}
