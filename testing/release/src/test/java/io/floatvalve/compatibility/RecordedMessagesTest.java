@@ -272,9 +272,11 @@ final class RecordedMessagesTest {
 
   private void expectDelivery(Delivery<byte[]> delivery, Expected expected) {
     if (expected.due() != null) {
+      // In format 2, only Pulsar's broker delays a retry, and its timer is coarse.
+      long tolerance = name.format() == 2 && name.storage() == Storage.TOPIC ? 1_000 : 100;
       assertThat(Instant.now())
           .as("arrival of %s", expected.id())
-          .isAfter(expected.due().plus(shift).minusMillis(100));
+          .isAfter(expected.due().plus(shift).minusMillis(tolerance));
     }
     if (expected.attempt() != null) {
       assertThat(delivery.attempt())
