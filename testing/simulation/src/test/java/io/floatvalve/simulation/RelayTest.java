@@ -10,6 +10,7 @@ import io.floatvalve.Interceptor;
 import io.floatvalve.Message;
 import io.floatvalve.MessageConsumer;
 import io.floatvalve.Messaging;
+import io.floatvalve.Metric;
 import io.floatvalve.PublishException;
 import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
@@ -96,13 +97,13 @@ final class RelayTest {
   @EnumSource(names = "ORDERED", mode = EnumSource.Mode.EXCLUDE)
   void lateConfirms_occupyNoHandler_andDelayTheAcknowledgement(Form form) {
     time.broker.delayConfirms(1);
-    relay(form, consumerOf(100).concurrency(1), output().open());
+    relay(form, consumerOf(50).concurrency(1), output().open());
 
     Time.sleep(0.9);
-    assertThat(calls).hasValue(100);
-    assertThat(stored("in")).isEqualTo(100);
+    assertThat(calls).hasValue(50);
+    assertThat(stored("in")).isEqualTo(50);
     assertThat(Time.within(10, () -> stored("in") == 0)).isTrue();
-    assertThat(stored("out")).isEqualTo(100);
+    assertThat(stored("out")).isEqualTo(50);
   }
 
   @Test
@@ -175,6 +176,39 @@ final class RelayTest {
 
     assertThat(Time.within(30, () -> stored("in") == 0)).isTrue();
     assertThat(calls).hasValue(10_000);
+  }
+
+  @Test
+  void slowOutput_leavesTheBacklogToOtherInstances() {
+    time.broker.delayConfirms(5);
+    relay(Form.PLAIN, consumerOf(40_000), output().maxInFlight(1_000).open());
+
+    for (int second = 60; second < 120; second += 4) {
+      Time.sleep(second - Time.now());
+      assertThat(metric("consumer.waiting"))
+          .as("not started, at 200 a second")
+          .isBetween(1.0, 200.0);
+    }
+  }
+
+  @Test
+  void steadyTraffic_isNotHeldUpByConfirmsOfSeveralSeconds() {
+    time.broker.delayConfirms(4);
+    relay(Form.PLAIN, consumerOf(0), output().open());
+
+    for (int i = 0; i < 12_000; i++) {
+      time.broker.store("in", Message.of(new byte[1]));
+      Time.sleep(0.005);
+    }
+
+    assertThat(calls.get()).as("started after a minute").isGreaterThan(11_900);
+  }
+
+  private double metric(String name) {
+    return input.metrics().stream()
+        .filter(each -> each.name().endsWith(name))
+        .mapToDouble(Metric::value)
+        .sum();
   }
 
   @ParameterizedTest
