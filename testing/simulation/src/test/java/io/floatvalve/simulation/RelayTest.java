@@ -14,6 +14,7 @@ import io.floatvalve.Metric;
 import io.floatvalve.PublishException;
 import io.floatvalve.Publisher;
 import io.floatvalve.PublisherBuilder;
+import io.floatvalve.RateLimit;
 import io.floatvalve.internal.MessagingSettings;
 import io.floatvalve.simulation.broker.Instance;
 import java.time.Duration;
@@ -180,14 +181,12 @@ final class RelayTest {
 
   @Test
   void slowOutput_leavesTheBacklogToOtherInstances() {
-    time.broker.delayConfirms(5);
-    relay(Form.PLAIN, consumerOf(40_000), output().maxInFlight(1_000).open());
+    var limit = RateLimit.messagesPerSecond(300);
+    relay(Form.PLAIN, consumerOf(30_000), output().rateLimit(limit).open());
 
-    for (int second = 60; second < 120; second += 4) {
+    for (int second = 20; second < 80; second += 2) {
       Time.sleep(second - Time.now());
-      assertThat(metric("consumer.waiting"))
-          .as("not started, at 200 a second")
-          .isBetween(1.0, 200.0);
+      assertThat(metric("consumer.waiting")).as("messages not started").isBetween(1.0, 600.0);
     }
   }
 
