@@ -26,7 +26,7 @@ public interface Latency {
     TRANSIT,
     /** How long a prefetched message waits for its first attempt. */
     PREFETCH,
-    /** How long each attempt takes, including the confirms of what the handler has published. */
+    /** How long each attempt occupies its handler. */
     HANDLER,
     /**
      * From publishing a message to the end of its last attempt, so it includes the delays of

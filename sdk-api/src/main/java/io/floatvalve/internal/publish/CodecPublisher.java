@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -184,20 +185,53 @@ final class CodecPublisher<T> implements Publisher<T> {
 
   @Override
   public CompletableFuture<PublishOutcome> publishAsync(Message message) {
-    return addToHandler(message, intercept(message, send));
+    HandlerPublishes.Share share = shareOfHandler();
+    return share == null ? intercept(message, send) : publishFor(share, message, System.nanoTime());
   }
 
   @Override
   public CompletableFuture<PublishOutcome> publishAsync(Message message, long intendedNanoTime) {
-    return addToHandler(
-        message, intercept(message, sent -> engine.publish(sent, intendedNanoTime)));
+    HandlerPublishes.Share share = shareOfHandler();
+    return share == null
+        ? intercept(message, sent -> engine.publish(sent, intendedNanoTime))
+        : publishFor(share, message, intendedNanoTime);
   }
 
-  private CompletableFuture<PublishOutcome> addToHandler(
-      Message message, CompletableFuture<PublishOutcome> outcome) {
-    if (partOfHandlers) {
-      HandlerPublishes.add(engine.toString(), message.payload().length, outcome);
+  private HandlerPublishes.@Nullable Share shareOfHandler() {
+    return partOfHandlers ? HandlerPublishes.shareOf(engine.toString()) : null;
+  }
+
+  private CompletableFuture<PublishOutcome> publishFor(
+      HandlerPublishes.Share share, Message message, long intendedNanos) {
+    int size = Objects.requireNonNull(message, "message").payload().length;
+    Unconfirmed earlier = share.stoppedBy();
+    if (earlier != null) { // with an outcome, a handler that tries again would never end
+      throw new PublishException(List.of(earlier));
     }
+    if (interceptor == null) {
+      PendingPublish pending = engine.publish(message, intendedNanos, share, false);
+      share.added(size, pending);
+      return pending;
+    }
+    AtomicReference<@Nullable PendingPublish> first = new AtomicReference<>();
+    CompletableFuture<PublishOutcome> outcome =
+        intercept(
+            message,
+            sent -> {
+              if (first.get() != null) { // the interceptor tries again
+                return engine.publish(sent, intendedNanos);
+              }
+              PendingPublish pending = engine.publish(sent, intendedNanos, share, true);
+              first.set(pending);
+              return pending;
+            });
+    share.added(size, first.get());
+    var unused =
+        outcome.handle(
+            (value, error) -> {
+              share.ended(value, error);
+              return null;
+            });
     return outcome;
   }
 

@@ -4,6 +4,7 @@ import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome;
 import io.floatvalve.internal.memory.PublisherMemory;
 import io.floatvalve.internal.util.CallbackThread;
+import io.floatvalve.internal.util.HandlerPublishes;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The publisher's lock guards all fields except {@code outcome} and {@code next}. The lock of
  * the list that contains this object guards {@code next}.
  */
-final class PendingPublish extends CompletableFuture<PublishOutcome> {
+final class PendingPublish extends CompletableFuture<PublishOutcome>
+    implements HandlerPublishes.Buffered {
   /**
    * The application can complete the future with methods that do not call {@link #wakeWaiter}, such
    * as {@code completeAsync}. So a waiting thread also checks the future regularly. The caller of
@@ -74,6 +76,8 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
   private volatile boolean callbacksDone;
   volatile boolean excludedFromFlush; // a callback of this future calls flush, close or exit
   @Nullable PendingPublish next;
+  HandlerPublishes.@Nullable Share ofHandler; // until its outcome
+  boolean intercepted; // the handler then gets the outcome that the interceptor returns
 
   PendingPublish(Message message, long intendedNanos, long calledNanos, Owner owner) {
     this.message = message;
@@ -125,6 +129,33 @@ final class PendingPublish extends CompletableFuture<PublishOutcome> {
     if (isConfirmed()) {
       message = null;
       failedAttempts = null;
+    }
+    if (ofHandler != null) {
+      report(newOutcome, ofHandler);
+      ofHandler = null;
+    }
+  }
+
+  /** An interceptor may accept a lasting failure, which must then not stop each attempt. */
+  private void report(PublishOutcome decided, HandlerPublishes.Share share) {
+    if (decided instanceof PublishOutcome.Unconfirmed failed
+        && (!intercepted || failed.isRetryable())) {
+      share.failed(failed);
+    }
+    if (!intercepted) {
+      share.ended(decided, null);
+    }
+  }
+
+  /** Returns the failure that keeps the later messages of an ordered handler back, or null. */
+  PublishOutcome.@Nullable Unconfirmed earlierFailure() {
+    return ofHandler == null ? null : ofHandler.stoppedBy();
+  }
+
+  @Override
+  public void sendWithoutDelay() {
+    if (!decided()) {
+      owner.waits().aboutToWait(this, null);
     }
   }
 

@@ -3,11 +3,10 @@ package io.floatvalve.internal.util;
 import io.floatvalve.MessagingException;
 import io.floatvalve.PublishException;
 import io.floatvalve.PublishOutcome;
+import io.floatvalve.PublishOutcome.Unconfirmed;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,9 +14,11 @@ import org.jspecify.annotations.Nullable;
  * They are part of its work, so the call succeeds only if all of them are confirmed.
  *
  * <p>A call may publish more than fits into memory. So this class only counts the missing outcomes
- * of each publisher, and keeps the first failure. The latest future gets its callback only when
- * another one follows, or the handler has returned. A handler that waits for it is then woken
- * directly, and not through the thread of the callbacks.
+ * of each publisher, and keeps the first failure. A publisher reports each outcome as soon as it is
+ * decided, because a callback could wait behind the slow ones of other code.
+ *
+ * <p>In an ordered consumer, a publisher sends no further message of the call once one has failed.
+ * It would be stored ahead of the failed one, which only the next attempt publishes again.
  *
  * <p>The thread of the handler adds the messages. Any thread may read the state.
  */
@@ -27,39 +28,82 @@ public final class HandlerPublishes {
   /** The first message that was not confirmed. */
   public record Failure(String publisher, MessagingException exception) {}
 
-  /** The messages of one publisher. */
-  private static final class Share {
-    final String publisher;
-    final @Nullable Share next;
-    int withoutOutcome;
+  /** A message that a client library may keep in its buffer, to fill a batch. */
+  public interface Buffered {
+    void sendWithoutDelay();
+  }
 
-    Share(String publisher, @Nullable Share next) {
+  /** The messages that the call has passed to one publisher. */
+  public final class Share {
+    private final String publisher;
+    private final @Nullable Share next;
+    private int missing; // negative while an outcome is ahead of its `added`
+    private @Nullable Buffered latest;
+    private volatile @Nullable Unconfirmed stoppedBy;
+
+    private Share(String publisher, @Nullable Share next) {
       this.publisher = publisher;
       this.next = next;
     }
-  }
 
-  private record Publish(Share share, CompletableFuture<PublishOutcome> outcome) {}
+    /** Counts a message, for which {@link #ended} is called once, earlier or later. */
+    public void added(int size, @Nullable Buffered message) {
+      bytes += size;
+      latest = ordered ? message : null;
+      synchronized (HandlerPublishes.this) {
+        missing++;
+        allMissing++;
+      }
+    }
+
+    /** Must be called before the publisher sends another message. */
+    public void failed(Unconfirmed failed) {
+      if (ordered && stoppedBy == null) {
+        stoppedBy = failed;
+      }
+    }
+
+    /** Returns the outcome after which no further message may be sent, or null. */
+    public @Nullable Unconfirmed stoppedBy() {
+      return stoppedBy;
+    }
+
+    /** Never blocks, and runs no code of the application. */
+    public void ended(@Nullable PublishOutcome outcome, @Nullable Throwable error) {
+      Runnable waiting;
+      synchronized (HandlerPublishes.this) {
+        if (failure == null && !(outcome instanceof PublishOutcome.Confirmed)) {
+          failure = new Failure(publisher, exceptionOf(outcome, error));
+        }
+        missing--;
+        waiting = --allMissing == 0 ? afterOutcomes : null;
+      }
+      if (waiting != null) {
+        waiting.run();
+      }
+    }
+  }
 
   // Written by the thread of the handler, until it returns.
   private final @Nullable HandlerPublishes outer; // an executor can run one handler inside another
-  private @Nullable Publish latest;
+  private final boolean ordered;
+  private @Nullable Share shares;
   private long bytes;
   private long returnedNanos;
 
   // Guarded by the lock of this object.
-  private @Nullable Share shares;
-  private int withoutOutcome;
+  private int allMissing;
   private @Nullable Failure failure;
-  private @Nullable CompletableFuture<@Nullable Failure> allOutcomes; // null until it is awaited
+  private @Nullable Runnable afterOutcomes;
 
-  private HandlerPublishes(@Nullable HandlerPublishes outer) {
+  private HandlerPublishes(@Nullable HandlerPublishes outer, boolean ordered) {
     this.outer = outer;
+    this.ordered = ordered;
   }
 
   /** Collects what this thread publishes, until {@link #handlerReturned}. */
-  public static HandlerPublishes handlerBegins() {
-    HandlerPublishes call = new HandlerPublishes(CURRENT.get());
+  public static HandlerPublishes handlerBegins(boolean ordered) {
+    HandlerPublishes call = new HandlerPublishes(CURRENT.get(), ordered);
     CURRENT.set(call);
     return call;
   }
@@ -69,14 +113,21 @@ public final class HandlerPublishes {
     returnedNanos = isEmpty() ? 0 : System.nanoTime();
   }
 
-  /** Adds a message to the handler that runs on this thread, if there is one. */
-  public static void add(String publisher, int size, CompletableFuture<PublishOutcome> outcome) {
+  /** Returns null if no handler runs on this thread. */
+  public static @Nullable Share shareOf(String publisher) {
     HandlerPublishes call = CURRENT.get();
-    if (call != null) {
-      call.watchLatest();
-      call.latest = new Publish(call.count(publisher), outcome);
-      call.bytes += size;
+    if (call == null) {
+      return null;
     }
+    Share share = call.shares;
+    while (share != null && !share.publisher.equals(publisher)) {
+      share = share.next;
+    }
+    if (share == null) {
+      share = call.new Share(publisher, call.shares);
+      call.shares = share;
+    }
+    return share;
   }
 
   /** Returns whether a handler runs on this thread, and has published something. */
@@ -85,101 +136,52 @@ public final class HandlerPublishes {
     return call != null && !call.isEmpty();
   }
 
-  private synchronized Share count(String publisher) {
-    Share share = shares;
-    while (share != null && !share.publisher.equals(publisher)) {
-      share = share.next;
-    }
-    if (share == null) {
-      share = new Share(publisher, shares);
-      shares = share;
-    }
-    share.withoutOutcome++;
-    withoutOutcome++;
-    return share;
-  }
-
-  private void watchLatest() {
-    Publish publish = latest;
-    latest = null;
-    if (publish == null) {
-      return;
-    }
-    Share share = publish.share;
-    var unused =
-        publish.outcome.handle(
-            (outcome, error) -> {
-              ended(share, outcome, error);
-              return null;
-            });
-  }
-
-  private void ended(Share share, @Nullable PublishOutcome outcome, @Nullable Throwable error) {
-    CompletableFuture<@Nullable Failure> complete;
-    Failure first;
-    synchronized (this) {
-      if (failure == null && !(outcome instanceof PublishOutcome.Confirmed)) {
-        failure = new Failure(share.publisher, exceptionOf(outcome, error));
-      }
-      share.withoutOutcome--;
-      complete = --withoutOutcome == 0 ? allOutcomes : null;
-      first = failure;
-    }
-    if (complete != null) {
-      complete.complete(first);
-    }
-  }
-
-  /** An interceptor can return a future that fails, and the application can cancel one. */
+  /** An interceptor can return a future that fails, or that the application cancels. */
   private static MessagingException exceptionOf(
       @Nullable PublishOutcome outcome, @Nullable Throwable error) {
-    return outcome instanceof PublishOutcome.Unconfirmed unconfirmed
+    return outcome instanceof Unconfirmed unconfirmed
         ? new PublishException(List.of(unconfirmed))
         : new MessagingException("the future of publishAsync has ended without an outcome", error);
   }
 
-  /** Must be called by the thread of the handler. */
   public boolean isEmpty() {
     return shares == null;
   }
 
   /**
-   * Returns a future that completes when each message has its outcome. Its value is null if all are
-   * confirmed. Must be called once, after the handler has returned.
+   * Runs an action at the last outcome, possibly under the lock of a publisher. Must be called at
+   * most once, after the handler has returned.
+   *
+   * @return false if no outcome is missing, so that the action does not run
    */
-  public CompletableFuture<@Nullable Failure> outcomes() {
-    watchLatest();
-    synchronized (this) {
-      allOutcomes =
-          withoutOutcome == 0
-              ? CompletableFuture.completedFuture(failure)
-              : new CompletableFuture<>();
-      return allOutcomes;
-    }
+  public synchronized boolean runAfterOutcomes(Runnable action) {
+    afterOutcomes = action;
+    return allMissing > 0;
   }
 
-  /** Like {@link #outcomes}, but blocks. Waiting for a message also sends it without delay. */
-  public @Nullable Failure awaitOutcomes() throws InterruptedException, ExecutionException {
-    try {
-      if (latest != null) {
-        var unused = latest.outcome.get();
+  /** Like {@link #runAfterOutcomes}, but blocks. */
+  public void awaitOutcomes() throws InterruptedException {
+    CountDownLatch last = new CountDownLatch(1);
+    if (runAfterOutcomes(last::countDown)) {
+      for (Share each = shares; each != null; each = each.next) {
+        if (each.latest != null) {
+          each.latest.sendWithoutDelay();
+        }
       }
-    } catch (ExecutionException | CancellationException e) {
-      // `outcomes` reports it.
+      last.await();
     }
-    return outcomes().get();
   }
 
   /** Returns whether nothing but missing outcomes keeps the call from ending. */
   public synchronized boolean areAwaited() {
-    return allOutcomes != null && withoutOutcome > 0;
+    return afterOutcomes != null && allMissing > 0;
   }
 
   /** Returns the names of the publishers that still owe an outcome. */
   public synchronized List<String> awaitedPublishers() {
     List<String> names = new ArrayList<>();
     for (Share each = shares; each != null; each = each.next) {
-      if (each.withoutOutcome > 0) {
+      if (each.missing > 0) {
         names.add(each.publisher);
       }
     }

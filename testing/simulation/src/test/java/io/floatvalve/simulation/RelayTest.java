@@ -292,6 +292,62 @@ final class RelayTest {
         .allMatch(each -> each.text().contains("bestEffort(true)"));
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void slowCallbacksOfOtherCode_doNotHoldUpTheConsumer(Form form) {
+    Publisher<byte[]> out = output().open();
+    for (int i = 0; i < 3_000; i++) {
+      out.publishAsync(new byte[1]).thenRun(() -> Time.sleep(0.005));
+    }
+
+    relay(form, consumerOf(500), out);
+
+    assertThat(Time.within(5, () -> stored("in") == 0)).isTrue();
+    Time.sleep(15);
+  }
+
+  @Test
+  void orderedBatch_storesNothingAheadOfAMessageThatALostConnectionHasTaken() {
+    Publisher<byte[]> out = output().open();
+    output.network.setRoundTrip(0.01);
+    for (byte i = 0; i < 100; i++) {
+      time.broker.store("in", Message.of(new byte[] {i}));
+    }
+    consumerOf(0)
+        .ordered()
+        .startBatch(
+            100,
+            Duration.ofMillis(200),
+            all -> {
+              for (Delivery<byte[]> each : all) {
+                pass(each, out);
+                if (calls.get() == 50) {
+                  output.network.cut(0.1);
+                }
+                Time.sleep(0.001);
+              }
+            });
+
+    assertThat(Time.within(30, () -> stored("in") == 0)).isTrue();
+    assertThat(time.broker.messages("out").stream().map(each -> each.payload()[0]).distinct())
+        .hasSize(100)
+        .isSorted();
+  }
+
+  @Test
+  void singleCallsAfterAFailedBatch_occupyNoHandler() {
+    Publisher<byte[]> out = output().open();
+    output.network.cut(200);
+    relay(Form.BATCH, consumerOf(3_000), out);
+
+    for (int second = 35; second < 100; second += 10) {
+      Time.sleep(second - Time.now());
+      assertThat(findings(input)).doesNotContain("handlers-idle", "handler-slow");
+    }
+    assertThat(events(Event.Type.HANDLER_SLOW)).isEmpty();
+    assertThat(Time.within(600, () -> stored("out") >= 3_000)).isTrue();
+  }
+
   @Test
   void bestEffortPublisher_neitherDelaysNorFailsAHandler() {
     Publisher<byte[]> out = output().bestEffort(true).open();

@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
  * @param confirms the wait for what it has published, or {@link DeliveryHandler#DONE}
  */
 record BatchPart(@Nullable Throwable failure, CompletionStage<?> confirms) {
-  /** Calls the handler. Unless {@code leavesThread}, it also waits for the confirms. */
-  static <T> BatchPart run(
-      BatchHandler<T> handler, List<DecodedDelivery<T>> deliveries, boolean leavesThread) {
+  /** Calls the handler. In an ordered consumer, it also waits for the confirms. */
+  static <T> BatchPart run(BatchHandler<T> handler, List<DecodedDelivery<T>> deliveries) {
     List<InboundDelivery> messages = deliveries.stream().map(each -> each.inbound).toList();
     TimedCall timed = messages.get(0).call();
     if (timed != null) {
       timed.beginPart(messages);
     }
-    HandlerPublishes publishes = HandlerPublishes.handlerBegins();
+    boolean ordered = messages.get(0).isOrdered();
+    HandlerPublishes publishes = HandlerPublishes.handlerBegins(ordered);
     Throwable failure = null;
     try {
       try {
@@ -31,7 +31,7 @@ record BatchPart(@Nullable Throwable failure, CompletionStage<?> confirms) {
       } finally {
         publishes.handlerReturned();
       }
-      if (!publishes.isEmpty() && !leavesThread) {
+      if (!publishes.isEmpty() && ordered) {
         new PublishWait(messages, publishes).await();
       }
     } catch (Throwable e) { // the code of the application can throw anything
@@ -41,7 +41,7 @@ record BatchPart(@Nullable Throwable failure, CompletionStage<?> confirms) {
       timed.endPart();
     }
     boolean unused = Thread.interrupted(); // the next call must not be interrupted
-    boolean waits = failure == null && leavesThread && !publishes.isEmpty();
+    boolean waits = failure == null && !ordered && !publishes.isEmpty();
     return new BatchPart(
         failure, waits ? new PublishWait(messages, publishes).stage() : DeliveryHandler.DONE);
   }

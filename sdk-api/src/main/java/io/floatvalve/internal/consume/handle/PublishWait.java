@@ -7,7 +7,7 @@ import io.floatvalve.internal.util.HandlerPublishes.Failure;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * itself does not wait.
  *
  * <p>The {@code handlerTimeout} stands still meanwhile, because each publisher has its own timeout,
- * and another attempt would only publish the same messages again. A reply is sent afterwards, so
- * that it never reports work which then fails.
+ * and another attempt would only publish the same messages again. The reply of {@code
+ * startReplying} is sent afterwards, so that it does not report work which then fails.
  */
 final class PublishWait {
   private final List<InboundDelivery> messages;
@@ -32,52 +32,68 @@ final class PublishWait {
   }
 
   /** Waits on the thread of the handler. */
-  void await() throws InterruptedException, ExecutionException {
+  void await() throws InterruptedException {
+    if (!isNeeded()) {
+      endHeldReply(true);
+      return;
+    }
+    if (timed != null) {
+      timed.suspend();
+    }
     boolean confirmed = false;
     try {
-      Failure failure = begin() ? publishes.awaitOutcomes() : null;
+      publishes.awaitOutcomes();
+      Failure failure = publishes.failure();
       if (failure != null) {
         throw failure.exception();
       }
       confirmed = true;
     } finally {
-      end(confirmed);
+      if (timed != null) {
+        timed.resume();
+      }
+      endHeldReply(confirmed);
     }
   }
 
   /** Waits without a thread. Returns {@link DeliveryHandler#DONE} if the call has succeeded. */
   CompletionStage<?> stage() {
-    CompletableFuture<@Nullable Failure> outcomes = begin() ? publishes.outcomes() : null;
-    if (outcomes == null || (outcomes.isDone() && outcomes.join() == null)) {
-      end(true);
+    if (!isNeeded()) {
+      endHeldReply(true);
       return DeliveryHandler.DONE;
     }
+    if (timed != null) {
+      timed.confirmsAwaited();
+    }
     CompletableFuture<@Nullable Void> stage = new CompletableFuture<>();
-    var unused =
-        outcomes.thenAccept(
-            failure -> {
-              end(failure == null);
-              Stages.complete(stage, failure == null ? null : failure.exception());
-            });
-    return stage;
+    Executor later = messages.get(0).afterConfirms();
+    if (publishes.runAfterOutcomes(() -> later.execute(() -> end(stage)))) {
+      return stage;
+    }
+    end(stage);
+    return stage.isCompletedExceptionally() ? stage : DeliveryHandler.DONE;
+  }
+
+  private void end(CompletableFuture<@Nullable Void> stage) {
+    if (timed != null) {
+      timed.confirmsArrived();
+    }
+    Failure failure = publishes.failure();
+    endHeldReply(failure == null);
+    Stages.complete(stage, failure == null ? null : failure.exception());
   }
 
   /** Returns false if the outcomes can change nothing. */
-  private boolean begin() {
-    boolean undecided = false;
-    for (int i = 0; i < messages.size() && !undecided; i++) {
-      undecided = messages.get(i).isUndecided();
+  private boolean isNeeded() {
+    for (int i = 0; i < messages.size(); i++) {
+      if (messages.get(i).isUndecided()) {
+        return true;
+      }
     }
-    if (undecided && timed != null) {
-      timed.suspend();
-    }
-    return undecided;
+    return false;
   }
 
-  private void end(boolean succeeded) {
-    if (timed != null) {
-      timed.resume();
-    }
+  private void endHeldReply(boolean succeeded) {
     messages.get(0).endHeldReply(succeeded); // a batch has none
   }
 }

@@ -26,7 +26,7 @@ public final class ConfirmWaits {
   private static final long USUAL_BYTES = 8 << 20;
 
   /** The wait of one call, with the messages and bytes of all calls when it began. */
-  public record Wait(long bytes, int allMessages, long allBytes) {}
+  public record Wait(long beganNanos, long bytes, int allMessages, long allBytes) {}
 
   private final UnsettledDeliveries unsettled;
   private final AtomicLong unconfirmedBytes = new AtomicLong();
@@ -38,13 +38,14 @@ public final class ConfirmWaits {
   }
 
   /** {@code bytes} is the size of what the call has sent. Caller must hold the lock. */
-  Wait begin(List<InboundDelivery> messages, long bytes) {
+  Wait begin(List<InboundDelivery> messages, long bytes, long now) {
     for (int i = 0; i < messages.size(); i++) {
       if (messages.get(i).stage() == Stage.HANDLING) {
         unsettled.changeStage(messages.get(i), Stage.CONFIRMING);
       }
     }
-    return new Wait(bytes, unsettled.count(Stage.CONFIRMING), unconfirmedBytes.addAndGet(bytes));
+    return new Wait(
+        now, bytes, unsettled.count(Stage.CONFIRMING), unconfirmedBytes.addAndGet(bytes));
   }
 
   /** Must be called once for each wait, on any thread. */

@@ -54,30 +54,33 @@ public final class PublishConfirms implements FindingSource {
    * {@link #callEnded} must follow. Caller must hold the lock.
    */
   public ConfirmWaits.@Nullable Wait freeHandler(List<InboundDelivery> messages) {
-    HandlerPublishes publishes = awaitedBy(messages);
-    if (publishes == null || !calls.mayEndBeforeResult(publishes.returnedNanos())) {
+    long now = System.nanoTime();
+    long bytes = awaitedBytes(messages);
+    if (bytes < 0 || !calls.mayEndBeforeResult(now)) {
       return null;
     }
-    long now = System.nanoTime();
     calls.endedWithoutResult(messages, now);
     for (int i = 0; i < messages.size(); i++) {
       prefetch.recordHandlerTime(now - messages.get(i).startedNanos(), now);
     }
-    return waits.begin(messages, publishes.bytes());
+    return waits.begin(messages, bytes, now);
   }
 
-  /** Returns null unless the undecided messages of a call wait for nothing else. */
-  private static @Nullable HandlerPublishes awaitedBy(List<InboundDelivery> messages) {
-    HandlerPublishes awaited = null;
+  /** Returns -1 unless the undecided messages of a call wait for nothing but confirms. */
+  private static long awaitedBytes(List<InboundDelivery> messages) {
+    HandlerPublishes last = null;
+    long bytes = 0;
     for (int i = 0; i < messages.size(); i++) {
       InboundDelivery d = messages.get(i);
-      if (d.awaitsPublishes()) {
-        awaited = d.publishes();
-      } else if (d.isUndecided()) {
-        return null;
+      HandlerPublishes publishes = d.publishes();
+      if (publishes != null && publishes != last && publishes.areAwaited()) {
+        last = publishes;
+        bytes += publishes.bytes();
+      } else if (publishes == null && d.isUndecided()) {
+        return -1;
       }
     }
-    return awaited;
+    return last == null ? -1 : bytes;
   }
 
   /** Must be called when the messages have their decisions. Caller must hold the lock. */
@@ -85,7 +88,7 @@ public final class PublishConfirms implements FindingSource {
     waits.end(wait, messages.get(0).decision() == null);
     calls.recordResult(messages, now);
     for (int i = 0; i < messages.size(); i++) {
-      settler.callEnded(messages.get(i), now);
+      settler.callEnded(messages.get(i), wait.beganNanos(), now);
     }
   }
 

@@ -50,6 +50,7 @@ public final class TimedCall {
   private @Nullable Thread worker = Thread.currentThread();
   private @Nullable Thread thread = Thread.currentThread();
   private boolean ended;
+  private int awaitedConfirms; // each part of a batch can have some
 
   public TimedCall(
       InboundDelivery.Settler settler, Duration limit, List<InboundDelivery> messages) {
@@ -76,6 +77,17 @@ public final class TimedCall {
   public synchronized void resume() {
     if (state == State.SUSPENDED) {
       restart(part, thread);
+    }
+  }
+
+  /** Stops the clock of a call that has left its thread, until {@link #confirmsArrived}. */
+  public synchronized void confirmsAwaited() {
+    awaitedConfirms++;
+  }
+
+  public synchronized void confirmsArrived() {
+    if (--awaitedConfirms == 0 && worker == null && state == State.RUNNING) {
+      sinceNanos = System.nanoTime();
     }
   }
 
@@ -131,6 +143,10 @@ public final class TimedCall {
     boolean onlyStage;
     synchronized (this) {
       if (ended || !isDue(System.nanoTime())) {
+        return false;
+      }
+      if (awaitedConfirms > 0 && worker == null && state == State.RUNNING) {
+        sinceNanos = System.nanoTime();
         return false;
       }
       onlyStage = thread == null;
