@@ -204,7 +204,7 @@ final class CodecPublisher<T> implements Publisher<T> {
   private CompletableFuture<PublishOutcome> publishFor(
       HandlerPublishes.Share share, Message message, long intendedNanos) {
     int size = Objects.requireNonNull(message, "message").payload().length;
-    Unconfirmed earlier = share.stoppedBy();
+    Unconfirmed earlier = share.holdBack();
     if (earlier != null) { // with an outcome, a handler that tries again would never end
       throw new PublishException(List.of(earlier));
     }
@@ -225,7 +225,12 @@ final class CodecPublisher<T> implements Publisher<T> {
               first.set(pending);
               return pending;
             });
-    share.added(size, first.get());
+    PendingPublish pending = first.get();
+    share.added(size, pending);
+    if (pending != null && pending.equals(outcome)) {
+      engine.reportDirectly(pending, share);
+      return outcome;
+    }
     var unused =
         outcome.handle(
             (value, error) -> {

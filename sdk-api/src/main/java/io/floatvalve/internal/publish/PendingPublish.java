@@ -136,6 +136,17 @@ final class PendingPublish extends CompletableFuture<PublishOutcome>
     }
   }
 
+  /**
+   * Must be called if the interceptor has returned this very future, so that nothing changes it.
+   */
+  void reportDirectly(HandlerPublishes.Share share) {
+    intercepted = false;
+    PublishOutcome decided = outcome;
+    if (decided != null) {
+      report(decided, share);
+    }
+  }
+
   /** An interceptor may accept a lasting failure, which must then not stop each attempt. */
   private void report(PublishOutcome decided, HandlerPublishes.Share share) {
     if (decided instanceof PublishOutcome.Unconfirmed failed
@@ -149,7 +160,7 @@ final class PendingPublish extends CompletableFuture<PublishOutcome>
 
   /** Returns the failure that keeps the later messages of an ordered handler back, or null. */
   PublishOutcome.@Nullable Unconfirmed earlierFailure() {
-    return ofHandler == null ? null : ofHandler.stoppedBy();
+    return ofHandler == null ? null : ofHandler.holdBack();
   }
 
   @Override

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * decided, because a callback could wait behind the slow ones of other code.
  *
  * <p>In an ordered consumer, a publisher sends no further message of the call once one has failed.
- * It would be stored ahead of the failed one, which only the next attempt publishes again.
+ * It would be stored ahead of the failed one, which only the next attempt publishes again. So that
+ * ends once the handler settles a message itself, and it cannot do so after one was held back.
  *
  * <p>The thread of the handler adds the messages. Any thread may read the state.
  */
@@ -63,9 +64,22 @@ public final class HandlerPublishes {
       }
     }
 
-    /** Returns the outcome after which no further message may be sent, or null. */
-    public @Nullable Unconfirmed stoppedBy() {
-      return stoppedBy;
+    /** Returns the earlier failure if the caller must not send the next message, or null. */
+    public @Nullable Unconfirmed holdBack() {
+      Unconfirmed earlier = stoppedBy;
+      if (earlier == null) {
+        return null;
+      }
+      synchronized (HandlerPublishes.this) {
+        if (settledByHandler) {
+          return null;
+        }
+        heldBack = true;
+        if (failure == null) { // an interceptor may have accepted the earlier outcome
+          failure = new Failure(publisher, exceptionOf(earlier, null));
+        }
+        return earlier;
+      }
     }
 
     /** Never blocks, and runs no code of the application. */
@@ -93,6 +107,8 @@ public final class HandlerPublishes {
 
   // Guarded by the lock of this object.
   private int allMissing;
+  private boolean heldBack;
+  private boolean settledByHandler;
   private @Nullable Failure failure;
   private @Nullable Runnable afterOutcomes;
 
@@ -142,6 +158,12 @@ public final class HandlerPublishes {
     return outcome instanceof Unconfirmed unconfirmed
         ? new PublishException(List.of(unconfirmed))
         : new MessagingException("the future of publishAsync has ended without an outcome", error);
+  }
+
+  /** Must be called before the handler settles a message. Returns false if it must not. */
+  public synchronized boolean tryStopHoldingBack() {
+    settledByHandler = !heldBack;
+    return settledByHandler;
   }
 
   public boolean isEmpty() {

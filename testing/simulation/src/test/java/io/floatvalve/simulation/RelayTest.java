@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Handlers pass their messages on, to an output that has a connection of its own. */
 @SuppressWarnings("FutureReturnValueIgnored") // the consumer looks after these futures
@@ -334,15 +335,80 @@ final class RelayTest {
         .isSorted();
   }
 
+  /** The second of five publishes fails in the first attempt. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void orderedHandlerThatAcknowledges_losesNoPublishBehindAFailedOne(boolean acknowledgesFirst) {
+    var out = output().rateLimit(RateLimit.messagesPerSecond(10)).open();
+    consumerOf(1)
+        .ordered()
+        .start(
+            delivery -> {
+              boolean unused = acknowledgesFirst && delivery.ack();
+              for (byte i = 0; i < 5; i++) {
+                out.publishAsync(new byte[] {i});
+              }
+              time.broker.setFull(delivery.attempt() == 1);
+              Time.within(1, () -> output.metrics().stream().anyMatch(RelayTest::countsANack));
+              time.broker.setFull(false);
+              Time.sleep(2);
+              delivery.ack();
+            });
+
+    Time.sleep(20);
+
+    assertThat(stored("in")).isZero();
+    assertThat(time.broker.messages("out").stream().map(each -> (int) each.payload()[0]))
+        .contains(2, 3, 4);
+  }
+
+  private static boolean countsANack(Metric metric) {
+    return metric.tags().containsValue("nacked") && metric.value() > 0;
+  }
+
+  @Test
+  void interceptorThatPassesTheFutureOn_doesNotWaitForOtherCallbacks() {
+    output = time.broker.connect(settings.plusInterceptor(new Interceptor() {}));
+    Publisher<byte[]> out = output.publisher("out").open();
+    for (int i = 0; i < 3_000; i++) {
+      out.publishAsync(new byte[1]).thenRun(() -> Time.sleep(0.005));
+    }
+
+    relay(Form.PLAIN, consumerOf(500), out);
+
+    assertThat(Time.within(5, () -> stored("in") == 0)).isTrue();
+    Time.sleep(15);
+  }
+
+  @Test
+  void slowCallbacksOfAnInterceptor_runSideBySide() {
+    settings =
+        settings.plusInterceptor(
+            new Interceptor() {
+              @Override
+              public CompletionStage<?> handle(
+                  String source, Delivery<?> delivery, Callable<CompletionStage<?>> next)
+                  throws Exception {
+                return next.call().thenRun(() -> Time.sleep(0.05));
+              }
+            });
+    time.broker.delayConfirms(0.01);
+
+    relay(Form.PLAIN, consumerOf(500), output().open());
+
+    assertThat(Time.within(5, () -> stored("in") == 0)).isTrue();
+  }
+
   @Test
   void singleCallsAfterAFailedBatch_occupyNoHandler() {
     Publisher<byte[]> out = output().open();
     output.network.cut(200);
     relay(Form.BATCH, consumerOf(3_000), out);
 
-    for (int second = 35; second < 100; second += 10) {
+    for (int second = 25; second < 100; second++) {
       Time.sleep(second - Time.now());
-      assertThat(findings(input)).doesNotContain("handlers-idle", "handler-slow");
+      assertThat(findings(input))
+          .doesNotContain("handlers-idle", "handler-slow", "failed-messages-stuck");
     }
     assertThat(events(Event.Type.HANDLER_SLOW)).isEmpty();
     assertThat(Time.within(600, () -> stored("out") >= 3_000)).isTrue();

@@ -16,14 +16,17 @@ import org.jspecify.annotations.Nullable;
  */
 record BatchPart(@Nullable Throwable failure, CompletionStage<?> confirms) {
   /** Calls the handler. In an ordered consumer, it also waits for the confirms. */
-  static <T> BatchPart run(BatchHandler<T> handler, List<DecodedDelivery<T>> deliveries) {
+  static <T> BatchPart run(
+      BatchHandler<T> handler, List<DecodedDelivery<T>> deliveries, boolean intercepted) {
     List<InboundDelivery> messages = deliveries.stream().map(each -> each.inbound).toList();
     TimedCall timed = messages.get(0).call();
     if (timed != null) {
       timed.beginPart(messages);
     }
     boolean ordered = messages.get(0).isOrdered();
-    HandlerPublishes publishes = HandlerPublishes.handlerBegins(ordered);
+    HandlerPublishes publishes =
+        HandlerPublishes.handlerBegins(messages.get(0).keepsOrderOfPublishes());
+    deliveries.forEach(each -> each.joinCall(publishes));
     Throwable failure = null;
     try {
       try {
@@ -43,6 +46,7 @@ record BatchPart(@Nullable Throwable failure, CompletionStage<?> confirms) {
     boolean unused = Thread.interrupted(); // the next call must not be interrupted
     boolean waits = failure == null && !ordered && !publishes.isEmpty();
     return new BatchPart(
-        failure, waits ? new PublishWait(messages, publishes).stage() : DeliveryHandler.DONE);
+        failure,
+        waits ? new PublishWait(messages, publishes).stage(intercepted) : DeliveryHandler.DONE);
   }
 }

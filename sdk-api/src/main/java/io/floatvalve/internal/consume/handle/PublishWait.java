@@ -1,5 +1,6 @@
 package io.floatvalve.internal.consume.handle;
 
+import io.floatvalve.internal.consume.state.AfterConfirms;
 import io.floatvalve.internal.consume.state.InboundDelivery;
 import io.floatvalve.internal.consume.state.TimedCall;
 import io.floatvalve.internal.util.HandlerPublishes;
@@ -57,7 +58,7 @@ final class PublishWait {
   }
 
   /** Waits without a thread. Returns {@link DeliveryHandler#DONE} if the call has succeeded. */
-  CompletionStage<?> stage() {
+  CompletionStage<?> stage(boolean intercepted) {
     if (!isNeeded()) {
       endHeldReply(true);
       return DeliveryHandler.DONE;
@@ -66,7 +67,8 @@ final class PublishWait {
       timed.confirmsAwaited();
     }
     CompletableFuture<@Nullable Void> stage = new CompletableFuture<>();
-    Executor later = messages.get(0).afterConfirms();
+    AfterConfirms threads = messages.get(0).afterConfirms();
+    Executor later = intercepted ? threads.intercepted() : threads.plain();
     if (publishes.runAfterOutcomes(() -> later.execute(() -> end(stage)))) {
       return stage;
     }

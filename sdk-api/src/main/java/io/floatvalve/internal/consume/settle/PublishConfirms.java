@@ -33,6 +33,7 @@ public final class PublishConfirms implements FindingSource {
   private final PrefetchController prefetch;
   private final ConfirmWaits waits;
   private final DeliverySettler settler;
+  private boolean lastFailedLate; // the waits that follow are then reported at once
 
   public PublishConfirms(
       ConsumerContext context,
@@ -85,7 +86,9 @@ public final class PublishConfirms implements FindingSource {
 
   /** Must be called when the messages have their decisions. Caller must hold the lock. */
   public void callEnded(List<InboundDelivery> messages, ConfirmWaits.Wait wait, long now) {
-    waits.end(wait, messages.get(0).decision() == null);
+    boolean confirmed = messages.get(0).decision() == null;
+    lastFailedLate = !confirmed && now - wait.beganNanos() >= ConfirmWaits.LONG_NANOS;
+    waits.end(wait, confirmed);
     calls.recordResult(messages, now);
     for (int i = 0; i < messages.size(); i++) {
       settler.callEnded(messages.get(i), wait.beganNanos(), now);
@@ -104,12 +107,18 @@ public final class PublishConfirms implements FindingSource {
     for (InboundDelivery d = unsettled.oldest(); d != null; d = d.next()) {
       HandlerPublishes publishes = d.publishes();
       boolean waiting = d.stage() == Stage.HANDLING || d.stage() == Stage.CONFIRMING;
-      long nanos = publishes == null || !waiting ? 0 : now - publishes.returnedNanos();
-      if (publishes != null && nanos >= ConfirmWaits.LONG_NANOS) {
-        List<String> awaited = publishes.awaitedPublishers();
+      if (publishes == null || !waiting) {
+        continue;
+      }
+      long nanos = now - publishes.returnedNanos();
+      List<String> awaited =
+          lastFailedLate || nanos >= ConfirmWaits.LONG_NANOS
+              ? publishes.awaitedPublishers()
+              : List.of();
+      if (!awaited.isEmpty()) {
         publishers.addAll(awaited);
-        messages += awaited.isEmpty() ? 0 : 1;
-        longest = awaited.isEmpty() ? longest : Math.max(longest, nanos);
+        messages++;
+        longest = Math.max(longest, nanos);
       }
     }
     return messages == 0 ? List.of() : List.of(publishesWaiting(publishers, messages, longest));

@@ -4,19 +4,21 @@ import io.floatvalve.internal.util.Backoff;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Runs the tasks of one consumer one after the other, on a shared thread that it takes only while
- * it has some. Adding a task never blocks or throws, so a client's reader thread may do that.
+ * Runs tasks of one consumer on a limited number of shared threads, which it takes only while it
+ * has tasks. Adding a task never blocks or throws, so a client's reader thread may do that.
  */
-public final class SerialTasks implements Executor {
+public final class TaskQueue implements Executor {
+  private final int maxThreads;
   private final Executor threads;
   private final ConsumerTimer timer;
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean running = new AtomicBoolean();
+  private final AtomicInteger running = new AtomicInteger();
 
-  public SerialTasks(Executor threads, ConsumerTimer timer) {
+  public TaskQueue(int maxThreads, Executor threads, ConsumerTimer timer) {
+    this.maxThreads = maxThreads;
     this.threads = threads;
     this.timer = timer;
   }
@@ -24,12 +26,15 @@ public final class SerialTasks implements Executor {
   @Override
   public void execute(Runnable task) {
     tasks.add(task);
-    startIfIdle();
+    addThreadIfAllowed();
   }
 
-  private void startIfIdle() {
-    if (!running.get() && running.compareAndSet(false, true)) {
-      start(1);
+  private void addThreadIfAllowed() {
+    for (int now = running.get(); now < maxThreads; now = running.get()) {
+      if (running.compareAndSet(now, now + 1)) {
+        start(1);
+        return;
+      }
     }
   }
 
@@ -48,9 +53,9 @@ public final class SerialTasks implements Executor {
         boolean unused = Thread.interrupted(); // code of the application may have done that
       }
     } finally {
-      running.set(false);
+      running.decrementAndGet();
       if (!tasks.isEmpty()) {
-        startIfIdle();
+        addThreadIfAllowed();
       }
     }
   }
