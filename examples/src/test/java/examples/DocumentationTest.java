@@ -108,6 +108,8 @@ class DocumentationTest {
         abstract void bill(Order order);
         abstract HttpResponse<Void> post(Order order);
         abstract boolean exists(String customer);
+        record Invoice() {}
+        abstract Invoice invoiceFor(Order order);
         abstract boolean isBilled(String messageId);
         abstract void insertAll(List<Delivery<Order>> deliveries);
         abstract void resize(Image image);

@@ -201,6 +201,7 @@ final class CodecPublisher<T> implements Publisher<T> {
     return partOfHandlers ? HandlerPublishes.shareOf(engine.toString()) : null;
   }
 
+  @SuppressWarnings("ReferenceEquality") // asks whether the interceptor has returned our future
   private CompletableFuture<PublishOutcome> publishFor(
       HandlerPublishes.Share share, Message message, long intendedNanos) {
     int size = Objects.requireNonNull(message, "message").payload().length;
@@ -227,7 +228,7 @@ final class CodecPublisher<T> implements Publisher<T> {
             });
     PendingPublish pending = first.get();
     share.added(size, pending);
-    if (pending != null && pending.equals(outcome)) {
+    if (pending != null && pending == outcome) {
       engine.reportDirectly(pending, share);
       return outcome;
     }
