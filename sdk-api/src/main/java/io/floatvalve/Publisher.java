@@ -83,11 +83,7 @@ public interface Publisher<T> extends AutoCloseable {
    * run. An exception in a callback only fails the future of that step.
    *
    * <p>On the thread of a consumer's handler, the message is {@linkplain ConsumerBuilder#start part
-   * of that handler's work}, so the consumer checks the outcome for you. In an ordered consumer, a
-   * call sends nothing more on this publisher once one of its messages has failed. Those in the
-   * send queue are {@code NotSent}, and this method throws a {@link PublishException}. The attempt
-   * then fails, and the handler can no longer acknowledge its message. None of this applies to a
-   * call that has already settled a message itself, or to a switched {@code @RabbitListener}.
+   * of that handler's work}, so the consumer checks the outcome for you.
    *
    * <p>If the queue is full, or the broker has confirmed too slowly for some seconds, the call
    * blocks until there is space, or until the {@linkplain PublisherBuilder#timeout timeout} ends.

@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -201,37 +200,23 @@ final class CodecPublisher<T> implements Publisher<T> {
     return partOfHandlers ? HandlerPublishes.shareOf(engine.toString()) : null;
   }
 
-  @SuppressWarnings("ReferenceEquality") // asks whether the interceptor has returned our future
   private CompletableFuture<PublishOutcome> publishFor(
       HandlerPublishes.Share share, Message message, long intendedNanos) {
     int size = Objects.requireNonNull(message, "message").payload().length;
-    Unconfirmed earlier = share.holdBack();
-    if (earlier != null) { // with an outcome, a handler that tries again would never end
-      throw new PublishException(List.of(earlier));
-    }
     if (interceptor == null) {
-      PendingPublish pending = engine.publish(message, intendedNanos, share, false);
+      PendingPublish pending = engine.publishFor(share, message, intendedNanos);
       share.added(size, pending);
       return pending;
     }
-    AtomicReference<@Nullable PendingPublish> first = new AtomicReference<>();
     CompletableFuture<PublishOutcome> outcome =
-        intercept(
-            message,
-            sent -> {
-              if (first.get() != null) { // the interceptor tries again
-                return engine.publish(sent, intendedNanos);
-              }
-              PendingPublish pending = engine.publish(sent, intendedNanos, share, true);
-              first.set(pending);
-              return pending;
-            });
-    PendingPublish pending = first.get();
-    share.added(size, pending);
-    if (pending != null && pending == outcome) {
-      engine.reportDirectly(pending, share);
+        intercept(message, sent -> engine.publish(sent, intendedNanos));
+    if (outcome instanceof PendingPublish pending
+        && engine.owns(pending)
+        && engine.reportTo(share, pending)) {
+      share.added(size, pending);
       return outcome;
     }
+    share.added(size, null);
     var unused =
         outcome.handle(
             (value, error) -> {

@@ -77,7 +77,6 @@ final class PendingPublish extends CompletableFuture<PublishOutcome>
   volatile boolean excludedFromFlush; // a callback of this future calls flush, close or exit
   @Nullable PendingPublish next;
   HandlerPublishes.@Nullable Share ofHandler; // until its outcome
-  boolean intercepted; // the handler then gets the outcome that the interceptor returns
 
   PendingPublish(Message message, long intendedNanos, long calledNanos, Owner owner) {
     this.message = message;
@@ -131,36 +130,24 @@ final class PendingPublish extends CompletableFuture<PublishOutcome>
       failedAttempts = null;
     }
     if (ofHandler != null) {
-      report(newOutcome, ofHandler);
+      ofHandler.ended(newOutcome, null);
       ofHandler = null;
     }
   }
 
   /**
-   * Must be called if the interceptor has returned this very future, so that nothing changes it.
+   * Tells a handler's call the outcome as soon as it is decided, and not in a callback. Returns
+   * false if another call is told already, because an interceptor has returned this future twice.
    */
-  void reportDirectly(HandlerPublishes.Share share) {
-    intercepted = false;
-    PublishOutcome decided = outcome;
-    if (decided != null) {
-      report(decided, share);
+  boolean reportTo(HandlerPublishes.Share share) {
+    if (decided()) {
+      share.ended(outcome, null);
+    } else if (ofHandler == null) {
+      ofHandler = share;
+    } else {
+      return false;
     }
-  }
-
-  /** An interceptor may accept a lasting failure, which must then not stop each attempt. */
-  private void report(PublishOutcome decided, HandlerPublishes.Share share) {
-    if (decided instanceof PublishOutcome.Unconfirmed failed
-        && (!intercepted || failed.isRetryable())) {
-      share.failed(failed);
-    }
-    if (!intercepted) {
-      share.ended(decided, null);
-    }
-  }
-
-  /** Returns the failure that keeps the later messages of an ordered handler back, or null. */
-  PublishOutcome.@Nullable Unconfirmed earlierFailure() {
-    return ofHandler == null ? null : ofHandler.holdBack();
+    return true;
   }
 
   @Override

@@ -3,7 +3,6 @@ package io.floatvalve.internal.publish;
 import io.floatvalve.Message;
 import io.floatvalve.PublishOutcome.NotSent;
 import io.floatvalve.PublishOutcome.Reason;
-import io.floatvalve.PublishOutcome.Unconfirmed;
 import io.floatvalve.internal.rate.RateLimits;
 import io.floatvalve.internal.util.TimeText;
 import java.time.Duration;
@@ -194,10 +193,7 @@ final class SendLoop {
       }
       Objects.requireNonNull(next);
       String refusal = refusal(current, next.message());
-      Unconfirmed earlier = next.earlierFailure();
-      if (earlier != null) {
-        reject(next, earlier.reason(), "an earlier message of its ordered handler has failed");
-      } else if (refusal != null) {
+      if (refusal != null) {
         dequeue();
         decider.attemptEnded(
             next, new NotSent(next.message(), Reason.INVALID, refusal), System.nanoTime());

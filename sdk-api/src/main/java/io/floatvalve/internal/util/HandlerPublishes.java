@@ -17,10 +17,6 @@ import org.jspecify.annotations.Nullable;
  * of each publisher, and keeps the first failure. A publisher reports each outcome as soon as it is
  * decided, because a callback could wait behind the slow ones of other code.
  *
- * <p>In an ordered consumer, a publisher sends no further message of the call once one has failed.
- * It would be stored ahead of the failed one, which only the next attempt publishes again. So that
- * ends once the handler settles a message itself, and it cannot do so after one was held back.
- *
  * <p>The thread of the handler adds the messages. Any thread may read the state.
  */
 public final class HandlerPublishes {
@@ -40,7 +36,6 @@ public final class HandlerPublishes {
     private final @Nullable Share next;
     private int missing; // negative while an outcome is ahead of its `added`
     private @Nullable Buffered latest;
-    private volatile @Nullable Unconfirmed stoppedBy;
 
     private Share(String publisher, @Nullable Share next) {
       this.publisher = publisher;
@@ -50,35 +45,10 @@ public final class HandlerPublishes {
     /** Counts a message, for which {@link #ended} is called once, earlier or later. */
     public void added(int size, @Nullable Buffered message) {
       bytes += size;
-      latest = ordered ? message : null;
+      latest = message;
       synchronized (HandlerPublishes.this) {
         missing++;
         allMissing++;
-      }
-    }
-
-    /** Must be called before the publisher sends another message. */
-    public void failed(Unconfirmed failed) {
-      if (ordered && stoppedBy == null) {
-        stoppedBy = failed;
-      }
-    }
-
-    /** Returns the earlier failure if the caller must not send the next message, or null. */
-    public @Nullable Unconfirmed holdBack() {
-      Unconfirmed earlier = stoppedBy;
-      if (earlier == null) {
-        return null;
-      }
-      synchronized (HandlerPublishes.this) {
-        if (settledByHandler) {
-          return null;
-        }
-        heldBack = true;
-        if (failure == null) { // an interceptor may have accepted the earlier outcome
-          failure = new Failure(publisher, exceptionOf(earlier, null));
-        }
-        return earlier;
       }
     }
 
@@ -100,26 +70,22 @@ public final class HandlerPublishes {
 
   // Written by the thread of the handler, until it returns.
   private final @Nullable HandlerPublishes outer; // an executor can run one handler inside another
-  private final boolean ordered;
   private @Nullable Share shares;
   private long bytes;
   private long returnedNanos;
 
   // Guarded by the lock of this object.
   private int allMissing;
-  private boolean heldBack;
-  private boolean settledByHandler;
   private @Nullable Failure failure;
   private @Nullable Runnable afterOutcomes;
 
-  private HandlerPublishes(@Nullable HandlerPublishes outer, boolean ordered) {
+  private HandlerPublishes(@Nullable HandlerPublishes outer) {
     this.outer = outer;
-    this.ordered = ordered;
   }
 
   /** Collects what this thread publishes, until {@link #handlerReturned}. */
-  public static HandlerPublishes handlerBegins(boolean ordered) {
-    HandlerPublishes call = new HandlerPublishes(CURRENT.get(), ordered);
+  public static HandlerPublishes handlerBegins() {
+    HandlerPublishes call = new HandlerPublishes(CURRENT.get());
     CURRENT.set(call);
     return call;
   }
@@ -158,12 +124,6 @@ public final class HandlerPublishes {
     return outcome instanceof Unconfirmed unconfirmed
         ? new PublishException(List.of(unconfirmed))
         : new MessagingException("the future of publishAsync has ended without an outcome", error);
-  }
-
-  /** Must be called before the handler settles a message. Returns false if it must not. */
-  public synchronized boolean tryStopHoldingBack() {
-    settledByHandler = !heldBack;
-    return settledByHandler;
   }
 
   public boolean isEmpty() {

@@ -308,7 +308,7 @@ final class RelayTest {
   }
 
   @Test
-  void orderedBatch_storesNothingAheadOfAMessageThatALostConnectionHasTaken() {
+  void orderedBatch_isPublishedAgainInItsOrder_afterALostConnection() {
     Publisher<byte[]> out = output().open();
     output.network.setRoundTrip(0.01);
     for (byte i = 0; i < 100; i++) {
@@ -330,8 +330,10 @@ final class RelayTest {
             });
 
     assertThat(Time.within(30, () -> stored("in") == 0)).isTrue();
-    assertThat(time.broker.messages("out").stream().map(each -> each.payload()[0]).distinct())
-        .hasSize(100)
+    var stored = time.broker.messages("out").stream().map(each -> each.payload()[0]).toList();
+    assertThat(stored).hasSizeGreaterThan(100);
+    assertThat(stored.subList(stored.size() - 100, stored.size()))
+        .doesNotHaveDuplicates()
         .isSorted();
   }
 

@@ -24,9 +24,7 @@ record BatchPart(@Nullable Throwable failure, CompletionStage<?> confirms) {
       timed.beginPart(messages);
     }
     boolean ordered = messages.get(0).isOrdered();
-    HandlerPublishes publishes =
-        HandlerPublishes.handlerBegins(messages.get(0).keepsOrderOfPublishes());
-    deliveries.forEach(each -> each.joinCall(publishes));
+    HandlerPublishes publishes = HandlerPublishes.handlerBegins();
     Throwable failure = null;
     try {
       try {
