@@ -184,6 +184,29 @@ final class SettingOverridesTest {
             });
   }
 
+  @Test
+  void orderedListener_takesMaxOutageFromTheDefaults() {
+    application
+        .withBean(AlwaysDown.class)
+        .withPropertyValues(
+            "floatvalve.consumers.calls.outages=network",
+            "floatvalve.consumers.calls.ordered=true",
+            "floatvalve.defaults.consumer.max-outage=2h")
+        .run(context -> assertThat(context).hasNotFailed());
+  }
+
+  @Test
+  void orderedListenerWithoutMaxOutage_failsTheStart_andNamesTheProperty() {
+    application
+        .withBean(AlwaysDown.class)
+        .withPropertyValues(
+            "floatvalve.consumers.calls.outages=network", "floatvalve.consumers.calls.ordered=true")
+        .run(
+            context ->
+                assertThat(context.getStartupFailure())
+                    .hasStackTraceContaining("Set floatvalve.consumers.calls.max-outage or"));
+  }
+
   static class Hanging {
     @FloatvalveListener(value = "calls", deadLetter = "dead")
     void call(String service) throws InterruptedException {

@@ -48,7 +48,6 @@ final class IdleWait {
       }
       LockSupport.parkNanos(checks * FIRST_PAUSE_NANOS);
     }
-    consumers.testControls().forEach(ConsumerTestControl::forgetSuccesses);
     return true;
   }
 

@@ -83,6 +83,34 @@ final class AwaitIdleInOutageTest {
     }
   }
 
+  /** The many successes make the consumer delay the message of the host that is down. */
+  @Test
+  void awaitIdle_skipsTheDelayOfOneKey_besideABadMessageWithoutADelay() {
+    try (InMemoryMessaging messaging = InMemoryMessaging.create()) {
+      messaging
+          .consumer("orders", Codec.text())
+          .orderedBy(AwaitIdleInOutageTest::text)
+          .backOffOn(ConnectException.class)
+          .start(
+              delivery -> {
+                if (delivery.value().equals("bad") || (down && delivery.value().equals("host"))) {
+                  throw new ConnectException();
+                }
+              });
+      down = true;
+      publish(messaging, "host");
+      publish(messaging, IntStream.range(0, 50).mapToObj(i -> "a" + i).toArray(String[]::new));
+      messaging.awaitIdle();
+      publish(messaging, "bad");
+      messaging.awaitIdle();
+
+      down = false;
+      messaging.awaitIdle();
+
+      assertThat(messaging.messages("orders")).map(AwaitIdleInOutageTest::text).containsOnly("bad");
+    }
+  }
+
   private static String text(Message message) {
     return new String(message.payload(), StandardCharsets.UTF_8);
   }
@@ -104,17 +132,20 @@ final class AwaitIdleInOutageTest {
   }
 
   @RepeatedTest(20)
-  void badMessageAmongGoodOnes_isAlwaysADeadLetter(RepetitionInfo run) {
+  void badMessageAmongGoodOnes_isADeadLetterOnlyAfterMaxOutage(RepetitionInfo run) {
     try (InMemoryMessaging messaging = InMemoryMessaging.create()) {
       ConsumerBuilder<String> builder = messaging.consumer("orders", Codec.text());
       start(
           run.getCurrentRepetition() % 2 == 0
               ? builder
-              : builder.orderedBy(AwaitIdleInOutageTest::text));
+              : builder.orderedBy(AwaitIdleInOutageTest::text).maxOutage(Duration.ofHours(2)));
       List<String> values = new ArrayList<>(List.of("a", "b", "c", "d", "e"));
       values.add(run.getCurrentRepetition() % 6, "bad");
       publish(messaging, values.toArray(String[]::new));
 
+      messaging.awaitIdle();
+      assertThat(messaging.messages("orders")).map(AwaitIdleInOutageTest::text).containsOnly("bad");
+      messaging.skipMaxOutage();
       messaging.awaitIdle();
 
       assertThat(messaging.messages("orders")).isEmpty();
@@ -128,7 +159,7 @@ final class AwaitIdleInOutageTest {
   void messageInAnOutage_staysInItsQueue_untilTheServiceReturns(RepetitionInfo run) {
     try (InMemoryMessaging messaging = InMemoryMessaging.create()) {
       ConsumerBuilder<String> builder = messaging.consumer("orders", Codec.text());
-      start(run.getCurrentRepetition() % 2 == 0 ? builder : builder.ordered());
+      start(run.getCurrentRepetition() % 2 == 0 ? builder : builder.ordered().maxOutage(Duration.ofHours(2)));
       publish(messaging, "before");
       messaging.awaitIdle();
       down = true;

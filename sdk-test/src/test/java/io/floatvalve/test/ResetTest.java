@@ -44,6 +44,7 @@ final class ResetTest {
   private MessageConsumer start() {
     return consumer
         .backOffOn(ConnectException.class)
+        .maxOutage(HOUR)
         .start(
             delivery -> {
               calls.add(delivery.value());

@@ -1,6 +1,7 @@
 package shop;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static shop.ListenerService.SIMPLE;
 import static shop.PlainClient.numbers;
 
@@ -52,9 +53,37 @@ final class SwitchedSingleActiveTest extends SwitchFixture {
   void order_isKept_ifTheBrokerStartsLater() throws Exception {
     fillQueue("quorum");
     var proxy = proxy().refuse();
-    start(closeLater(new ListenerService(proxy.port(), true)));
+    // It is too late then to fail the start because max-outage is missing.
+    start(givingUpAfterOutages(closeLater(new ListenerService(proxy.port(), true))));
     proxy.accept();
 
     assertOrder();
+  }
+
+  @Test
+  void listenerThatTheQueueMakesOrdered_needsMaxOutage() throws Exception {
+    fillQueue("quorum");
+
+    assertThatThrownBy(() -> start(givingUpAfterOutages(service(true))))
+        .hasStackTraceContaining("A listener with one active consumer is ordered")
+        .hasStackTraceContaining("floatvalve.defaults.consumer.max-outage");
+    assertThat(calls).isEmpty();
+  }
+
+  @Test
+  void listenerThatBecomesOrderedWhileItRuns_goesOnWithoutMaxOutage() throws Exception {
+    var service = givingUpAfterOutages(service(true));
+    start(service);
+
+    service.container().setConcurrency("1-1");
+
+    assertWorks(service);
+    assertThat(service.floatvalveConsumes(queue)).isTrue();
+  }
+
+  private ListenerService givingUpAfterOutages(ListenerService service) {
+    return service.with(
+        "floatvalve.defaults.consumer.outages=database",
+        "floatvalve.defaults.consumer.discard-failed=true");
   }
 }

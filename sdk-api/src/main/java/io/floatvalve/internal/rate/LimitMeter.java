@@ -12,17 +12,23 @@ import java.util.function.ToLongFunction;
  *
  * <p>A limit for each second is compared with the busiest second of the last minute. A limit for a
  * longer period is compared with the last such period, because a single message exceeds a second's
- * share of 40 a minute. Not thread-safe.
+ * share of 40 a minute. For the same reason, a limit of one message is measured over 60 of its
+ * periods: one message a second counts as 60 a minute. Not thread-safe.
  */
 final class LimitMeter {
   private final EvenRateLimit limit;
+  private final long count;
+  private final Duration period;
   private final double seconds;
   private final long startNanos;
   private final Map<String, PeakSecond> partitions = new HashMap<>();
 
   LimitMeter(EvenRateLimit limit, long now) {
     this.limit = limit;
-    this.seconds = limit.per().toNanos() / 1e9;
+    int periods = limit.count() == 1 && !limit.countsBytes() ? 60 : 1;
+    this.count = limit.count() * periods;
+    this.period = limit.per().multipliedBy(periods);
+    this.seconds = periods * (limit.per().toNanos() / 1e9);
     this.startNanos = now;
   }
 
@@ -39,15 +45,15 @@ final class LimitMeter {
 
   /** Returns the share of the limit that its last period has used. */
   double lastShare(long now) {
-    return (double) used(each -> each.lastSecond(scaled(now))) / limit.count();
+    return (double) used(each -> each.lastSecond(scaled(now))) / count;
   }
 
   Peaks peaks(long now) {
     long time = scaled(now);
     String unit = limit.countsBytes() ? "bytes" : "messages";
-    if (!limit.per().equals(Duration.ofSeconds(1))) {
+    if (!period.equals(Duration.ofSeconds(1))) {
       long used = used(each -> each.lastSecond(time));
-      return new Peaks(unit, used, used / seconds, limit.count(), limit.per());
+      return new Peaks(unit, used, used / seconds, count, period);
     }
     double average =
         partitions.values().stream()
@@ -55,7 +61,7 @@ final class LimitMeter {
             .max()
             .orElse(0);
     return new Peaks(
-        unit, used(each -> each.reading(time).peak()), average, limit.count(), limit.per());
+        unit, used(each -> each.reading(time).peak()), average, count, period);
   }
 
   /**
@@ -64,6 +70,6 @@ final class LimitMeter {
    */
   private long used(ToLongFunction<PeakSecond> amount) {
     long most = partitions.values().stream().mapToLong(amount).max().orElse(0);
-    return limit.countsBytes() ? most : Math.min(most, limit.count());
+    return limit.countsBytes() ? most : Math.min(most, count);
   }
 }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     {@code backOffOn}, or null. A retry stores this text in a header, for {@link
  *     Received#outageFailure}
  * @param firstOutageFailure the same for the first such failure, and {@link
- *     Received#firstOutageFailure}. Null without {@code maxOutage}
+ *     Received#firstOutageFailure}. Null until its {@code maxOutage} has begun
  */
 public record RepublishDetails(
     boolean deadLetter,

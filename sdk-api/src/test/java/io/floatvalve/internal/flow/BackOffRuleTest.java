@@ -172,15 +172,14 @@ final class BackOffRuleTest {
     assertThat(rule.limit()).isEqualTo(HANDLERS);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void skippedTime_endsThePause_andTheOutageIfOthersSucceed(boolean othersSucceed) {
+  @Test
+  void skippedPause_doesNotEndTheOutage() {
     calls.othersFail(20);
 
-    rule.skipTime(othersSucceed, calls.now);
+    rule.skipPause(calls.now);
 
     assertThat(calls.pauseLeft()).isZero();
-    assertThat(rule.isOutage()).isEqualTo(!othersSucceed);
+    assertThat(rule.isOutage()).isTrue();
   }
 
   @Test

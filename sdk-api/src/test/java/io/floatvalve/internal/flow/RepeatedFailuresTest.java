@@ -29,7 +29,7 @@ final class RepeatedFailuresTest {
   @ParameterizedTest
   @CsvSource({"9, false", "10, true"})
   void message_keepsFailing_onceTenNewOnesHaveSucceeded(int successes, boolean expected) {
-    assertThat(failBeforeAndAfter(successes).lastOutageFailure().keepsFailing())
+    assertThat(failBeforeAndAfter(successes).outage().last().keepsFailing())
         .isEqualTo(expected);
   }
 
@@ -38,7 +38,7 @@ final class RepeatedFailuresTest {
     calls.othersSucceed(1_000);
     calls.othersFail(25);
 
-    assertThat(failBeforeAndAfter(1).lastOutageFailure().delayNanos()).isZero();
+    assertThat(failBeforeAndAfter(1).outage().last().delayNanos()).isZero();
   }
 
   @Test
@@ -47,7 +47,7 @@ final class RepeatedFailuresTest {
     List<Long> seconds = new ArrayList<>();
 
     for (int i = 0; i < 20; i++) {
-      long delay = bad.lastOutageFailure().delayNanos();
+      long delay = bad.outage().last().delayNanos();
       seconds.add(Duration.ofNanos(delay).toSeconds());
       calls.now += delay;
       calls.fail(bad);

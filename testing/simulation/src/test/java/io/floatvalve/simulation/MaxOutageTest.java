@@ -1,5 +1,7 @@
 package io.floatvalve.simulation;
 
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.provider.EnumSource;
 import static io.floatvalve.simulation.TimedService.DEAD_LETTERS;
 import static io.floatvalve.simulation.TimedService.QUEUE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -43,7 +45,8 @@ final class MaxOutageTest {
 
     publish(200, 2, 200);
 
-    assertThat(Time.within(90, () -> time.broker.messages(QUEUE).isEmpty())).isTrue();
+    // A message waits for at most as long as it has been failing.
+    assertThat(Time.within(10 + MAX_OUTAGE, () -> time.broker.messages(QUEUE).isEmpty())).isTrue();
     assertThat(service.deadLetters()).isEmpty();
     assertThat(service.jobs).allMatch(job -> job.handled && job.attempt == 1);
   }
@@ -75,6 +78,34 @@ final class MaxOutageTest {
         .first()
         .asString()
         .containsPattern("after it has waited for \\d.* since its first outage failure");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void withoutTheSetting_aMessageWaitsForADay_howeverManyOthersSucceed(Handler handler) {
+    service.fails = job -> job.number == 30;
+    start("none", handler, 0);
+    publish(1_000, 2, 100);
+    assertThat(service.deadLetters()).isEmpty();
+
+    service.fails = job -> true;
+    publish(60, 2, 100);
+
+    assertThat(instance.explain()).containsPattern("maxOutage .* ends in 24 h");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void orderedConsumerThatGivesMessagesUp_doesNotStartWithoutTheSetting(
+      boolean byKey, boolean discards) {
+    var builder = time.broker.connect().consumer(QUEUE).backOffOn(RejectedExecutionException.class);
+    var ordered = byKey ? builder.orderedBy(Message::key) : builder.ordered();
+    var givingUp = discards ? ordered.discardFailed() : ordered.deadLetter(DEAD_LETTERS);
+
+    assertThatThrownBy(() -> givingUp.start(delivery -> {}))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContainingAll("needs maxOutage", "blocks the messages behind it")
+        .hasMessageNotContaining("floatvalve.");
   }
 
   /** With batches, it has also shared the failed call of the bad message. */
@@ -139,9 +170,9 @@ final class MaxOutageTest {
 
   @ParameterizedTest
   @CsvSource({
-    "all, 0, backing-off, set maxOutage",
+    "all, 600, backing-off, shorten maxOutage",
     "all, 600, backing-off, ends in 8 min",
-    "key, 0, waiting-for-retry, set maxOutage",
+    "key, 600, waiting-for-retry, shorten maxOutage",
     "key, 600, waiting-for-retry, ends in 8 min"
   })
   void findingAboutABlockedKey_advisesTheSetting_orSaysWhenItsTimeEnds(
@@ -183,6 +214,27 @@ final class MaxOutageTest {
     publish(1_000, 2, 10);
 
     assertThat(calls).filteredOn(at -> at > 200).as("the last retry delay is 5 min").hasSize(1);
+    assertThat(service.jobs.get(0).attempt).isOne();
+  }
+
+  /** With one handler, 2,000 messages that came every 30 s would need more than all its time. */
+  @Tag("slow")
+  @ParameterizedTest
+  @ValueSource(ints = {1, 16})
+  void consumerWithoutDeadLetters_keepsGoodMessagesFlowing_besideThousandsOfBadOnes(int handlers) {
+    service.fails = job -> job.number % 10 == 9;
+    var builder = time.broker.connect().consumer(QUEUE).backOffOn(RejectedExecutionException.class);
+    service.start(builder.concurrency(handlers), Handler.BLOCKING);
+
+    publish(20_000, 15, 1_000);
+    Time.sleep(900);
+    service.calls = 0;
+    publish(300, 0.5, 1_000);
+
+    assertThat(service.calls).as("calls in ten minutes").isLessThan(300 + 2 * 2_000 + 300);
+    List<Job> good = service.jobs.stream().filter(service.fails.negate()).toList();
+    assertThat(good).allMatch(job -> job.handled);
+    assertThat(good.subList(1_000, good.size())).allMatch(job -> job.delay() < 5);
   }
 
   @Test

@@ -68,11 +68,10 @@ final class OutageCostTest {
     assertThat(service.deadLetters().size()).isZero();
   }
 
-  /** Together, their keys have over a tenth of the messages, but they begin to fail apart. */
   @Test
   void badMessagesOfSeveralKeys_becomeDeadLetters() {
     service.fails = job -> job.number == 100 || job.number == 160 || job.number == 220;
-    service.start(withShortDelays().orderedBy(Message::key), Handler.BLOCKING);
+    service.start(withShortDelays().maxOutage(Time.seconds(5)).orderedBy(Message::key), Handler.BLOCKING);
 
     for (int i = 0; i < 800; i++) {
       service.publish(i % 7);
@@ -85,6 +84,7 @@ final class OutageCostTest {
   private ConsumerBuilder<byte[]> withShortDelays() {
     return consumer()
         .deadLetter(DEAD_LETTERS)
+        .maxOutage(Time.seconds(2 * MINUTE))
         .retryDelays(Time.seconds(1), Time.seconds(2), Time.seconds(4), Time.seconds(8));
   }
 

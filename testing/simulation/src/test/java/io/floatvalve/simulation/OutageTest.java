@@ -55,7 +55,7 @@ final class OutageTest {
 
   @ParameterizedTest
   @CsvSource({"500,1000", "10,1000", "2,1000", "10,1", "2,1", "2,50"})
-  void messagesThatNeedNoCall_putNoBlameOnOthers(int oneIn, int perSecond) {
+  void messagesThatNeedNoCall_doNotHideTheOutage(int oneIn, int perSecond) {
     shop.service =
         (instance, message) -> message % oneIn == oneIn / 2 ? WITHOUT_A_CALL : upAfter(15 * MINUTE);
     shop.start();
@@ -66,14 +66,13 @@ final class OutageTest {
   }
 
   @Test
-  void cacheThatServesNearlyAll_makesOthersLookBad() {
+  void cacheThatServesNearlyAll_makesNoDeadLetter() {
     shop.service = (instance, message) -> message % 20 == 0 ? upAfter(15 * MINUTE) : WITHOUT_A_CALL;
     shop.start();
 
     shop.publish(900, 1);
 
-    shop.awaitTheEnd();
-    assertThat(shop.deadLetters()).hasSizeBetween(1, 30).allMatch(message -> message % 20 == 0);
+    shop.assertAllHandledOnce();
   }
 
   @ParameterizedTest
@@ -118,11 +117,10 @@ final class OutageTest {
             IntStream.range(0, messages).filter(isBad).boxed().toList());
   }
 
-  /** Bad messages that circle are more than a tenth of the calls, unless they are rare. */
   @ParameterizedTest
   @CsvSource({"100,10", "100,0.5", "20,10"})
   void badMessages_reachTheDeadLetters(int oneIn, double perSecond) {
-    shop.start();
+    shop.start(each -> each.maxOutage(Time.seconds(5 * MINUTE)));
 
     assertOnlyBadOnesDie(
         1_000 + (int) (15 * MINUTE * perSecond),
@@ -133,7 +131,7 @@ final class OutageTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
   void badMessageAtNight_reachesTheDeadLetters(int instances) {
-    IntStream.range(0, instances).forEach(i -> shop.start());
+    IntStream.range(0, instances).forEach(i -> shop.start(each -> each.maxOutage(Time.seconds(5 * MINUTE))));
 
     assertOnlyBadOnesDie(60, 1 / MINUTE, message -> message == 3);
   }

@@ -271,7 +271,6 @@ final class RandomNight extends RandomSetUp {
     }
     if (trouble.affectsHosts()) {
       builder.backOffOn(RejectedExecutionException.class);
-      drawMaxOutage(builder, 0);
     }
     consumers.add(start(builder));
   }

@@ -37,7 +37,7 @@ final class RandomRetryNight extends RandomSetUp {
   enum Trouble {
     /** The messages of some keys fail at every attempt, and become dead letters. */
     BAD_MESSAGES,
-    /** The same without {@code deadLetter} and {@code backOffOn}, so their retries pile up. */
+    /** The same without {@code deadLetter}, so their retries pile up. */
     PILE_OF_RETRIES,
     /** The database of some keys is down for longer than the attempts of a message would last. */
     PARTIAL_OUTAGE
@@ -47,9 +47,6 @@ final class RandomRetryNight extends RandomSetUp {
   private static final double[] SHORT_DELAYS = {1, 2, 4, 8};
   private static final double MAX_RATE = 50;
   private static final int BUSY_MESSAGES = 1_000;
-
-  /** The consumer judges a failure by the 40 messages before it. */
-  private static final int MESSAGES_THAT_SHOW_AN_OUTAGE = 60;
 
   private final Trouble trouble;
   private final boolean outage;
@@ -79,16 +76,21 @@ final class RandomRetryNight extends RandomSetUp {
     this.trouble = note("trouble", trouble);
     outage = trouble == Trouble.PARTIAL_OUTAGE;
     ordered = note("orderedBy", random.nextInt(4) < (outage ? 3 : 1));
-    backsOff = outage || (trouble == Trouble.BAD_MESSAGES && draw("backOffOn", 2));
+    backsOff = outage || (trouble == Trouble.BAD_MESSAGES ? draw("backOffOn", 2) : pileBacksOff());
     keys = outage ? note("keys", oneOf(20, 20, 1_000)) : 1_000;
     failingKeys = keys * note("failing keys in %", outage ? oneOf(30, 50) : oneOf(5, 10)) / 100;
     busyRate = drawBusyRate();
     note("messages per second", "%.3f".formatted(busyRate));
     rateLimit = draw("rate limit", 4) ? (int) Math.ceil(2.5 * busyRate) : 0;
-    retryDelays = outage && showsOutageWithin(SHORT_DELAYS) ? SHORT_DELAYS : DEFAULT_DELAYS;
+    // A shorter outage keeps a night with heavy traffic quick.
+    retryDelays = outage && busyRate >= 4 ? SHORT_DELAYS : DEFAULT_DELAYS;
     troubleStart = outage ? note("outage at s", random.nextInt((int) NIGHT / 2)) : 0;
     troubleEnd = outage ? troubleStart + 3 * sum(retryDelays) + 10 * failingCall : NIGHT;
     firstAttempts = new FirstAttempts(handlers, ordered, rateLimit);
+  }
+
+  private boolean pileBacksOff() {
+    return note("backOffOn", seed % 2 == 0);
   }
 
   private double drawGoodCall() {
@@ -121,13 +123,6 @@ final class RandomRetryNight extends RandomSetUp {
     return handler == Handler.BATCH
         ? failingCall + BATCH_SIZE * Math.max(failingCall, goodCall)
         : failingCall;
-  }
-
-  /**
-   * In lighter traffic, the first failing messages use their attempts while most others succeed.
-   */
-  private boolean showsOutageWithin(double[] delays) {
-    return busyRate * sum(delays) >= MESSAGES_THAT_SHOW_AN_OUTAGE;
   }
 
   private static double sum(double[] delays) {
@@ -192,10 +187,9 @@ final class RandomRetryNight extends RandomSetUp {
   /** Each message costs real time, so the traffic is light for most of the night. */
   private boolean isBusy(double time) {
     double length = BUSY_MESSAGES / busyRate;
-    double first = backsOff ? length / 5 : length; // its failures can come every 30 s all night
     return outage
         ? time > troubleStart - MINUTE - length / 10 && time < troubleEnd + length / 10
-        : time < first || time > NIGHT - Math.max(2 * MINUTE, length);
+        : time < length || time > NIGHT - Math.max(2 * MINUTE, length);
   }
 
   private void publish(int key) {
@@ -227,7 +221,7 @@ final class RandomRetryNight extends RandomSetUp {
   private void checkDeadLetters() {
     long good = service.deadLetters().stream().filter(job -> !isBad(job)).count();
     require(
-        good == 0 || (outage && !hasMaxOutage() && !showsOutageWithin(retryDelays)),
+        good == 0,
         "no good message becomes a dead letter, but " + good + " have");
   }
 
@@ -251,7 +245,7 @@ final class RandomRetryNight extends RandomSetUp {
     }
     if (backsOff) {
       builder.backOffOn(RejectedExecutionException.class);
-      drawMaxOutage(builder, outage ? troubleEnd - troubleStart : 0);
+      drawMaxOutage(builder, ordered, outage ? troubleEnd - troubleStart : 0);
     }
     if (trouble != Trouble.PILE_OF_RETRIES) {
       builder.deadLetter(DEAD_LETTERS);

@@ -104,15 +104,13 @@ abstract class RandomSetUp {
     return on;
   }
 
-  /** The nights of the tests, whose seeds are below 1000, check the rule without it. */
-  final boolean hasMaxOutage() {
-    return seed >= 1_000 && seed % 2 == 1;
-  }
-
-  /** The time is shorter or longer than the default consumer timeout. */
-  final void drawMaxOutage(ConsumerBuilder<?> builder, double atLeast) {
-    if (hasMaxOutage()) {
-      double minutes = seed % 4 == 1 ? 20 : 100;
+  /**
+   * Sets a time that is shorter or longer than the default consumer timeout, or leaves the default
+   * of one day if the consumer has one.
+   */
+  final void drawMaxOutage(ConsumerBuilder<?> builder, boolean ordered, double atLeast) {
+    if (ordered || seed % 2 == 1) {
+      double minutes = seed % 4 < 2 ? 20 : 100;
       builder.maxOutage(Time.seconds(note("maxOutage in s", atLeast + 60 * minutes)));
     }
   }

@@ -156,7 +156,7 @@ final class RateLimitTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2, 10})
+  @ValueSource(ints = {2, 10})
   void useOfTheLimit_countsCalls_andTheBusiestSecondCountsArrivals(int perSecond) {
     Instance instance = connect();
     instance.consumer("q").rateLimit(RateLimit.messagesPerSecond(perSecond)).start(this::handle);
@@ -171,6 +171,23 @@ final class RateLimitTest {
         .singleElement()
         .asString()
         .contains("the busiest second used 100 %");
+  }
+
+  @Test
+  void limitOfOneMessage_isNearOnlyIfMostOfItsPeriodsAreUsed() {
+    Instance instance = connect();
+    instance.consumer("q").rateLimit(RateLimit.messagesPerSecond(1)).start(this::handle);
+
+    store(3);
+    Time.sleep(5);
+    assertThat(metric(instance, "rate.limit.used.ratio")).isEqualTo(3 / 60.0);
+    assertThat(instance.health().findings()).isEmpty();
+    assertThat(events).doesNotContain(Event.Type.RATE_LIMIT_NEAR);
+
+    store(100);
+    Time.sleep(70);
+    assertThat(instance.explain()).contains("the last 60 s used 100 %");
+    assertThat(events).contains(Event.Type.RATE_LIMIT_NEAR);
   }
 
   @Test

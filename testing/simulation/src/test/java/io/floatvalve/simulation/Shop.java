@@ -1,5 +1,6 @@
 package io.floatvalve.simulation;
 
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Codec;
@@ -19,7 +20,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * A queue of numbered messages, and instances whose handlers call a service. They back off when it
- * refuses, and have the default retry delays and attempts.
+ * refuses, and have the default retry delays, attempts and {@code maxOutage}.
  */
 final class Shop {
   record Answer(boolean succeeds, double seconds, double retryAfter) {
@@ -69,7 +70,7 @@ final class Shop {
     instances.add(instance);
     starter.accept(
         settings
-            .apply(instance.consumer("orders", Codec.text()))
+            .apply(instance.consumer("orders", Codec.text()).maxOutage(Duration.ofDays(1)))
             .backOffOn(RejectedExecutionException.class)
             .deadLetter("dead"),
         delivery -> call(number, delivery));

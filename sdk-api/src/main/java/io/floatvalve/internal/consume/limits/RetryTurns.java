@@ -72,7 +72,7 @@ public final class RetryTurns {
   }
 
   private static boolean hasFailedRepeatedly(InboundDelivery d) {
-    return d.attempt() > 2 || d.keepsFailing();
+    return d.attempt() > 2 || d.outage().keepsFailing();
   }
 
   void callStarted(List<InboundDelivery> call) {

@@ -102,7 +102,7 @@ final class Handlers implements AutoCloseable {
         .concurrency(settings.concurrency())
         .retryDelays(settings.retryDelays().toArray(Duration[]::new));
     if (settings.api() != Api.PULL) {
-      consumer.backOffOn(ConnectException.class);
+      consumer.backOffOn(ConnectException.class).maxOutage(Duration.ofHours(1));
     }
     if (settings.prefetch() > 0) {
       consumer.prefetch(settings.prefetch());

@@ -1,5 +1,6 @@
 package io.floatvalve.testkit.contract;
 
+import java.io.IOException;
 import static io.floatvalve.testkit.Readings.findings;
 import static io.floatvalve.testkit.contract.Waits.eventually;
 import static java.util.Objects.requireNonNull;
@@ -157,19 +158,29 @@ interface BackOffContract {
   }
 
   @Test
-  default void refusal_countsOnlyIfAnotherMessageHasSucceededSinceTheLast(Fixture fixture)
+  default void outageFailure_usesNoAttemptByDefault_evenIfAllOthersSucceed(Fixture fixture)
       throws Exception {
     fixture.publish("bad", 1);
     fixture.publish("a", 20);
     Database database = new Database();
-    HandlerKind.PLAIN.start(Database.consumer(fixture).concurrency(1), database::insert);
+    var builder = fixture.consumer().concurrency(1).maxAttempts(1).backOffOn(IOException.class);
+
+    HandlerKind.PLAIN.start(builder.retryDelays(Duration.ofMillis(50)), database::insert);
+
     fixture.awaitAcknowledged(20);
-    fixture.awaitDeadLettered(1);
-
     int before = database.refusals.get();
-    fixture.publish("badLast", 1);
+    fixture.waitUntil(() -> database.refusals.get() >= Math.max(3, before + 1));
+    assertThat(fixture.deadLetters()).isEmpty();
+  }
 
-    fixture.waitUntil(() -> database.refusals.get() >= before + 3);
+  @Test
+  default void outageFailure_usesAnAttemptAfterMaxOutage(Fixture fixture) throws Exception {
+    fixture.publish("bad", 1);
+    var builder = Database.consumer(fixture).maxOutage(Duration.ofMillis(20));
+
+    HandlerKind.PLAIN.start(builder.retryDelays(Duration.ofMillis(50)), new Database()::insert);
+
+    fixture.awaitDeadLettered(1);
     assertThat(fixture.deadLetters())
         .extracting(each -> TestMessages.text(each.message()))
         .containsExactly("bad-0");
@@ -177,7 +188,7 @@ interface BackOffContract {
 
   @ParameterizedTest
   @EnumSource(names = {"PLAIN", "BY_KEY"})
-  default void messagesThatNeedNoCall_putNoBlameOnOthers(HandlerKind kind, Fixture fixture)
+  default void messagesThatNeedNoCall_doNotHideTheOutage(HandlerKind kind, Fixture fixture)
       throws Exception {
     fixture.publish(
         IntStream.range(0, 10)

@@ -1,5 +1,6 @@
 package io.floatvalve.testkit.contract;
 
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.ConsumerBuilder;
@@ -23,7 +24,7 @@ final class Database {
 
   /** Returns a consumer that moves a message to the dead letters as soon as one attempt counts. */
   static ConsumerBuilder<String> consumer(Fixture fixture) throws Exception {
-    return fixture.consumer().concurrency(4).maxAttempts(1).backOffOn(IOException.class);
+    return fixture.consumer().concurrency(4).maxAttempts(1).backOffOn(IOException.class).maxOutage(Duration.ofDays(1));
   }
 
   void insert(List<Delivery<String>> deliveries) {

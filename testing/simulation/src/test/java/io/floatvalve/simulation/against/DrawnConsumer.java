@@ -1,5 +1,6 @@
 package io.floatvalve.simulation.against;
 
+import java.util.concurrent.TimeoutException;
 import io.floatvalve.ConsumerBuilder;
 import io.floatvalve.Delivery;
 import io.floatvalve.Message;
@@ -51,10 +52,19 @@ final class DrawnConsumer extends DrawnService {
   private final Incident incident = random.nextBoolean() ? Incident.NONE : oneOf(Incident.values());
   private final DrawnWork work = new DrawnWork(this, keys, drawSeconds(), order == Order.UNORDERED);
 
+  /** With these delays, an outage outlasts the attempts of a message. */
+  private final boolean shortDelays = random.nextBoolean();
+
+  private final int maxOutage = backsOff ? drawMaxOutage() : 0;
+  private final boolean timesOut = handler != Handler.PULL && random.nextInt(4) == 0;
+  private final boolean sharesLimit =
+      limit.kind() != Limit.Kind.NONE && instanceCount > 1 && random.nextInt(4) > 0;
+
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
   private final List<Instance> instances = new ArrayList<>();
   private final List<Limit.Use> uses = new ArrayList<>();
+  private RateLimit[] limits;
 
   DrawnConsumer(long seed) {
     super(seed, 0.5, 2.0, 10.0, 40.0);
@@ -64,6 +74,11 @@ final class DrawnConsumer extends DrawnService {
     int lanes = instanceCount * (order == Order.KEYED ? Math.min(handlers, keys / 3) : handlers);
     int messagesPerCall = handler == Handler.BATCH ? 4 : 1;
     return Math.min(20, oneOf(0.05, 0.4, 0.75) * lanes * messagesPerCall / rate);
+  }
+
+  /** Returns seconds, or 0 for the default, which an ordered consumer does not have. */
+  private int drawMaxOutage() {
+    return order == Order.UNORDERED && random.nextInt(4) > 0 ? 0 : oneOf(30, 900);
   }
 
   @Override
@@ -118,12 +133,14 @@ final class DrawnConsumer extends DrawnService {
   // --- the application ---
 
   private void startInstance() {
-    RateLimit[] limits = limit.create();
+    if (uses.isEmpty() || !sharesLimit) {
+      limits = limit.create();
+      uses.add(new Limit.Use(limit));
+    }
     Instance instance = broker.connect();
     instance.network.setRoundTrip(roundTrip);
     instances.add(instance);
-    Limit.Use use = new Limit.Use(limit);
-    uses.add(use);
+    Limit.Use use = uses.get(uses.size() - 1);
     ConsumerBuilder<byte[]> builder = configure(instance.consumer("q").rateLimit(limits));
     switch (handler) {
       case BLOCKING -> builder.start(each -> call(List.of(each), use));
@@ -148,14 +165,29 @@ final class DrawnConsumer extends DrawnService {
       builder.orderedBy(Message::key);
     }
     if (backsOff) {
-      builder.backOffOn(RejectedExecutionException.class);
+      builder.backOffOn(RejectedExecutionException.class, TimeoutException.class);
+    }
+    if (maxOutage > 0) {
+      builder.maxOutage(Duration.ofSeconds(maxOutage));
+    }
+    if (shortDelays) {
+      builder.retryDelays(Time.seconds(1), Time.seconds(2), Time.seconds(4), Time.seconds(8));
+    }
+    if (timesOut) {
+      builder.handlerTimeout(Time.seconds(timeout()));
     }
     return builder.deadLetter("dead");
   }
 
   private Call start(List<? extends Delivery<?>> deliveries, Limit.Use use) {
     use.add(Time.now(), deliveries.stream().<Message>map(Delivery::message).toList());
-    return work.start(deliveries);
+    Call call = work.start(deliveries);
+    return timesOut && call.fails() ? new Call(timeout() + 0.5, true, List.of()) : call;
+  }
+
+  /** Only the calls that fail take longer, and they ignore the interrupt. */
+  private double timeout() {
+    return work.longestGoodCall() + 0.5;
   }
 
   private void call(List<? extends Delivery<?>> deliveries, Limit.Use use) {
@@ -203,16 +235,24 @@ final class DrawnConsumer extends DrawnService {
     }
   }
 
+  private String describeSettings() {
+    return (backsOff ? ", backOffOn" : "")
+        + (maxOutage > 0 ? ", maxOutage " + maxOutage + " s" : "")
+        + (shortDelays ? ", short delays" : "")
+        + (timesOut ? ", handlerTimeout" : "");
+  }
+
   @Override
   public String toString() {
-    return "%s, %d x %d %s%s, %s, %s%s"
+    return "%s, %d x %d %s%s, %s%s, %s%s"
         .formatted(
             order == Order.KEYED ? keys + " keys" : words(order),
             instanceCount,
             handlers,
             words(handler),
-            backsOff ? ", backOffOn" : "",
+            describeSettings(),
             describeTraffic(),
+            sharesLimit ? " (shared)" : "",
             work,
             incident == Incident.NONE ? "" : ", " + words(incident));
   }

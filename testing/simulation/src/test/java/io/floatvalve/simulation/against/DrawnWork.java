@@ -77,6 +77,10 @@ final class DrawnWork {
     return "customer-" + key[message];
   }
 
+  double longestGoodCall() {
+    return Arrays.stream(cost).max().orElseThrow();
+  }
+
   Call start(List<? extends Delivery<?>> deliveries) {
     calls++;
     running++;
