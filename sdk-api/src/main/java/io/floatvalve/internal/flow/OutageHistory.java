@@ -30,6 +30,12 @@ public record OutageHistory(@Nullable OutageFailure last, @Nullable Long firstNa
     return new OutageHistory(failure, firstNanos);
   }
 
+  public OutageHistory withDelayOfAtMost(long nanos) {
+    return last == null || last.delayNanos() <= nanos
+        ? this
+        : withLast(new OutageFailure(last.message(), last.nanos(), last.keepsFailing(), nanos));
+  }
+
   /** Begins the {@code maxOutage} of the message, unless it has begun. */
   public OutageHistory begunAt(long nanos) {
     return firstNanos == null ? new OutageHistory(last, nanos) : this;

@@ -45,8 +45,7 @@ final class MaxOutageTest {
 
     publish(200, 2, 200);
 
-    // A message waits for at most as long as it has been failing.
-    assertThat(Time.within(10 + MAX_OUTAGE, () -> time.broker.messages(QUEUE).isEmpty())).isTrue();
+    assertThat(Time.within(90, () -> time.broker.messages(QUEUE).isEmpty())).isTrue();
     assertThat(service.deadLetters()).isEmpty();
     assertThat(service.jobs).allMatch(job -> job.handled && job.attempt == 1);
   }
@@ -106,6 +105,17 @@ final class MaxOutageTest {
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContainingAll("needs maxOutage", "blocks the messages behind it")
         .hasMessageNotContaining("floatvalve.");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"none", "key"})
+  void growingDelayOfABadMessage_endsWithItsTime(String order) {
+    service.fails = job -> job.number == 30;
+    start(order, Handler.BLOCKING, 600);
+    publish(100, 10, 100);
+
+    assertThat(Time.within(900, () -> !service.deadLetters().isEmpty())).isTrue();
+    assertThat(Time.now() - service.jobs.get(30).started).isBetween(600.0, 610.0);
   }
 
   /** With batches, it has also shared the failed call of the bad message. */
