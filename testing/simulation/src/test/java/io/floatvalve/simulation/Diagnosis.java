@@ -44,6 +44,9 @@ final class Diagnosis {
   /** Must be called when all messages are handled. */
   void requireEnd() {
     Time.sleep(15);
+    if (findings().stream().allMatch(each -> each.code().equals("rate-limit-near"))) {
+      Time.sleep(50); // that finding reports the busiest second of the last minute
+    }
     requireNone();
   }
 
