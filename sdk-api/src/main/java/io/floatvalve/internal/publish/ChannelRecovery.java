@@ -19,7 +19,7 @@ import java.util.function.Function;
  * Keeps a publisher supplied with an open channel (a producer on Pulsar). It opens the first one,
  * and a new one whenever the channel is lost or the publisher gives up on it, for example after a
  * failed write. So the application does not have to reconnect. The unconfirmed messages of a lost
- * channel get the outcome {@code Unknown}, or are sent again with {@code resendUnconfirmed(true)}.
+ * channel get the outcome {@code Unknown}, unless the {@link OutcomeDecider} sends them again.
  *
  * <p>Failed attempts are repeated in the background, with delays that grow to 2 seconds, until the
  * publisher is closed. There are two exceptions. If the broker rejects the first channel while the

@@ -126,7 +126,7 @@ final class InterceptedPublish implements Function<Message, CompletableFuture<Pu
    * Like the engine's own futures, this one lets later callbacks run while a callback waits for it.
    * Otherwise the interceptor's step that completes it would wait behind that callback.
    */
-  private static final class Result extends CompletableFuture<PublishOutcome> {
+  static final class Result extends CompletableFuture<PublishOutcome> {
     private final PublisherEngine engine;
 
     Result(PublisherEngine engine) {

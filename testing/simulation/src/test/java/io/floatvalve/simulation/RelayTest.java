@@ -1,5 +1,7 @@
 package io.floatvalve.simulation;
 
+import java.util.function.Function;
+import io.floatvalve.PublishOutcome;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.ConsumerBuilder;
@@ -307,34 +309,61 @@ final class RelayTest {
     Time.sleep(15);
   }
 
-  @Test
-  void orderedBatch_isPublishedAgainInItsOrder_afterALostConnection() {
-    Publisher<byte[]> out = output().open();
+  /** A rate limit keeps the later messages in the send queue while the connection is lost. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void orderedBatch_arrivesInItsOrder_despiteALostConnection(boolean publishAll) {
+    Publisher<byte[]> out = output().rateLimit(RateLimit.messagesPerSecond(1_000)).open();
     output.network.setRoundTrip(0.01);
     for (byte i = 0; i < 100; i++) {
       time.broker.store("in", Message.of(new byte[] {i}));
     }
     consumerOf(0)
         .ordered()
+        .prefetch(100)
         .startBatch(
             100,
             Duration.ofMillis(200),
             all -> {
-              for (Delivery<byte[]> each : all) {
-                pass(each, out);
-                if (calls.get() == 50) {
-                  output.network.cut(0.1);
-                }
-                Time.sleep(0.001);
+              if (publishAll) {
+                out.publishAll(all.stream().map(Delivery::value).toList());
+              } else {
+                all.forEach(each -> pass(each, out));
               }
             });
+    assertThat(Time.within(1, () -> stored("out") > 20)).isTrue();
+    assertThat(stored("out")).isLessThan(80);
+
+    output.network.cut(0.1);
 
     assertThat(Time.within(30, () -> stored("in") == 0)).isTrue();
-    var stored = time.broker.messages("out").stream().map(each -> each.payload()[0]).toList();
-    assertThat(stored).hasSizeGreaterThan(100);
-    assertThat(stored.subList(stored.size() - 100, stored.size()))
-        .doesNotHaveDuplicates()
+    assertThat(time.broker.messages("out").stream().map(each -> each.payload()[0]).distinct())
+        .hasSize(100)
         .isSorted();
+    assertThat(events(Event.Type.HANDLER_FAILED)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"unordered", "bestEffort", "blocking"})
+  void publishWithoutAnOrderToKeep_isUnknownAfterALostConnection(String kind) {
+    Publisher<byte[]> out = output().bestEffort(kind.equals("bestEffort")).open();
+    time.broker.delayConfirms(1);
+    var in = consumerOf(1).retryDelays(Duration.ofHours(1));
+    (kind.equals("unordered") ? in : in.ordered())
+        .start(
+            each -> {
+              if (kind.equals("blocking")) {
+                out.publish(each.value());
+              } else {
+                pass(each, out);
+              }
+            });
+    Time.sleep(0.5);
+
+    output.network.cut(0.1);
+
+    Time.sleep(10);
+    assertThat(output.metrics()).anyMatch(each -> counts(each, "unknown"));
   }
 
   /** The second of five publishes fails in the first attempt. */
@@ -351,7 +380,7 @@ final class RelayTest {
                 out.publishAsync(new byte[] {i});
               }
               time.broker.setFull(delivery.attempt() == 1);
-              Time.within(1, () -> output.metrics().stream().anyMatch(RelayTest::countsANack));
+              Time.within(1, () -> output.metrics().stream().anyMatch(each -> counts(each, "nacked")));
               time.broker.setFull(false);
               Time.sleep(2);
               delivery.ack();
@@ -364,8 +393,8 @@ final class RelayTest {
         .contains(2, 3, 4);
   }
 
-  private static boolean countsANack(Metric metric) {
-    return metric.tags().containsValue("nacked") && metric.value() > 0;
+  private static boolean counts(Metric metric, String outcome) {
+    return metric.tags().containsValue(outcome) && metric.value() > 0;
   }
 
   @Test
@@ -380,6 +409,44 @@ final class RelayTest {
 
     assertThat(Time.within(5, () -> stored("in") == 0)).isTrue();
     Time.sleep(15);
+  }
+
+  private Publisher<byte[]> outputWithDerivedFutures() {
+    var interceptor =
+        new Interceptor() {
+          @Override
+          public CompletableFuture<PublishOutcome> publish(
+              String destination,
+              Message message,
+              Function<Message, CompletableFuture<PublishOutcome>> next) {
+            return next.apply(message).thenApply(outcome -> outcome);
+          }
+        };
+    output = time.broker.connect(settings.plusInterceptor(interceptor));
+    time.broker.delayConfirms(0.1);
+    return output.publisher("out").open();
+  }
+
+  @Test
+  void cancellingTheFutureOfAnInterceptor_doesNotFailTheAttempt() {
+    Publisher<byte[]> out = outputWithDerivedFutures();
+
+    consumerOf(1).start(each -> out.publishAsync(each.value()).cancel(false));
+
+    assertThat(Time.within(0.9, () -> stored("in") == 0)).isTrue();
+    assertThat(stored("out")).isOne();
+  }
+
+  @Test
+  void pauseInACallbackBehindAnInterceptor_doesNotWaitForItself() {
+    Publisher<byte[]> out = outputWithDerivedFutures();
+    var consumer = new CompletableFuture<MessageConsumer>();
+    var paused = new CompletableFuture<Boolean>();
+    Runnable pause = () -> paused.complete(consumer.join().pause(Duration.ofSeconds(10)));
+
+    consumer.complete(consumerOf(1).start(each -> out.publishAsync(each.value()).thenRun(pause)));
+
+    assertThat(paused.join()).isTrue();
   }
 
   @Test
@@ -447,8 +514,9 @@ final class RelayTest {
         .contains("publisher 'closed'", "bestEffort(true)");
   }
 
-  @Test
-  void interceptor_seesTheFailure_andCannotLoseItByIgnoringTheStage() {
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "BATCH", "NON_BLOCKING"})
+  void interceptor_seesTheFailure_andCannotLoseItByIgnoringTheStage(Form form) {
     List<Throwable> seen = new CopyOnWriteArrayList<>();
     settings =
         settings.plusInterceptor(
@@ -463,7 +531,7 @@ final class RelayTest {
             });
     time.broker.setFull(true);
     time.broker.delayConfirms(0.1);
-    relay(Form.PLAIN, consumerOf(1), output().open());
+    relay(form, consumerOf(1), output().open());
     Time.sleep(0.5);
 
     time.broker.setFull(false);
