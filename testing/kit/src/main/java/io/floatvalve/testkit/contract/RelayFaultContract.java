@@ -1,5 +1,7 @@
 package io.floatvalve.testkit.contract;
 
+import org.junit.jupiter.api.Test;
+import io.floatvalve.Codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.floatvalve.Event;
@@ -45,6 +47,43 @@ interface RelayFaultContract {
     assertThat(arrived).hasSameElementsAs(TestMessages.texts("m", 30));
     if (form.keepsOrder()) {
       assertThat(arrived).isEqualTo(TestMessages.texts("m", 30));
+    }
+  }
+
+  @Test
+  default void orderedCall_keepsItsOrder_ifAResetLosesItsFirstMessage(Fixture fixture)
+      throws Exception {
+    String target = fixture.broker.createDestination();
+    fixture.publish("in", 1);
+    try (FaultProxy proxy = fixture.broker.openProxy();
+        Messaging output = fixture.broker.connect(proxy, Timeouts.DEFAULTS, List.of())) {
+      Publisher<String> out = output.publisher(target, Codec.text()).open();
+      List<String> texts = TestMessages.texts("m", 3);
+      out.publish(texts.get(0));
+
+      MessageConsumer relay =
+          fixture
+              .consumer()
+              .concurrency(1)
+              .ordered()
+              .start(
+                  delivery -> {
+                    if (delivery.attempt() == 1) {
+                      proxy.stall();
+                    }
+                    var lost = out.publishAsync(texts.get(1));
+                    if (delivery.attempt() == 1) {
+                      assertThat(out.flush(Duration.ofMillis(200))).isFalse();
+                      proxy.cut(FaultProxy.Cut.RESET);
+                      proxy.unstall();
+                      lost.join();
+                    }
+                    var unused = out.publishAsync(texts.get(2));
+                  });
+
+      fixture.awaitAcknowledged(1);
+      fixture.closeAndAssertAllAcknowledged(relay);
+      assertThat(fixture.broker.stored(target).stream().distinct()).isEqualTo(texts);
     }
   }
 }
