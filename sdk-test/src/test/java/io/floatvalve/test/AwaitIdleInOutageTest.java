@@ -85,7 +85,7 @@ final class AwaitIdleInOutageTest {
 
   /** The many successes make the consumer delay the message of the host that is down. */
   @Test
-  void awaitIdle_skipsTheDelayOfOneKey_besideABadMessageWithoutADelay() {
+  void awaitIdle_skipsTheDelayOfOneKey_besideBadMessagesWithoutADelay() {
     try (InMemoryMessaging messaging = InMemoryMessaging.create()) {
       messaging
           .consumer("orders", Codec.text())
@@ -93,7 +93,7 @@ final class AwaitIdleInOutageTest {
           .backOffOn(ConnectException.class)
           .start(
               delivery -> {
-                if (delivery.value().equals("bad") || (down && delivery.value().equals("host"))) {
+                if (delivery.value().startsWith("bad") || (down && delivery.value().equals("host"))) {
                   throw new ConnectException();
                 }
               });
@@ -101,13 +101,15 @@ final class AwaitIdleInOutageTest {
       publish(messaging, "host");
       publish(messaging, IntStream.range(0, 50).mapToObj(i -> "a" + i).toArray(String[]::new));
       messaging.awaitIdle();
-      publish(messaging, "bad");
+      publish(messaging, "bad1", "bad2");
       messaging.awaitIdle();
 
       down = false;
       messaging.awaitIdle();
 
-      assertThat(messaging.messages("orders")).map(AwaitIdleInOutageTest::text).containsOnly("bad");
+      assertThat(messaging.messages("orders"))
+          .map(AwaitIdleInOutageTest::text)
+          .containsOnly("bad1", "bad2");
     }
   }
 
