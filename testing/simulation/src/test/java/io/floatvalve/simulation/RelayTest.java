@@ -1,5 +1,7 @@
 package io.floatvalve.simulation;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import io.floatvalve.simulation.broker.QueueRules;
 import java.util.function.Function;
 import io.floatvalve.PublishOutcome;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -366,6 +368,43 @@ final class RelayTest {
     assertThat(output.metrics()).anyMatch(each -> counts(each, "unknown"));
   }
 
+  @Test
+  void unconfirmedPublish_isNotSentAgain_afterAnotherInstanceHasTakenOver() {
+    time.broker.rules(new QueueRules(QueueRules.DEFAULT_TIMEOUT, QueueRules.NO_LIMIT, true, false));
+    Publisher<byte[]> out = output().open();
+    Instance first = output;
+    first.network.setRoundTrip(0.01);
+    relay(Form.ORDERED, first.consumer("in"), out);
+    Time.sleep(1);
+    relay(Form.ORDERED, consumerOf(0), output().open());
+    for (byte i = 0; i < 100; i++) {
+      time.broker.store("in", Message.of(new byte[] {i}));
+    }
+    assertThat(Time.within(5, () -> calls.get() > 10)).isTrue();
+
+    first.network.cut(6);
+
+    Time.sleep(20);
+    assertThat(stored("in")).isZero();
+    assertThat(time.broker.messages("out").stream().map(each -> each.payload()[0])).isSorted();
+    assertThat(first.metrics()).anyMatch(each -> counts(each, "unknown"));
+  }
+
+  @Test
+  void publishOfAnOrderedHandler_isSentAgainOnlyOnce() {
+    Publisher<byte[]> out = output().open();
+    time.broker.delayConfirms(5);
+    relay(Form.ORDERED, consumerOf(1).retryDelays(Duration.ofHours(1)), out);
+
+    for (int losses = 0; losses < 2; losses++) {
+      Time.sleep(2);
+      assertThat(events(Event.Type.HANDLER_FAILED)).isEmpty();
+      output.network.cut(0.1);
+    }
+
+    assertThat(Time.within(1, () -> !events(Event.Type.HANDLER_FAILED).isEmpty())).isTrue();
+  }
+
   /** The second of five publishes fails in the first attempt. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
@@ -515,8 +554,8 @@ final class RelayTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"PLAIN", "BATCH", "NON_BLOCKING"})
-  void interceptor_seesTheFailure_andCannotLoseItByIgnoringTheStage(Form form) {
+  @CsvSource({"PLAIN,0", "PLAIN,200", "BATCH,0", "BATCH,200", "NON_BLOCKING,0", "NON_BLOCKING,200"})
+  void interceptor_seesTheFailure_andCannotLoseItByIgnoringTheStage(Form form, int ownMillis) {
     List<Throwable> seen = new CopyOnWriteArrayList<>();
     settings =
         settings.plusInterceptor(
@@ -526,7 +565,9 @@ final class RelayTest {
                   String source, Delivery<?> delivery, Callable<CompletionStage<?>> next)
                   throws Exception {
                 next.call().whenComplete((value, failure) -> seen.add(failure));
-                return CompletableFuture.completedFuture(null);
+                return ownMillis == 0
+                    ? CompletableFuture.completedFuture(null)
+                    : CompletableFuture.runAsync(() -> Time.sleep(ownMillis / 1e3), Time::inBackground);
               }
             });
     time.broker.setFull(true);
