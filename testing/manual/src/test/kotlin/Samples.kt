@@ -77,3 +77,5 @@ class Bean {
 @JvmInline value class Secret(private val text: String)
 
 data class Unusual(val isIn: String, val hashes: List<ULong>, val secrets: List<Secret>)
+
+data class Row(val isDeleted: Int = 0)

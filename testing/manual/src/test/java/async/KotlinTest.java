@@ -108,11 +108,11 @@ final class KotlinTest {
       delimiter = '|',
       textBlock =
           """
-          Item     | {"id":"1"}               | Item(id=1, amount=0)
           Item     | {"Id":"1","Amount":2}    | Item(id=1, amount=2)
           Defaults | {}                       | Defaults(id=none, amount=1, note=none)
           Mutable  | {"tags":[null]}          | Mutable(isPaid=false, tags=[null])
-          Single   | {}                       | Single(isOpen=false)
+          Defaults | {"AMOUNT":2}             | Defaults(id=none, amount=2, note=none)
+          Single   | {"is_open":true}         | Single(isOpen=true)
           Single   | {"isOpen":true,"open":0} | Single(isOpen=true)
           Bean     | {"next":{"paid":true}}   | false, true, null
           Renamed  | {"order_id":"1","id":2}  | Renamed(id=1)
@@ -128,12 +128,33 @@ final class KotlinTest {
       delimiter = '|',
       textBlock =
           """
-          Item  | {"amount":2}            | parameter id
+          Item  | {"amount":2}            | Item.id: the value is missing
+          Item  | {"id":"1","count":2}    | Item.amount: the value is missing
+          Single   | {}                   | Single.isOpen: the value is missing
+          Defaults | {"data":{"id":"1"}}  | no field that can be set
           Item  | {"id":"1","amount":2.9} | amount
           Order | {"paid":null,"total":1} | isPaid
           """)
   void invalidJson_throws(String type, String json, String field) {
     assertThatThrownBy(() -> read(load(PLAIN, type), json)).hasMessageContaining(field);
+  }
+
+  @Test
+  void numberWithThePrefixIs_isWritten() throws Exception {
+    Class<?> type = load(PLAIN, "Row");
+
+    assertThat(write(type, read(type, "{\"is_deleted\":1}"))).isEqualTo("{\"isDeleted\":1}");
+  }
+
+  @Test
+  void mapperOfTheModule_readsTheNamesOfJava() throws Exception {
+    List<?> samples = (List<?>) load(PLAIN, "SamplesKt").getMethod("samples").invoke(null);
+    var mapper = ExtensionsKt.jacksonMapperBuilder().build();
+
+    for (Object sample : samples) {
+      Message written = Message.of(write(sample.getClass(), sample).getBytes(UTF_8));
+      assertThat(JsonCodec.of(sample.getClass(), mapper).decode(written)).isEqualTo(sample);
+    }
   }
 
   @Test

@@ -2,22 +2,20 @@ package io.floatvalve.jackson;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
+import io.floatvalve.Message;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.ser.std.ToStringSerializer;
 
-@Isolated("replaces System.err")
 final class EmptyObjectTest {
   static final class Order {
     String id = "s3cret";
@@ -54,44 +52,51 @@ final class EmptyObjectTest {
       Object any,
       @JsonSerialize(using = ToStringSerializer.class) Id id) {}
 
-  @Test
-  void classWithoutGetters_isReportedOnce() {
-    assertThat(logOf(JsonCodec.of(Order.class), new Order()))
-        .contains(Order.class.getName(), "add getters")
-        .doesNotContain("s3cret");
-    assertThat(logOf(JsonCodec.of(Order.class), new Order())).isEmpty();
+  static final class OnlyRead {
+    int count;
+
+    public void setCount(int count) {
+      this.count = count;
+    }
   }
 
   @Test
-  void nestedClass_isReported_alsoWithTheMapperOfTheApplication() {
-    assertThat(
-            logOf(JsonCodec.of(Cart.class, new JsonMapper()), new Cart(List.of(new Item()), null)))
-        .contains(Item.class.getName())
-        .hasLineCount(1);
+  void classWithoutGetters_cannotBeEncoded() {
+    assertThatThrownBy(() -> JsonCodec.of(Order.class).encode(new Order()))
+        .hasMessageContainingAll(Order.class.getName(), "add getters")
+        .hasMessageNotContaining("s3cret");
   }
 
   @Test
-  void classThatLosesNothing_isNotReported() {
+  void nestedClass_cannotBeEncoded_alsoWithTheMapperOfTheApplication() {
+    var codec = JsonCodec.of(Cart.class, new JsonMapper());
+
+    assertThatThrownBy(() -> codec.encode(new Cart(List.of(new Item()), null)))
+        .hasMessageContainingAll("Cart.items[0]", Item.class.getName());
+    assertThat(json(codec, new Cart(List.of(), null))).isEqualTo("{'items':[],'previous':null}");
+  }
+
+  @Test
+  void classWithoutGetters_canBeDecoded() {
+    Message message = Message.of("{\"count\":3}".getBytes(UTF_8));
+
+    assertThat(JsonCodec.of(OnlyRead.class).decode(message).count).isEqualTo(3);
+  }
+
+  @Test
+  void classThatLosesNothing_isEncoded() {
     JsonMapper readsFields =
         JsonMapper.builder()
             .changeDefaultVisibility(each -> each.withFieldVisibility(Visibility.ANY))
             .build();
 
-    assertThat(logOf(JsonCodec.of(Id.class, readsFields), new Id())).isEmpty();
+    assertThat(json(JsonCodec.of(Id.class, readsFields), new Id())).isEqualTo("{'value':1}");
     assertThat(
-            logOf(JsonCodec.of(Correct.class), new Correct(new Ping(), new Extras(), 1, new Id())))
-        .isEmpty();
+            json(JsonCodec.of(Correct.class), new Correct(new Ping(), new Extras(), 1, new Id())))
+        .startsWith("{'ping':{},'extras':{'a':1},'any':1,'id':'");
   }
 
-  private static <T> String logOf(JsonCodec<T> codec, T value) {
-    PrintStream original = System.err;
-    var log = new ByteArrayOutputStream();
-    System.setErr(new PrintStream(log, true, UTF_8));
-    try {
-      codec.encode(value);
-    } finally {
-      System.setErr(original);
-    }
-    return log.toString(UTF_8);
+  private static <T> String json(JsonCodec<T> codec, T value) {
+    return new String(codec.encode(value).payload(), UTF_8).replace('"', '\'');
   }
 }

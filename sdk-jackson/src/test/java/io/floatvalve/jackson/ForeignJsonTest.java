@@ -5,30 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
-import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.floatvalve.Message;
 import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.zip.GZIPOutputStream;
 import kotlin.jvm.internal.DefaultConstructorMarker;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Checks JSON as other programs write it. */
-@Isolated("replaces System.err")
 final class ForeignJsonTest {
   record Customer(String customerName) {}
 
@@ -76,7 +70,7 @@ final class ForeignJsonTest {
     assertThat(
             read(
                 Order.class,
-                "{'items':2,'Customers':[{'CustomerName':'Zoë'}],'counts':{'a':1,'A':2}}"))
+                "{'items':2,'paid':false,'Customers':[{'CustomerName':'Zoë'}],'counts':{'a':1,'A':2}}"))
         .isEqualTo(new Order(2, false, List.of(new Customer("Zoë")), Map.of("a", 1L, "A", 2L)));
     assertThat(read(Checked.class, "{'ID':'1'}").id()).isEqualTo("1");
     assertThat(read(Bean.class, "{'Items':1}").items).isEqualTo(1);
@@ -126,85 +120,17 @@ final class ForeignJsonTest {
   @ParameterizedTest
   @ValueSource(strings = {"20", "20.0", "2e1", "'20'"})
   void wholeNumber_isReadInEveryNotation(String number) {
-    assertThat(read(Order.class, "{'items':" + number + "}").items()).isEqualTo(20);
+    assertThat(read(Order.class, "{'paid':true,'items':" + number + "}").items()).isEqualTo(20);
     assertThat(read(int[].class, "[" + number + "]")).containsExactly(20);
   }
 
   @Test
-  void missingPrimitive_hasItsDefault_butNullIsRejected() {
-    assertThat(read(Order.class, "{}")).returns(false, Order::paid).returns(0, Order::items);
+  void missingPrimitive_needsADefault_andNullIsRejected() {
+    assertThatThrownBy(() -> read(Order.class, "{'items':1}"))
+        .hasMessageContainingAll("Order.paid", "is missing", "Boolean");
     assertThat(read(Bean.class, "{}").items).isEqualTo(7);
-    assertThatThrownBy(() -> read(Order.class, "{'paid':null}")).hasMessageContaining("paid");
-  }
-
-  @Test
-  void mapperOfTheApplication_keepsItsRules() {
-    var codec = JsonCodec.of(Bean.class, new JsonMapper());
-    assertThat(codec.decode(json("{'items':2.9}")).items).isEqualTo(2);
-    assertThat(codec.decode(json("{'Items':2}")).items).isEqualTo(7);
-  }
-
-  @Test
-  void messageWithoutAKnownField_logsItsFieldsOnce() {
-    String foreign = "{'customer_name':'secret','a\\nb':{'customerName':1}}";
-    for (var codec :
-        List.of(JsonCodec.of(Customer.class), JsonCodec.of(Customer.class, new JsonMapper()))) {
-      assertThat(logOf(codec, "{}") + logOf(codec, "{'new':1,'customerName':'a'}")).isEmpty();
-      assertThat(logOf(codec, foreign))
-          .contains("WARN", "Customer", "[a\\nb, customer_name]")
-          .doesNotContain("secret");
-      assertThat(logOf(codec, foreign)).isEmpty();
-    }
-    assertThat(logOf(JsonCodec.of(Order[].class), "[" + foreign + "]")).contains("customer_name");
-  }
-
-  record Invoice(String id, List<Customer> customers, String customerName) {}
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      quoteCharacter = '`',
-      value = {
-        "{'id':'1','customer_name':'secret'} | customer_name",
-        "{'ID':'1','CUSTOMER-NAME':'secret'} | CUSTOMER-NAME",
-        "{'id':'1','customers':[{'customer_name':'secret'}]} | customer_name"
-      })
-  void fieldInAnotherStyle_isNamedOnce(String json, String field) {
-    for (var codec :
-        List.of(JsonCodec.of(Invoice.class), JsonCodec.of(Invoice.class, new JsonMapper()))) {
-      assertThat(logOf(codec, "{'id':'1','issued':1,'customer':2}")).isEmpty();
-      assertThat(logOf(codec, json))
-          .containsOnlyOnce("WARN")
-          .contains(field)
-          .doesNotContain("secret");
-      assertThat(logOf(codec, json)).isEmpty();
-    }
-  }
-
-  static final class Basket {
-    public String id = "";
-    private final List<String> content = new ArrayList<>();
-    @JsonIgnore public String note = "";
-
-    public List<String> getItems() {
-      return content;
-    }
-
-    public int getSize() {
-      return content.size();
-    }
-  }
-
-  @Test
-  void listWithOnlyAGetter_isNamedOnce() {
-    var codec = JsonCodec.of(Basket.class);
-
-    assertThat(logOf(codec, "{'size':1}") + logOf(codec, "{'id':'1','size':1,'note':'a'}"))
-        .doesNotContain("cannot set");
-    assertThat(logOf(codec, "{'id':'1','items':['secret']}"))
-        .contains("Basket", "cannot set 'items'")
-        .doesNotContain("secret");
-    assertThat(logOf(codec, "{'id':'1','items':[]}")).isEmpty();
+    assertThatThrownBy(() -> read(Order.class, "{'items':1,'paid':null}"))
+        .hasMessageContaining("paid");
   }
 
   /** What Kotlin makes of {@code (val id: String, val isFragile: Boolean, val count: Int = 7)}. */
@@ -249,23 +175,10 @@ final class ForeignJsonTest {
   }
 
   @Test
-  void booleanWithoutItsPrefix_isNamed() {
+  void booleanThatIsWrittenWithoutItsPrefix_isRead() {
     var codec = JsonCodec.of(Parcel.class);
-    String written = new String(codec.encode(new Parcel("1", true, 2)).payload(), UTF_8);
 
-    assertThat(logOf(codec, written)).contains("'fragile'", "'isFragile'");
-  }
-
-  private static String logOf(JsonCodec<?> codec, String json) {
-    PrintStream original = System.err;
-    var log = new ByteArrayOutputStream();
-    System.setErr(new PrintStream(log, true, UTF_8));
-    try {
-      codec.decode(json(json));
-    } finally {
-      System.setErr(original);
-    }
-    return log.toString(UTF_8);
+    assertThat(codec.decode(codec.encode(new Parcel("1", true, 2))).isFragile()).isTrue();
   }
 
   private static <T> T read(Class<T> type, String json) {

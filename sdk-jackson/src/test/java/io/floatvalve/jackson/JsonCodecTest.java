@@ -108,7 +108,7 @@ final class JsonCodecTest {
         JsonMapper.builder().enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
     var strictCodec = JsonCodec.of(Order.class, strict);
     assertThatThrownBy(() -> strictCodec.decode(json("{\"items\":3,\"colour\":\"red\"}")))
-        .hasMessageContaining("colour");
+        .hasMessageContaining("the class has no such field");
   }
 
   @Test

@@ -171,7 +171,7 @@ final class ListenerArgumentTest {
     String stranger = getClass().getName() + "$Stranger";
 
     assertThat(send(jackson, "events", stranger, "{}")).isEmpty();
-    assertThat(reasons()).singleElement().asString().contains(stranger, "permitted", "$Parcel");
+    assertThat(reasons()).singleElement().asString().contains(stranger, "permitted", "[Parcel]");
     assertThat(LOADED).isFalse();
   }
 

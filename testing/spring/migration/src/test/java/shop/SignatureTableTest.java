@@ -35,6 +35,7 @@ import org.springframework.amqp.support.converter.DefaultClassMapper;
 import org.springframework.amqp.support.converter.MessageConverter;
 import org.springframework.amqp.support.converter.SimpleMessageConverter;
 import org.springframework.beans.BeanWrapperImpl;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
@@ -306,7 +307,13 @@ final class SignatureTableTest {
   @Test
   void jsonConverterWithOwnMapperAndTypes(RabbitNode broker, CapturedOutput log) throws Exception {
     try (Table table = new Table(new BothLibraries(broker, OwnMapper.class), log)) {
-      table.warned("parcel", sent(PARCEL), PARCEL, new Parcel(null, 3), "names fields differently");
+      if (SpringBootVersion.getVersion().startsWith("3.")) {
+        table.warned(
+            "parcel", sent(PARCEL), PARCEL, new Parcel(null, 3), "names fields differently");
+      } else {
+        table.compare("parcel", sent(PARCEL), PARCEL, PARCEL);
+        assertThat(log).doesNotContain("names fields differently");
+      }
       table.warned("sealed", sent(new Lost("A-17")), new Lost("A-17"), DEAD, "type mapping");
     }
   }

@@ -3,6 +3,7 @@ package io.floatvalve.spring.internal.argument;
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
 import io.floatvalve.internal.admin.Json;
+import io.floatvalve.internal.codec.Subclasses;
 import java.util.Base64;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
@@ -34,7 +35,7 @@ final class JsonStrings {
     String value = isJson(message) || (jsonConverter && isUntyped(message)) ? unquote(text) : null;
     if (value == null) {
       return text;
-    } else if (jsonConverter || SealedTypeDecoding.typeId(message) != null) {
+    } else if (jsonConverter || Subclasses.typeId(message) != null) {
       return value;
     } else if (!warned.getAndSet(true)) {
       listener.warn(
@@ -46,7 +47,7 @@ final class JsonStrings {
 
   static byte[] bytes(Message message) throws Exception {
     String base64 =
-        byte[].class.getName().equals(SealedTypeDecoding.typeId(message)) && isJson(message)
+        byte[].class.getName().equals(Subclasses.typeId(message)) && isJson(message)
             ? unquote(Codec.text().decode(message))
             : null;
     return base64 == null ? Codec.bytes().decode(message) : Base64.getDecoder().decode(base64);

@@ -2,6 +2,7 @@ package io.floatvalve.spring.internal.argument;
 
 import io.floatvalve.Codec;
 import io.floatvalve.Message;
+import io.floatvalve.internal.codec.JsonMessages;
 import io.floatvalve.spring.JsonCodecs;
 import java.lang.reflect.Type;
 import java.util.List;
@@ -43,8 +44,14 @@ public record ListenerCodecs(ConfigurableListableBeanFactory beans) {
     } else if (type.toClass() == byte[].class) {
       return JsonStrings::bytes;
     }
-    Decoding single =
-        PlainTextDecoding.orElse(type.toClass(), SealedTypeDecoding.of(listener, this::json));
+    Decoding json = json(type.getType());
+    if (JsonMessages.cannotCreate(type.toClass(), json)) {
+      listener.warn(
+          ("the mapper cannot create %s, and a message can choose only among the subclasses of a"
+                  + " sealed type. Make it sealed, or add @JsonTypeInfo")
+              .formatted(type.toClass().getName()));
+    }
+    Decoding single = PlainTextDecoding.orElse(type.toClass(), json);
     return listener.takesBatch()
         ? JsonArray.orElse(
             listener, single, json(ResolvableType.forClassWithGenerics(List.class, type).getType()))

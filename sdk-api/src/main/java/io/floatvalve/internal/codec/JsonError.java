@@ -1,0 +1,126 @@
+package io.floatvalve.internal.codec;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the exception for a value that Jackson cannot map. Jackson's own texts quote the payload,
+ * so this class uses only the kind of the error and the names that the application has declared.
+ */
+public final class JsonError {
+  private static final int MAX_CAUSES = 16;
+  private static final String BAD_CLASS = "InvalidDefinitionException";
+  private static final String BAD_VALUE = "InvalidFormatException";
+
+  /** By the name of the exception, which Jackson 2 and 3 share. */
+  private static final Map<String, String> PROBLEMS =
+      Map.of(
+          "StreamReadException",
+          "the payload is not valid JSON. Correct the publisher, or use another codec",
+          "StreamConstraintsException",
+          "the JSON is too long or too deep. Pass a mapper with other StreamReadConstraints",
+          "InputCoercionException",
+          "the number is out of range. Give the field a larger type",
+          "InvalidTypeIdException",
+          "the type ID is missing or unknown. Correct the publisher, or add the subclass to"
+              + " @JsonSubTypes",
+          "PropertyBindingException",
+          "the class has no such field. Add it, or let the mapper ignore unknown fields",
+          "MismatchedInputException",
+          "the value is missing, null or not of %s. Correct the publisher, or change the type. An"
+              + " optional field needs a type that allows null",
+          BAD_VALUE,
+          "the value is not valid for %s. Correct the publisher, or change the type or its format",
+          BAD_CLASS,
+          "Jackson cannot create %s. An abstract type needs @JsonTypeInfo, and a class needs a"
+              + " constructor or a module that Jackson can use");
+
+  private final StringBuilder path;
+  private final Function<Class<?>, Stream<String>> properties;
+
+  /** Begins at the declared type. The function returns the names that Jackson has for a class. */
+  public JsonError(Class<?> root, Function<Class<?>, Stream<String>> properties) {
+    this.path = new StringBuilder(root.getSimpleName().replace("[]", ""));
+    this.properties = properties;
+  }
+
+  /** Adds a step of Jackson's path. Keys of maps and unknown names become an asterisk. */
+  public void enter(@Nullable Object owner, @Nullable String name, int index) {
+    if (name == null) {
+      path.append('[').append(index < 0 ? "*" : index).append(']');
+    } else {
+      path.append('.').append(owner != null && declares(owner, name) ? name : "*");
+    }
+  }
+
+  private boolean declares(Object owner, String name) {
+    Class<?> type = owner instanceof Class<?> named ? named : owner.getClass();
+    return !Map.class.isAssignableFrom(type)
+        // Jackson names no properties for a builder.
+        && (Stream.of(type.getDeclaredFields()).anyMatch(each -> each.getName().equals(name))
+            || properties.apply(type).anyMatch(name::equals));
+  }
+
+  /** Returns the exception for a problem whose text has no part of the payload. */
+  public IllegalArgumentException because(String problem) {
+    return new IllegalArgumentException(path + ": " + problem);
+  }
+
+  /**
+   * Returns the exception that replaces one of Jackson. It has a cause only if the application's
+   * own code has thrown one.
+   */
+  public IllegalArgumentException insteadOf(Exception thrown, @Nullable Class<?> target) {
+    List<Throwable> chain =
+        Stream.<Throwable>iterate(thrown, each -> each != null, Throwable::getCause)
+            .limit(MAX_CAUSES)
+            .toList();
+    for (Throwable each : chain) {
+      if (isFromApplication(each)) {
+        return new IllegalArgumentException(path + ": " + each, each);
+      }
+    }
+    String kind = chain.stream().flatMap(JsonError::kindsOf).findFirst().orElse(BAD_VALUE);
+    String problem =
+        PROBLEMS
+            .getOrDefault(kind, kind)
+            .replace("%s", target == null ? "its type" : "the type " + target.getSimpleName());
+    return kind.equals(BAD_CLASS)
+        ? new UnsuitableClassException(path + ": " + problem)
+        : because(problem);
+  }
+
+  private static Stream<String> kindsOf(Throwable thrown) {
+    return Stream.<Class<?>>iterate(thrown.getClass(), each -> each != null, Class::getSuperclass)
+        .map(Class::getSimpleName)
+        .filter(PROBLEMS::containsKey);
+  }
+
+  /**
+   * Returns whether a constructor, setter or deserializer of the application has thrown. Jackson's
+   * modules for data types call other libraries, whose exceptions quote the value too.
+   */
+  private static boolean isFromApplication(Throwable thrown) {
+    boolean outsideJackson = false;
+    for (StackTraceElement frame : thrown.getStackTrace()) {
+      String name = frame.getClassName();
+      if (name.startsWith("tools.jackson.") || name.startsWith("com.fasterxml.jackson.")) {
+        return outsideJackson && !name.contains(".datatype.");
+      }
+      outsideJackson |= !name.matches("(java|javax|jdk|sun|com\\.sun)\\..*");
+    }
+    return false;
+  }
+
+  /** The class is the reason, whatever the payload is. */
+  static final class UnsuitableClassException extends IllegalArgumentException {
+    private static final long serialVersionUID = 1;
+
+    UnsuitableClassException(String message) {
+      super(message);
+    }
+  }
+}

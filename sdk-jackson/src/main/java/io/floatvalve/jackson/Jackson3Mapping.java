@@ -1,0 +1,108 @@
+package io.floatvalve.jackson;
+
+import io.floatvalve.internal.codec.JsonError;
+import io.floatvalve.internal.codec.JsonMapping;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.PropertyName;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.exc.InvalidDefinitionException;
+import tools.jackson.databind.exc.MismatchedInputException;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Writes and reads one type with Jackson 3. */
+final class Jackson3Mapping implements JsonMapping {
+  private final Mappers mappers;
+  private final JavaType type;
+  private final Function<Object, byte[]> writer;
+  private final ObjectReader reader;
+
+  Jackson3Mapping(Mappers mappers, JavaType type) {
+    this.mappers = mappers;
+    this.type = type;
+    writer = writerOf(mappers.writing(), type);
+    reader = mappers.reading().readerFor(type);
+  }
+
+  /**
+   * Jackson writes a root value with only the fields of the declared type. It writes the content of
+   * a reference with the fields of its actual class, and with the type information of the declared
+   * type. The reference itself does not appear in the JSON.
+   */
+  private static Function<Object, byte[]> writerOf(JsonMapper mapper, JavaType type) {
+    if (type.isJavaLangObject()) {
+      return mapper::writeValueAsBytes;
+    }
+    JavaType reference =
+        mapper.getTypeFactory().constructReferenceType(AtomicReference.class, type);
+    ObjectWriter writer = withRootNameOf(type, mapper.writer().forType(reference));
+    return value -> writer.writeValueAsBytes(new AtomicReference<>(value));
+  }
+
+  /** A mapper that wraps root values would otherwise name them after the reference. */
+  private static ObjectWriter withRootNameOf(JavaType type, ObjectWriter writer) {
+    SerializationConfig config = writer.getConfig();
+    if (!config.useRootWrapping()) {
+      return writer;
+    }
+    var annotations = config.classIntrospectorInstance().introspectClassAnnotations(type);
+    PropertyName name = config.getAnnotationIntrospector().findRootName(config, annotations);
+    return name != null && name.hasSimpleName()
+        ? writer.withRootName(name)
+        : writer.withRootName(type.getRawClass().getSimpleName());
+  }
+
+  @Override
+  public JsonMapping forSubclass(Class<?> subclass) {
+    return new Jackson3Mapping(
+        mappers, reader.typeFactory().constructSpecializedType(type, subclass));
+  }
+
+  @Override
+  public byte[] write(Object value) {
+    try {
+      return writer.apply(value);
+    } catch (RuleViolation e) {
+      throw explain(e);
+    }
+  }
+
+  @Override
+  public @Nullable Object read(byte[] json) {
+    try {
+      return reader.readValue(json);
+    } catch (RuntimeException e) { // a renamed field may have taken the place of the exact one
+      return readLookingAhead(json);
+    }
+  }
+
+  private @Nullable Object readLookingAhead(byte[] json) {
+    try {
+      return reader.withAttribute(RenamingParser.LOOK_AHEAD, true).readValue(json);
+    } catch (RuntimeException e) {
+      throw explain(e);
+    }
+  }
+
+  private IllegalArgumentException explain(RuntimeException thrown) {
+    JsonError error =
+        new JsonError(
+            type.getRawClass(),
+            owner -> DataFields.namesOf(reader.constructType(owner), reader.getConfig()));
+    if (thrown instanceof JacksonException e) {
+      e.getPath().forEach(at -> error.enter(at.from(), at.getPropertyName(), at.getIndex()));
+    }
+    if (thrown instanceof RuleViolation e) {
+      return error.because(e.getOriginalMessage());
+    } else if (thrown instanceof InvalidDefinitionException e && e.getType() != null) {
+      return error.insteadOf(e, e.getType().getRawClass());
+    }
+    return error.insteadOf(
+        thrown, thrown instanceof MismatchedInputException e ? e.getTargetType() : null);
+  }
+}
