@@ -44,11 +44,9 @@ public interface Codec<T> {
   }
 
   /**
-   * Writes strings as UTF-8. Reads text in the charset of its byte order mark, content type or
-   * content encoding, and otherwise as UTF-8. Decompresses gzip up to 16 MiB.
-   *
-   * <p>Valid UTF-8 is read as UTF-8 if the message names a charset that is unknown, ASCII,
-   * ISO-8859-1 or windows-1252.
+   * Writes strings as UTF-8. Reads text in the charset of its content type or content encoding, and
+   * otherwise as UTF-8. Removes a byte order mark, which the charset {@code utf-16} requires.
+   * Decompresses gzip up to 16 MiB.
    */
   static Codec<String> text() {
     return BasicCodec.TEXT;

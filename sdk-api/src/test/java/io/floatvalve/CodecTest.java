@@ -28,8 +28,9 @@ final class CodecTest {
     "Zoë, ISO-8859-1, text/plain; charset=iso-8859-1,",
     "5 €, windows-1252, text/plain;format=flowed;Charset=\"cp1252\",",
     "Zoë, UTF-16LE, text/plain; charset=utf-16le,",
-    "Zoë, UTF-16LE, text/plain; charset=utf-16,",
-    "一个, UTF-16BE, text/plain; charset=utf-16,",
+    "Привет, UTF-16LE, text/plain; charset=utf-16le,",
+    "一个, UTF-16, text/plain; charset=utf-16,",
+    "Ã«, ISO-8859-1, text/plain; charset=iso-8859-1,",
     "東京, Shift_JIS, text/plain; charset=shift_jis, identity",
     "Zoë, ISO-8859-1, text/plain, ISO-8859-1",
   })
@@ -40,15 +41,28 @@ final class CodecTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
-  void byteOrderMark_overridesTheDeclaredCharset(String charset) throws Exception {
-    assertThat(text("\uFEFFZoë".getBytes(charset), "KOI8-R")).isEqualTo("Zoë");
-    assertThat(text("\uFEFF".getBytes(charset), "KOI8-R")).isEmpty();
+  @CsvSource({
+    "UTF-8, ''",
+    "UTF-16LE, utf-16",
+    "UTF-16BE, utf-16",
+    "UTF-16LE, utf-16le",
+    "UTF-32LE, utf-32"
+  })
+  void byteOrderMark_isRemoved(String charset, String declared) throws Exception {
+    assertThat(text("\uFEFFZoë".getBytes(charset), declared)).isEqualTo("Zoë");
+    assertThat(text("\uFEFF".getBytes(charset), declared)).isEmpty();
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "gzip", "binary", "text/plain", "ascii", "ISO-8859-1", "zip:UTF-8"})
-  void utf8WithAWrongLabel_isRead(String encoding) throws Exception {
+  @ValueSource(strings = {"UTF-16LE", "UTF-16BE"})
+  void utf16WithoutAByteOrderMark_isRefused(String charset) {
+    assertThatThrownBy(() -> text("Привет".getBytes(charset), "utf-16"))
+        .hasMessageContainingAll("byte order mark", "utf-16le");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "gzip", "binary", "text/plain", "zip:UTF-8"})
+  void textWithoutACharset_isReadAsUtf8(String encoding) throws Exception {
     assertThat(text("Zoë \uFFFD".getBytes(UTF_8), encoding)).isEqualTo("Zoë \uFFFD");
   }
 

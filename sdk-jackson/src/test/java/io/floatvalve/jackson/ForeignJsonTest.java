@@ -47,8 +47,7 @@ final class ForeignJsonTest {
     "latin1, latin1",
     "UTF-16LE, utf-16",
     "UTF-16, binary",
-    "UTF-32LE, latin1",
-    "UTF-8, latin1",
+    "UTF-32LE, unknown",
     "UTF-8, utf-16",
     "UTF-8, unknown"
   })

@@ -7,7 +7,6 @@ import io.floatvalve.Message;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,12 +14,6 @@ import org.jspecify.annotations.Nullable;
  * cause an {@link IllegalArgumentException} that contains no part of them.
  */
 public final class Payloads {
-  /**
-   * Frameworks declare these by default, also for UTF-8. Real text in them is hardly ever valid
-   * UTF-8, unless it is ASCII.
-   */
-  private static final Set<String> OFTEN_UTF_8 = Set.of("US-ASCII", "ISO-8859-1", "windows-1252");
-
   private Payloads() {}
 
   /** Returns the text, without a byte order mark. */
@@ -34,19 +27,19 @@ public final class Payloads {
    */
   public static byte[] json(Message message) {
     byte[] bytes = Gzip.decompress(message.payload());
-    Charset declared = Charsets.declaredBy(message);
-    boolean wide = bytes.length > 1 && (bytes[0] == 0 || bytes[1] == 0);
-    return wide || (declared != null && declared.name().startsWith("UTF-"))
+    return Charsets.declaredBy(message).name().startsWith("UTF-")
         ? bytes
         : text(message, bytes).getBytes(UTF_8);
   }
 
   private static String text(Message message, byte[] bytes) {
-    Charset charset = charsetOf(message, bytes);
-    String text = OFTEN_UTF_8.contains(charset.name()) ? decode(bytes, UTF_8) : null;
-    if (text == null) {
-      text = decode(bytes, charset);
+    Charset charset = Charsets.declaredBy(message);
+    if (charset.equals(UTF_16) && lacksByteOrderMark(bytes)) {
+      throw new IllegalArgumentException(
+          "the payload is UTF-16 without a byte order mark: the publisher must write one, or name"
+              + " the charset utf-16le or utf-16be");
     }
+    String text = decode(bytes, charset);
     if (text == null) {
       throw new IllegalArgumentException(
           ("the payload is not valid %s (content type: %s, content encoding: %s): the publisher"
@@ -56,13 +49,10 @@ public final class Payloads {
     return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }
 
-  private static Charset charsetOf(Message message, byte[] bytes) {
-    Charset marked = Charsets.ofByteOrderMark(bytes);
-    Charset charset = marked != null ? marked : Charsets.declaredBy(message);
-    if (charset == null) {
-      return UTF_8;
-    }
-    return charset.equals(UTF_16) ? Charsets.utf16Of(bytes) : charset;
+  /** Java would assume big-endian, as RFC 2781 does, but .NET writes little-endian. */
+  private static boolean lacksByteOrderMark(byte[] bytes) {
+    char first = bytes.length < 2 ? '\uFEFF' : ByteBuffer.wrap(bytes).getChar();
+    return first != '\uFEFF' && first != '\uFFFE';
   }
 
   /** Returns null if the bytes are not valid in the charset. */
