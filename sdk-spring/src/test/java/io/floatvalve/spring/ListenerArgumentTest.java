@@ -130,16 +130,11 @@ final class ListenerArgumentTest {
   }
 
   @Test
-  void quotedTextWithALineBreak_losesItsQuotes() {
-    assertThat(send(3, "text", "java.lang.String", "\"a\\\\\n\\u00e4$1\""))
-        .containsExactly("a\\\nä$1");
-  }
-
-  @Test
   void otherJsonWithTypeId_staysAsItIs() {
     String[] payloads = {
       "{\"a\":\"b\"}",
       "[\"a\"]",
+      "\"a\nb\"",
       "\"",
       "\"a\" \"b\"",
       "\"a\\\"",

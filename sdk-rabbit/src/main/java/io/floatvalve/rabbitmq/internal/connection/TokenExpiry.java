@@ -5,8 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.ShutdownListener;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.floatvalve.internal.admin.Json;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -19,7 +22,6 @@ import java.util.regex.Pattern;
  */
 final class TokenExpiry implements ShutdownListener {
   private static final Pattern JWT = Pattern.compile("[\\w-]++\\.([\\w-]++)\\.[\\w-]++");
-  private static final Pattern CLAIM = Pattern.compile("\"exp\"\\s*:\\s*(\\d{1,11})\\b");
 
   private volatile Instant end;
 
@@ -32,11 +34,16 @@ final class TokenExpiry implements ShutdownListener {
   /** Returns when a token expires, or {@link Instant#MAX} for any other password. */
   static Instant of(String password) {
     Matcher token = JWT.matcher(password);
-    if (!token.matches() || token.group(1).length() % 4 == 1) { // no Base64 has this length
+    if (!token.matches()) {
       return Instant.MAX;
     }
-    Matcher claim = CLAIM.matcher(new String(Base64.getUrlDecoder().decode(token.group(1)), UTF_8));
-    return claim.find() ? Instant.ofEpochSecond(Long.parseLong(claim.group(1))) : Instant.MAX;
+    try {
+      Json claims = Json.parse(new String(Base64.getUrlDecoder().decode(token.group(1)), UTF_8));
+      OptionalLong seconds = claims.at("exp").number();
+      return seconds.isPresent() ? Instant.ofEpochSecond(seconds.getAsLong()) : Instant.MAX;
+    } catch (IllegalArgumentException | DateTimeException e) { // an ordinary password with two dots
+      return Instant.MAX;
+    }
   }
 
   boolean hasPassed() {

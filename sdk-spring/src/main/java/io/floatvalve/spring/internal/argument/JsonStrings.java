@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 final class JsonStrings {
   private static final Pattern JSON =
       Pattern.compile("[^;]*[/+]json\\s*(;.*)?", Pattern.CASE_INSENSITIVE);
-  private static final Pattern ESCAPE_OR_CONTROL = Pattern.compile("(?s)(\\\\.)|[\\x00-\\x1f]");
 
   private final ListenerMethod listener;
   private final boolean jsonConverter;
@@ -67,17 +66,9 @@ final class JsonStrings {
   private static @Nullable String unquote(String text) {
     String json = text.strip();
     try {
-      return json.startsWith("\"") ? Json.parse(escapeControls(json)).text() : null;
+      return json.startsWith("\"") ? Json.parse(json).text() : null;
     } catch (IllegalArgumentException e) {
       return null;
     }
-  }
-
-  /** Tolerates a publisher that has only put quotes around a text with tabs or line breaks. */
-  private static String escapeControls(String json) {
-    return ESCAPE_OR_CONTROL
-        .matcher(json)
-        .replaceAll(
-            at -> at.group(1) != null ? "$1" : "\\\\u%04x".formatted((int) at.group().charAt(0)));
   }
 }
