@@ -2,33 +2,25 @@ package io.floatvalve.pulsar.internal.client;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
-import java.security.spec.InvalidKeySpecException;
-import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.Base64;
-import java.util.List;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.apache.pulsar.client.api.Authentication;
 import org.apache.pulsar.client.api.AuthenticationDataProvider;
+import org.apache.pulsar.client.api.AuthenticationFactory;
 import org.apache.pulsar.client.api.PulsarClientException;
 import org.jspecify.annotations.Nullable;
 
 /** Creates TLS contexts of the JDK from the settings of Pulsar's client. */
 public final class TlsContexts {
-  private static final String PEM_DASHES = "-----";
-  private static final List<String> KEY_TYPES = List.of("RSA", "EC", "Ed25519");
-
   private final ClientSettings settings;
 
   public TlsContexts(ClientSettings settings) {
@@ -37,7 +29,7 @@ public final class TlsContexts {
 
   /**
    * Creates a context that trusts what Pulsar's client trusts. It has the client certificate too,
-   * if the key has a known format.
+   * if its key is known.
    */
   public SSLContext forAdminApi() throws GeneralSecurityException, IOException {
     if (settings.value("useKeyStoreTls", false)) {
@@ -55,7 +47,7 @@ public final class TlsContexts {
 
   /**
    * Creates a TLS context from the certificates and keys that Pulsar's client uses. Returns null if
-   * the private key has an unknown format.
+   * an authentication plugin does not show its key.
    */
   @Nullable SSLContext fromPemFiles() throws GeneralSecurityException, IOException {
     Certificate[] chain = null;
@@ -65,10 +57,7 @@ public final class TlsContexts {
     Authentication authentication = settings.authentication();
     if (certificate != null && privateKey != null) {
       chain = certificates(certificate);
-      key = key(privateKey);
-      if (key == null) {
-        return null;
-      }
+      key = key(certificate, privateKey);
     } else if (authentication != null && authentication.getAuthMethodName().equals("tls")) {
       AuthenticationDataProvider data = authenticationData(authentication);
       if (data == null) {
@@ -155,22 +144,11 @@ public final class TlsContexts {
     }
   }
 
-  private static @Nullable PrivateKey key(Path file) throws IOException, GeneralSecurityException {
-    String text = Files.readString(file);
-    int begin = text.indexOf("BEGIN PRIVATE KEY" + PEM_DASHES);
-    int end = text.indexOf(PEM_DASHES + "END PRIVATE KEY");
-    if (begin < 0 || end < begin) {
-      return null;
+  /** Lets Pulsar's client read the key, so that both accept the same formats. */
+  @SuppressWarnings("deprecation") // the replacement needs a host name, which has no effect here
+  private static PrivateKey key(Path certificate, Path key) throws IOException {
+    try (Authentication files = AuthenticationFactory.TLS(certificate.toString(), key.toString())) {
+      return files.getAuthData().getTlsPrivateKey();
     }
-    String body = text.substring(text.indexOf(PEM_DASHES, begin) + PEM_DASHES.length(), end);
-    byte[] encoded = Base64.getMimeDecoder().decode(body.getBytes(StandardCharsets.US_ASCII));
-    for (String type : KEY_TYPES) {
-      try {
-        return KeyFactory.getInstance(type).generatePrivate(new PKCS8EncodedKeySpec(encoded));
-      } catch (InvalidKeySpecException e) {
-        // The key has another type.
-      }
-    }
-    return null;
   }
 }
