@@ -98,9 +98,11 @@ class ConnectionFaultsTest {
   }
 
   @Test
-  void controlCharacters_arePrintedAsSpaces() {
-    assertThat(BrokerErrors.printable("a\nb\u001Bc\u0085d\u009Be\u2028f\u2029g\u202Eh"))
-        .isEqualTo("a b c d e f g h");
+  void controlCharactersOfTheBroker_areEscaped() {
+    String text = "a\nb\u001Bc\u0085d\u009Be\u2028f\u2029g\u202Eh" + Character.toString(0xe0041);
+
+    assertThat(new BrokerErrors.CloseReason(403, text))
+        .hasToString("403 a\\nb\\u001bc\\u0085d\\u009be\\u2028f\\u2029g\\u202eh\\ue0041");
   }
 
   @Test

@@ -120,30 +120,25 @@ public final class Printable {
   }
 
   private static String escape(String text, boolean lineFeeds) {
-    int first = 0;
-    while (first < text.length() && !isUnsafe(text.charAt(first), lineFeeds)) {
-      first++;
-    }
-    if (first == text.length()) {
+    if (text.codePoints().noneMatch(c -> isUnsafe(c, lineFeeds))) {
       return text;
     }
-    StringBuilder safe = new StringBuilder(text.length() + 16).append(text, 0, first);
-    for (int i = first; i < text.length(); i++) {
-      char c = text.charAt(i);
+    StringBuilder safe = new StringBuilder(text.length() + 16);
+    for (int c : text.codePoints().toArray()) {
       if (!isUnsafe(c, lineFeeds)) {
-        safe.append(c);
+        safe.appendCodePoint(c);
       } else if (c == '\n') {
         safe.append("\\n");
       } else if (c == '\t') {
         safe.append("\\t");
       } else {
-        safe.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
+        safe.append(String.format(Locale.ROOT, "\\u%04x", c));
       }
     }
     return safe.toString();
   }
 
-  private static boolean isUnsafe(char c, boolean lineFeeds) {
+  private static boolean isUnsafe(int c, boolean lineFeeds) {
     if (c == '\n') {
       return !lineFeeds;
     }

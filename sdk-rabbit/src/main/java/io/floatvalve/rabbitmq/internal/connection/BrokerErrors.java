@@ -7,6 +7,7 @@ import com.rabbitmq.client.Method;
 import com.rabbitmq.client.PossibleAuthenticationFailureException;
 import com.rabbitmq.client.ProtocolVersionMismatchException;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.floatvalve.internal.event.Printable;
 import io.floatvalve.internal.spi.BrokerException;
 import io.floatvalve.internal.spi.BrokerException.Kind;
 import io.floatvalve.internal.util.TlsFailure;
@@ -37,16 +38,8 @@ public final class BrokerErrors {
   public record CloseReason(int code, String text) {
     @Override
     public String toString() {
-      return code + " " + printable(text);
+      return code + " " + Printable.text(text);
     }
-  }
-
-  /**
-   * Replaces characters that could forge a log line or control a terminal: control characters
-   * including U+0080 to U+009F, line separators, and characters that change the direction of text.
-   */
-  public static String printable(String text) {
-    return text.replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]", " ");
   }
 
   /**

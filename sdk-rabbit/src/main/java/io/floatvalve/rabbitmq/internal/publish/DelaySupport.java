@@ -1,6 +1,6 @@
 package io.floatvalve.rabbitmq.internal.publish;
 
-import io.floatvalve.rabbitmq.internal.connection.BrokerErrors;
+import io.floatvalve.internal.event.Printable;
 import io.floatvalve.rabbitmq.internal.connection.BrokerVersion;
 import io.floatvalve.rabbitmq.internal.topology.QueueType;
 import java.util.function.Function;
@@ -29,8 +29,8 @@ public record DelaySupport(BrokerVersion version, Function<String, QueueType> ty
               : "the broker reports no version of RabbitMQ");
     }
     return switch (exchange.isEmpty() ? types.apply(routingKey) : QueueType.UNKNOWN) {
-      case CLASSIC -> refusal("'" + BrokerErrors.printable(routingKey) + "' is a classic queue");
-      case STREAM -> refusal("'" + BrokerErrors.printable(routingKey) + "' is a stream");
+      case CLASSIC -> refusal("'" + Printable.text(routingKey) + "' is a classic queue");
+      case STREAM -> refusal("'" + Printable.text(routingKey) + "' is a stream");
       case QUORUM, UNKNOWN -> null;
     };
   }
