@@ -32,7 +32,7 @@ final class DeadLetterHeaders {
           new Type("float", Float.class, Float::valueOf),
           new Type("double", Double.class, Double::valueOf),
           new Type("decimal", BigDecimal.class, BigDecimal::new),
-          new Type("time", Instant.class, Instant::parse),
+          new Type("time", Instant.class, DeadLetterHeaders::parseTime),
           new Type("base64", byte[].class, text -> Base64.getDecoder().decode(text)));
 
   private DeadLetterHeaders() {}
@@ -104,5 +104,10 @@ final class DeadLetterHeaders {
     Map<String, Object> converted = new LinkedHashMap<>();
     map.forEach((name, value) -> converted.put(name.toString(), values.apply(value)));
     return converted;
+  }
+
+  /** Python, databases and spreadsheets write a space instead of the T. */
+  static Instant parseTime(String text) {
+    return Instant.parse(text.replace(' ', 'T'));
   }
 }

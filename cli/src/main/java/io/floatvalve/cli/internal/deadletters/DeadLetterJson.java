@@ -147,7 +147,7 @@ final class DeadLetterJson {
 
   private static @Nullable Instant timeOrNull(@Nullable Object value) {
     try {
-      return value instanceof String text ? Instant.parse(text) : null;
+      return value instanceof String text ? DeadLetterHeaders.parseTime(text) : null;
     } catch (DateTimeException e) {
       return null; // --since and --until report how many messages have no time
     }
@@ -171,7 +171,7 @@ final class DeadLetterJson {
         .appId(removeText("appId"))
         .correlationId(removeText("correlationId"))
         .replyTo(removeText("replyTo"))
-        .timestamp(removeParsed("timestamp", Instant::parse))
+        .timestamp(removeParsed("timestamp", DeadLetterHeaders::parseTime))
         .expiration(removeParsed("expiration", Duration::parse))
         .persistent(removeFlag("persistent", true))
         .build();

@@ -3,15 +3,14 @@ package io.floatvalve.cli.internal.report;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
-import java.io.PushbackInputStream;
 import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a log line by line. Unlike {@code BufferedReader}, it limits the length of a line, and
- * tells whether the file ended in the middle of one. That is normal for a log that is still being
- * written.
+ * Reads a log in UTF-8 line by line. Unlike {@code BufferedReader}, it limits the length of a line,
+ * and tells whether the file ended in the middle of one. That is normal for a log that is still
+ * being written.
  */
 final class LineReader {
   private static final int MAX_LENGTH = 16 << 20;
@@ -24,15 +23,8 @@ final class LineReader {
   private long number;
   private boolean afterCarriageReturn;
 
-  /** Reads UTF-8, or UTF-16 with a byte order mark. */
-  LineReader(InputStream file) throws IOException {
-    PushbackInputStream in = new PushbackInputStream(file);
-    int first = in.read();
-    if (first >= 0) {
-      in.unread(first);
-    }
-    reader =
-        new InputStreamReader(in, first >= 0xfe ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
+  LineReader(InputStream file) {
+    reader = new InputStreamReader(file, StandardCharsets.UTF_8);
   }
 
   /** Returns the next line without surrounding white space, or null at the end of the file. */

@@ -96,8 +96,10 @@ final class LogReader {
           readFinding(line, lines.number());
         } else if (isHeader(line)) {
           readHeader(line);
-        } else {
+        } else if (isText(line) || (isLog && lines.isCut())) {
           readInterval(line, lines, intervals);
+        } else {
+          throw new IOException("a log must be text in UTF-8, or such a text compressed with gzip");
         }
       }
       if (log.isCut()) {
@@ -108,6 +110,11 @@ final class LogReader {
       String cause = e instanceof EOFException ? "the compressed data is cut" : e.getMessage();
       throw new IOException(file + place + ": " + Objects.requireNonNullElse(cause, e), e);
     }
+  }
+
+  /** Other bytes become U+FFFD, which would merge tags. UTF-16 and archives have zero bytes. */
+  private static boolean isText(String line) {
+    return line.indexOf(0) < 0 && line.indexOf(0xfffd) < 0;
   }
 
   private void readFinding(String line, long lineNumber) {

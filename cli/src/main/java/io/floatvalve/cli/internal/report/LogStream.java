@@ -5,8 +5,7 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackInputStream;
-import java.util.HexFormat;
-import java.util.Map;
+import java.util.Arrays;
 import java.util.function.LongConsumer;
 import java.util.zip.GZIPInputStream;
 
@@ -15,9 +14,7 @@ import java.util.zip.GZIPInputStream;
  * truncated, the stream ends there without an exception, so that the intervals before can be used.
  */
 final class LogStream extends FilterInputStream {
-  private static final String GZIP = "1f8b";
-  private static final Map<String, String> OTHER_FORMATS =
-      Map.of("504b0304", "zip", "28b52ffd", "zstd", "fd377a58", "xz", "425a68", "bzip2");
+  private static final byte[] GZIP = {0x1f, (byte) 0x8b};
 
   private boolean cut;
 
@@ -27,17 +24,10 @@ final class LogStream extends FilterInputStream {
   }
 
   private static InputStream decompress(InputStream file) throws IOException {
-    PushbackInputStream in = new PushbackInputStream(file, 4);
-    byte[] first = in.readNBytes(4);
+    PushbackInputStream in = new PushbackInputStream(file, GZIP.length);
+    byte[] first = in.readNBytes(GZIP.length);
     in.unread(first);
-    String magic = HexFormat.of().formatHex(first);
-    for (Map.Entry<String, String> format : OTHER_FORMATS.entrySet()) {
-      if (magic.startsWith(format.getKey())) {
-        throw new IOException(
-            "it is compressed with " + format.getValue() + ". Unpack it, or use gzip");
-      }
-    }
-    return magic.startsWith(GZIP) ? new GZIPInputStream(in, 1 << 16) : in;
+    return Arrays.equals(first, GZIP) ? new GZIPInputStream(in, 1 << 16) : in;
   }
 
   @Override

@@ -74,6 +74,19 @@ final class DeadLetterJsonTest {
         .isEqualTo(letter);
   }
 
+  @Test
+  void timeWithASpace_isRead() throws IOException {
+    String fields = "{'timestamp':T,'failedAt':T,'headers':{'at':{'time':T}},".replace('\'', '"');
+    Instant time = Instant.parse("2026-12-17T14:05:11Z");
+
+    DeadLetter letter =
+        read(fields.replace("T", "\"2026-12-17 15:05:11+01:00\"") + GOOD.substring(1)).get(0);
+
+    assertThat(letter.message().timestamp()).isEqualTo(time);
+    assertThat(letter.message().headers()).containsEntry("at", time);
+    assertThat(letter.failedAt()).isEqualTo(time);
+  }
+
   private List<DeadLetter> read(String content) throws IOException {
     try (var file = DeadLetterFile.check(Files.writeString(folder.resolve("in"), content), true);
         Stream<DeadLetter> letters = file.letters()) {

@@ -111,15 +111,21 @@ final class ReportCommandTest {
         .contains("0.250 untagged");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE"})
-  void logWithBomAndCrlf_isRead(String charset) throws IOException {
+  @Test
+  void logWithBomAndCrlf_isRead() throws IOException {
     String text = Character.toString(0xfeff) + HEADER + line("a", 0, 1, 7);
-    Path log =
-        Files.writeString(
-            folder.resolve("a.hlog"), text.replace("\n", "\r\n"), Charset.forName(charset));
+    Path log = Files.writeString(folder.resolve("a.hlog"), text.replace("\n", "\r\n"));
 
     assertThat(summary(report(log.toString(), "--unit=ms"))).contains(" 7 1.000");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-16", "UTF-16LE", "UTF-16BE", "ISO-8859-1"})
+  void logInAnotherCharset_namesWhatIsRead(String charset) throws IOException {
+    String text = HEADER + line("a", 0, 1, 7).replace("Tag=a", "Tag=Zoë");
+    Path log = Files.writeString(folder.resolve("a.hlog"), text, Charset.forName(charset));
+
+    assertThat(report(log.toString(), "--unit=ms").err()).contains("a.hlog", "UTF-8", "gzip");
   }
 
   @Test

@@ -102,7 +102,8 @@ final class ReportInputTest {
       out.putNextEntry(new ZipEntry("a.hlog"));
     }
 
-    assertThat(logs.report(zip.toString()).err()).contains("a.zip: it is compressed with zip");
+    assertThat(logs.report(zip.toString()).err())
+        .contains("a.zip, line 1: a log must be text in UTF-8", "gzip");
   }
 
   @ParameterizedTest
