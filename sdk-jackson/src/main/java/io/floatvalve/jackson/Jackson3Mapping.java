@@ -93,7 +93,8 @@ final class Jackson3Mapping implements JsonMapping {
     JsonError error =
         new JsonError(
             type.getRawClass(),
-            owner -> DataFields.namesOf(reader.constructType(owner), reader.getConfig()));
+            owner ->
+                DataFields.namesOf(mappers.reading().constructType(owner), reader.getConfig()));
     if (thrown instanceof JacksonException e) {
       e.getPath().forEach(at -> error.enter(at.from(), at.getPropertyName(), at.getIndex()));
     }

@@ -387,6 +387,8 @@ final class Models {
     @JsonMerge public PojoLine line = new PojoLine();
   }
 
+  record Rest(String id, @JsonAnySetter Map<String, Object> others) {}
+
   record Tree(String nodeName, List<Tree> subNodes) {}
 
   /** What Lombok makes of {@code @Value}. */
